@@ -48,10 +48,8 @@ export async function createComponents(
     onNames: () => modules.network.onNames(),
   });
   const inventory = new Inventory({
-    machine: shared.machine,
-    runtimes: shared.runtimes,
+    ...shared,
     lacks: findLacks(shared.cgroups, users, options.log),
-    lookMs: shared.timing.lookMs,
     onChange: () => session.reopen('the runtimes or hardware of this node have changed'),
     onDevices: (devices) => session.send({ type: 'devices', devices }),
   });

@@ -17,7 +17,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../src/lib/assert.ts';
-import { OrionError } from '../src/lib/errors.ts';
+import { isErrno, OrionError } from '../src/lib/errors.ts';
 import { randomHex } from '../src/lib/hash.ts';
 import { unfinishedSuffix } from '../src/platform/fs/durable-file.ts';
 import {
@@ -25,7 +25,7 @@ import {
   type AgentIdentity,
   type ProcessIdentity,
 } from '../src/protocol/agent/agent-directory.ts';
-import { isErrno, makeDirectory, readWhole, writeWhole } from './files.ts';
+import { makeDirectory, readWhole, writeWhole } from './files.ts';
 import { readLock } from './lock.ts';
 import { identify, isAlive } from './runtimes/process/process-table.ts';
 import { splitDirectory } from './users/split-directory.ts';

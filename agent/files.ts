@@ -1,7 +1,7 @@
 // Helpers for small files. Writes are atomic: after a crash, a file has either its old or its new content.
 
 import * as fs from 'node:fs';
-import { OrionError, messageOf } from '../src/lib/errors.ts';
+import { isErrno, messageOf, OrionError } from '../src/lib/errors.ts';
 import { parseJson } from '../src/lib/json.ts';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
 import { writeDurably } from '../src/platform/fs/durable-file.ts';
@@ -74,8 +74,4 @@ export function isWritable(path: string): boolean {
   } catch {
     return false;
   }
-}
-
-export function isErrno(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }

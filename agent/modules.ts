@@ -19,8 +19,9 @@ import { upgradeModule } from './upgrades/module.ts';
 import { UsageMeter } from './usage/meter.ts';
 import { volumeBackupModule } from './volume-backups/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
-import { volumeModule } from './volumes/module.ts';
+import { VolumeReconciler } from './volumes/orders/reconciler.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
+import { Volumes } from './volumes/volumes.ts';
 
 /** What the modules need from the core, beyond their host. */
 type CoreNeeds = Pick<NetworkOptions, 'proxyPorts' | 'onCertificateNeeded'>;
@@ -35,8 +36,14 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const hooks = new Hooks({ ...host, pausing });
   const sources = new Sources(host);
   const tunnels = new Tunnels({ ...host, pausing, openGateway: () => network.openGateway() });
-  const volumeParts = volumeModule(host, { pausing, members });
-  const { reconciler, volumes } = volumeParts;
+  const reconciler: VolumeReconciler = new VolumeReconciler({
+    ...host,
+    pausing,
+    members,
+    isUsed: (name) => volumes.isUsed(name),
+    onPlace: () => volumes.onPlace(),
+  });
+  const volumes = new Volumes({ ...host, orders: reconciler });
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
   const builds = new Builds(host);
@@ -72,9 +79,10 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     new ImageCleanup(host),
     new UsageMeter({ ...host, reconciler }),
     backups,
+    volumes,
     // These two close first: the copier ends, and then paused programs continue.
     pausing,
-    volumeParts,
+    reconciler,
   ];
   const forSteps = { pausing, hooks, sources, builds, files, volumes, keeper };
   return { lifecycles, ...forSteps, reconciler, network, otel, maskedLogs, git };

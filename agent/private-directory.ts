@@ -1,7 +1,7 @@
 // Creates private directories in locations that all users share.
 
 import * as fs from 'node:fs';
-import { isErrno } from './files.ts';
+import { isErrno } from '../src/lib/errors.ts';
 
 /** Creates directories that only this user can access. Throws if another user owns one or can write to it. */
 export function makePrivate(...directories: readonly string[]): void {

@@ -3,6 +3,7 @@
 // M1. The address has a lifetime, so the kernel removes it from a machine whose agent is frozen or dead.
 // M2. It has the prefix /32, so it adds no route, and is never the source of the machine's own connections.
 
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { AddressSpec } from '../../src/model/network/address-schema.ts';
@@ -19,7 +20,12 @@ import {
 } from './handover.ts';
 import { holderLimits } from './limits.ts';
 import { isOnLink, type Link, linkFor } from './link.ts';
-import { addMacvlan, macvlan, removeMacvlan } from './own-mac.ts';
+
+/**
+ * This device has the same MAC address on every holder, for routers that tie an IP address to one MAC address. Names that begin with
+ * "orion" are those of container bridges (../network/names/rules.ts).
+ */
+const macvlan = 'vip-orion';
 
 export class MachineAddress {
   readonly #spec: AddressSpec;
@@ -128,4 +134,45 @@ export class MachineAddress {
     const place = [`${this.#spec.address}/32`, 'dev', this.#device, 'label', sharedLabel(this.#device)]; // M2
     return ip('address', verb, ...place, ...more);
   }
+}
+
+/** Locally administered, and unique for the address. */
+const macOf = (address: string): string =>
+  ['02', '6f', ...address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
+
+/** It need not exist. */
+const removeMacvlan = (): Promise<void> => ip('link', 'delete', macvlan).catch(() => {});
+
+/** Returns a function that restores the settings of `parent`. */
+async function addMacvlan(parent: string, address: string): Promise<() => void> {
+  await removeMacvlan();
+  await ip(
+    'link',
+    'add',
+    macvlan,
+    'link',
+    parent,
+    'address',
+    macOf(address),
+    'type',
+    'macvlan',
+    'mode',
+    'bridge',
+  );
+  set(`ipv6/conf/${macvlan}/disable_ipv6`, '1');
+  set(`ipv4/conf/${macvlan}/arp_ignore`, '1');
+  set(`ipv4/conf/${macvlan}/rp_filter`, '2'); // Responses leave through the parent.
+  await ip('link', 'set', macvlan, 'up');
+  // By default, Linux uses any of its addresses in the ARP packets of any interface.
+  const undos = [set(`ipv4/conf/${parent}/arp_ignore`, '1'), set(`ipv4/conf/${parent}/arp_announce`, '2')];
+  return () => undos.forEach((undo) => undo());
+}
+
+/** Returns a function that undoes it. A machine without IPv6 lacks some settings, and a removed interface all. */
+function set(setting: string, value: string): () => void {
+  const path = `/proc/sys/net/${setting}`;
+  if (!existsSync(path)) return () => {};
+  const before = readFileSync(path, 'utf8');
+  writeFileSync(path, value);
+  return () => void set(setting, before);
 }

@@ -2,9 +2,9 @@
 
 import type { Socket } from 'node:net';
 import { formatAddress } from '../../src/lib/address.ts';
+import { isErrno } from '../../src/lib/errors.ts';
 import { requestStream, UnexpectedUpgrade } from '../../src/platform/net/request.ts';
 import { connectLoopback } from '../../src/platform/net/sockets.ts';
-import { isErrno } from '../files.ts';
 import type { Answer, Probe } from './probe.ts';
 
 /** A connection to a container must last this long. */

@@ -7,16 +7,12 @@ import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { isFirstRuntime } from '../../src/model/services/runtime-names.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
-import { findInstalled, type Runtimes } from '../runtimes/runtimes.ts';
-import type { Machine } from './machine.ts';
+import { findInstalled } from '../runtimes/runtimes.ts';
+import type { SharedParts } from '../shared-parts.ts';
 
-export interface InventoryOptions {
-  readonly machine: Machine;
-  readonly runtimes: Runtimes;
+interface InventoryOptions extends Pick<SharedParts, 'machine' | 'runtimes' | 'timing'> {
   /** The features that the agent cannot offer without root. Absent if it is root. */
   readonly lacks?: readonly string[] | undefined;
-  /** Interval between scans. */
-  readonly lookMs: number;
   /** The leader needs a new hello. */
   readonly onChange: () => void;
   /** Called after each scan while they differ from those in the last hello. The leader decides whether that matters. */
@@ -68,7 +64,7 @@ export class Inventory {
 
   #wait(): void {
     if (this.#isClosed) return;
-    this.#timer = setTimeout(() => void this.#rescan(), this.#options.lookMs);
+    this.#timer = setTimeout(() => void this.#rescan(), this.#options.timing.lookMs);
   }
 
   async #rescan(): Promise<void> {

@@ -1,8 +1,8 @@
 // Requests the rest of a file over HTTP, from its origin or from another node.
 
+import { isErrno } from '../../src/lib/errors.ts';
 import { skipBytes } from '../../src/platform/fs/partial-file.ts';
 import { type Destination, requestStream, type StreamedResponse } from '../../src/platform/net/request.ts';
-import { isErrno } from '../files.ts';
 import { fileLimits } from './limits.ts';
 import type { Content } from './transfer.ts';
 

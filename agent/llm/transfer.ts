@@ -2,11 +2,10 @@
 
 import { mkdirSync, statSync } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
-import { OrionError } from '../../src/lib/errors.ts';
+import { isErrno, OrionError } from '../../src/lib/errors.ts';
 import { PartialFile } from '../../src/platform/fs/partial-file.ts';
 import type { FrameSocket } from '../../src/platform/tunnels/frame-socket.ts';
 import { formatBytes } from '../../src/views/text.ts';
-import { isErrno } from '../files.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
 import type { FileStore } from './store.ts';
 

@@ -7,8 +7,9 @@
 // F3. A reader that fell behind a cut can compute how many lines it missed: `linesGone` minus those it has seen.
 
 import * as fs from 'node:fs';
+import { isErrno } from '../../src/lib/errors.ts';
 import { notePrefix } from '../../src/model/services/output.ts';
-import { fileSize, isErrno } from '../files.ts';
+import { fileSize } from '../files.ts';
 import { lengthOf, moveToFront, planCut, type CutPlan } from './cut.ts';
 import { countLines, linesOf, offsetOfLast } from './lines.ts';
 import { LogMarks } from './marks.ts';

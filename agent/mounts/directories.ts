@@ -3,11 +3,10 @@
 
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import { isErrno } from '../files.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
 

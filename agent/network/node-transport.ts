@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../src/lib/address.ts';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { openTcp } from '../../src/platform/net/sockets.ts';
 import {
@@ -21,7 +21,6 @@ import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { isAmong, MemberConnections, type Members, noMember } from '../../src/platform/pki/members.ts';
 import { TlsListener } from '../../src/platform/pki/tls-listener.ts';
 import { verdictOf } from '../../src/platform/pki/tls.ts';
-import { isErrno } from '../files.ts';
 
 /** Ports to try, for machines that run several agents. */
 const portsMax = 100;

@@ -10,22 +10,24 @@
 
 import * as fs from 'node:fs';
 import type * as net from 'node:net';
+import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { proxyLimits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { parseTolerant } from '../../src/model/capabilities.ts';
+import { namesIn } from '../../src/platform/fs/directories.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { readLines } from '../../src/platform/net/lines.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
-import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
+import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
+import { trySignal } from '../../src/platform/process/signals.ts';
 import { type FromProxy, fromProxySchema, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import type { Users } from '../users/users.ts';
-import { killProxies, proxiesFor } from './other-proxies.ts';
 import { type Adoption, type ProxyCommand, spawnProxy, tryProxy } from './proxy-process.ts';
-import { connectTo, ownUid, proxyLogOf, releasedSocketOf } from './proxy-socket.ts';
+import { connectTo, isInRunDirectory, ownUid, proxyLogOf, releasedSocketOf } from './proxy-socket.ts';
 import { takeOver } from './takeover.ts';
 
 /** The program of this build. */
@@ -59,6 +61,9 @@ const stableMs = 10_000;
 const pauseMs = { baseMs: 200, maxMs: 60_000 };
 /** Timeout for a proxy to receive a leaving node's last message. */
 const leaveMs = 1_000;
+/** For a killed process to close its sockets, in milliseconds. */
+const exitMs = 5_000;
+const exitPollMs = 10;
 
 export class ProxyLink {
   readonly #options: ProxyLinkOptions;
@@ -275,3 +280,33 @@ function parse(line: string): FromProxy | 'unknown' | undefined {
     return undefined;
   }
 }
+
+/**
+ * Finds all proxies for the socket `path` that this agent, or an earlier one with other flags, may have started. Those of release 0.2.0
+ * or of another user, and those that have lost their socket file, do not listen there. They still hold the ports (Y4, Y5).
+ */
+function proxiesFor(path: string, users: Users | undefined): readonly ProxyProcess[] {
+  const uids = new Set([ownUid, users?.proxy?.uid, users?.workloads?.uid]);
+  return findProxies().filter(
+    (proxy) =>
+      basename(proxy.path) === basename(path) &&
+      (uids.has(proxy.uid) || isInRunDirectory(proxy.path)) &&
+      // An agent with other mounts can reach it.
+      (proxy.isReachable || soleSocketOf(`/proc/${proxy.pid}/root${proxy.path}`) === undefined),
+  );
+}
+
+/** Resolves when their ports are free. */
+async function killProxies(proxies: readonly ProxyProcess[], log: Log): Promise<void> {
+  const pids = new Set(proxies.map(({ pid }) => pid));
+  for (const pid of pids) {
+    log({ pid }, 'killing a proxy that this agent cannot use');
+    trySignal(pid, 'SIGKILL');
+  }
+  for (let waitedMs = 0; waitedMs < exitMs && [...pids].some(isAlive); waitedMs += exitPollMs)
+    await sleep(exitPollMs);
+}
+
+/** False for a zombie, which has one thread and no open files. */
+const isAlive = (pid: number): boolean =>
+  namesIn(`/proc/${pid}/task`).length > 1 || namesIn(`/proc/${pid}/fd`).length > 0;

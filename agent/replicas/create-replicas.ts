@@ -18,7 +18,7 @@ export interface Replicas {
 
 /** `start` counts the starts of this agent, so that its reports are newer than those of the last one. */
 export function createReplicas(host: ModuleHost, modules: Modules, start: number): Replicas {
-  const { on, send, session, directory, desired, masking, timing, log } = host;
+  const { on, send, session, directory, masking, log } = host;
   const { lifecycles, pausing, network, reconciler, maskedLogs } = modules;
   const nextSequence = createSequence(start);
   const onStatus = (status: Status): void => {
@@ -44,13 +44,11 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
   });
   const acceptance = new Acceptance({
-    desired,
+    ...host,
     run: (set) => supervisor.apply(set),
     isHere: (assignmentId) => supervisor.has(assignmentId),
     nextSequence,
     onStatus,
-    retryMs: timing.saveRetryMs,
-    log,
   });
   on('assignments', (message) => {
     // First, since a replica that starts must know that orders about its volumes may follow.

@@ -5,11 +5,10 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import { jobLimits } from '../../src/lib/limits.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { ReplicaReason } from '../../src/model/services/replica.ts';
-import { isErrno } from '../files.ts';
 import { createFileFor, takeDirectory } from '../users/ownership.ts';
 import type { SystemUser } from '../users/users.ts';
 import type { Records } from './records.ts';

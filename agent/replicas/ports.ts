@@ -7,9 +7,9 @@
 
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
+import { isErrno } from '../../src/lib/errors.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { describeHolder, listenersOn } from '../../src/platform/net/port-holder.ts';
-import { isErrno } from '../files.ts';
 
 /** `[from, to)`, below the kernel's ephemeral ports (from 32768 on Linux). */
 const range = { from: 20_000, to: 32_768 };

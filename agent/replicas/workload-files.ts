@@ -12,10 +12,9 @@
 
 import * as fs from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
-import { isErrno } from '../files.ts';
 
 export interface SettingFiles {
   readonly assignmentId: string;

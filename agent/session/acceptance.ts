@@ -6,24 +6,19 @@
 // C3. An attempt of a job that was reported as failed never starts, because the leader places it again.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { isAttempt } from '../replicas/attempt.ts';
 import type { Status } from '../replicas/status.ts';
-import type { DesiredSet } from './desired.ts';
+import type { SharedParts } from '../shared-parts.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 
-export interface AcceptanceOptions {
-  readonly desired: DesiredSet;
+interface AcceptanceOptions extends Pick<SharedParts, 'desired' | 'timing' | 'log'> {
   readonly run: (set: readonly Assigned[]) => void;
   /** Whether the supervisor has this replica, and so reports it. */
   readonly isHere: (assignmentId: string) => boolean;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
-  /** Interval between attempts to save a set. */
-  readonly retryMs: number;
-  readonly log: Log;
 }
 
 export class Acceptance {
@@ -59,14 +54,14 @@ export class Acceptance {
 
   #follow(): void {
     clearTimeout(this.#retry);
-    const { desired, run, log, retryMs } = this.#options;
+    const { desired, run, log, timing } = this.#options;
     let failure: string | undefined;
     try {
       desired.save();
     } catch (error) {
       log({ error: messageOf(error) }, 'cannot save the assignments');
       failure = `the agent cannot save what this node shall run: ${messageOf(error)}`;
-      this.#retry = setTimeout(() => this.#follow(), retryMs);
+      this.#retry = setTimeout(() => this.#follow(), timing.saveRetryMs);
     }
     const { set = [], unsaved } = desired;
     this.#report(unsaved ?? set, failure);

@@ -8,10 +8,9 @@
 import { once } from 'node:events';
 import { createReadStream, mkdirSync, rmSync, statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { whileWanted } from '../deadline.ts';
-import { isErrno } from '../files.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { ModuleHost } from '../module.ts';

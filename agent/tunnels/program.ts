@@ -12,15 +12,10 @@ import { constants } from 'node:os';
 import { messageOf } from '../../src/lib/errors.ts';
 import { signalLiveGroup } from '../../src/platform/process/signals.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
+import type { ProgramOptions } from '../runtimes/process/program.ts';
 import type { Attached } from '../runtimes/runtime.ts';
 
 const script = `export ${attachedVariable}=$$; exec "$@"`;
-
-export interface ProgramOptions {
-  readonly argv: readonly string[];
-  readonly cwd: string;
-  readonly environment: Readonly<Record<string, string>>;
-}
 
 /** The shell that becomes the program (A1). */
 export const shellOf = (argv: readonly string[]): readonly string[] => ['-c', script, 'orion', ...argv];

@@ -9,7 +9,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { trySignal } from '../../src/platform/process/signals.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
 import { agentLimits } from '../limits.ts';
-import type { ProgramOptions } from './program.ts';
+import type { ProgramOptions } from '../runtimes/process/program.ts';
 
 export type ToTerminal =
   | ({ readonly kind: 'start' } & ProgramOptions & TerminalSize)

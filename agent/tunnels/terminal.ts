@@ -4,8 +4,9 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { OrionError } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
+import type { ProgramOptions } from '../runtimes/process/program.ts';
 import type { AttachOptions, Attached } from '../runtimes/runtime.ts';
-import { type ProgramOptions, shellOf } from './program.ts';
+import { shellOf } from './program.ts';
 import type { FromTerminal, ToTerminal } from './terminal-main.ts';
 
 /** Throws INVALID on a node without terminals. */

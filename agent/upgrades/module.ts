@@ -4,15 +4,11 @@ import { orderUpgrade } from '../../src/protocol/agent/upgrades.ts';
 import type { AgentModule } from '../module.ts';
 import type { Upgrader } from './upgrader.ts';
 
-export const upgradeModule: AgentModule = ({ serve, directory, archives, credentials }) => {
+export const upgradeModule: AgentModule = (host) => {
   let upgrader: Upgrader | undefined;
-  serve(orderUpgrade, async ({ order }) => {
+  host.serve(orderUpgrade, async ({ order }) => {
     const loaded = await import('./upgrader.ts');
-    upgrader ??= new loaded.Upgrader({
-      directory,
-      archives,
-      isSecure: () => credentials.current !== undefined,
-    });
+    upgrader ??= new loaded.Upgrader(host);
     return { report: upgrader.onOrder(order) };
   });
 };

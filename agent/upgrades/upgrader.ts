@@ -5,7 +5,6 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { type UpgradeOrder, type UpgradeReport, upgradeTextChars } from '../../src/model/upgrade.ts';
 import { version } from '../../src/model/version.ts';
@@ -17,14 +16,11 @@ import { builtPath, helperPath } from '../../src/platform/helper-programs.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import { quickTool, run } from '../../src/platform/process/run.ts';
 import { readWhole, writeWhole } from '../files.ts';
+import type { SharedParts } from '../shared-parts.ts';
 import { fetchArchive } from '../sources/fetching.ts';
 import { confirmationFile, switchFile, type SwitchRecord, switchSchema } from './record.ts';
 
-export interface UpgraderOptions {
-  readonly directory: string;
-  readonly archives: Pick<ArchiveClient, 'read'>;
-  readonly isSecure: () => boolean;
-}
+type UpgraderOptions = Pick<SharedParts, 'directory' | 'archives' | 'credentials'>;
 
 type Target = SwitchRecord['to'];
 
@@ -79,7 +75,8 @@ export class Upgrader {
   }
 
   #assertInstalled(): void {
-    if (!this.#options.isSecure()) throw new Error('only agents of a secure cluster accept releases');
+    if (this.#options.credentials.current === undefined)
+      throw new Error('only agents of a secure cluster accept releases');
     if (process.getuid?.() !== 0 || !readOr('/proc/self/cgroup').includes('/orion-agent.service'))
       throw new Error('its agent does not run as root in orion-agent.service, so upgrade it there');
   }

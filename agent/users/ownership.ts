@@ -5,7 +5,7 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { isErrno } from '../files.ts';
+import { isErrno } from '../../src/lib/errors.ts';
 import type { SystemUser } from './users.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY } = fs.constants;

@@ -6,10 +6,9 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
-import { isErrno } from '../files.ts';
 import { lineOf } from '../secrets/opened.ts';
 import { parseCredentials, withRestCredentials } from './credentials.ts';
 import { type Failure, failureIn } from './failures.ts';

@@ -1,5 +1,5 @@
 // A restore test: restores the backups of a service's volumes into a scratch directory, starts the service on them in isolation
-// (../../runtimes/isolated.ts), and checks it. The next agent empties the scratch area if this one dies.
+// (../runtimes/isolated.ts), and checks it. The next agent empties the scratch area if this one dies.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

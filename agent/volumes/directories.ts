@@ -12,11 +12,12 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isErrno } from '../../src/lib/errors.ts';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { bulkTool, run, tryRun } from '../../src/platform/process/run.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
-import { isErrno, readWhole, writeWhole } from '../files.ts';
+import { readWhole, writeWhole } from '../files.ts';
 import { dataName, volumesDirectoryOf } from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';

@@ -24,7 +24,9 @@ import type {
 } from '../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../src/model/services/volumes.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { ModuleHost } from '../module.ts';
+import type { Status } from '../replicas/status.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import { Turns } from '../turns.ts';
 import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
@@ -38,7 +40,7 @@ interface VolumesOptions extends ModuleHost {
   readonly orders: VolumeReconciler;
 }
 
-export class Volumes {
+export class Volumes implements Lifecycle {
   readonly #options: VolumesOptions;
   readonly #directories: VolumeDirectories;
   /** V1: one for each replica that waits. */
@@ -76,10 +78,15 @@ export class Volumes {
   constructor(options: VolumesOptions) {
     this.#options = options;
     this.#directories = options.orders.directories;
+    options.on('volumes.remove', ({ volumes }) => this.#onDeleted(volumes));
+  }
+
+  onWelcome(): void {
+    this.#report();
   }
 
   /** Sends what the cluster has not recorded yet, if anything. */
-  report(): void {
+  #report(): void {
     const created = [...this.#created];
     const removed = [...this.#deleted.values()]
       .filter(({ state }) => state === 'removed')
@@ -87,17 +94,17 @@ export class Volumes {
     if (created.length + removed.length > 0) this.#options.send({ type: 'volumes', created, removed });
   }
 
-  onDeleted(volumes: readonly VolumeId[]): void {
+  #onDeleted(volumes: readonly VolumeId[]): void {
     this.#deleted = new Map(
       volumes.map((volume) => [volume.uid, this.#deleted.get(volume.uid) ?? { volume, state: 'waiting' }]),
     );
     this.#removeUnused();
   }
 
-  /** The state of a replica has changed. */
-  onReplicas(): void {
+  onStatus({ state }: Status, replica: Assigned | undefined): void {
     const { assigned, orders } = this.#options;
     if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onChange();
+    if (replica?.volumes !== undefined && state === 'failed') orders.place.suspect();
   }
 
   /** V3. A deletion waits while the place is missing. */
@@ -204,7 +211,7 @@ export class Volumes {
       const problem = await this.#turns.take([name], () => this.#create(volume, seeder));
       if (problem !== undefined) return problem;
       this.#created.add(volume);
-      this.report();
+      this.#report();
       await waitWhile(() => isDeepStrictEqual(claimNow(), claim)); // V1
       this.#created.delete(volume);
     }
@@ -275,7 +282,7 @@ export class Volumes {
       deletion.state = 'removing';
       void this.#remove(volume).then((isRemoved) => {
         deletion.state = isRemoved ? 'removed' : 'waiting'; // The next session tries again.
-        this.report();
+        this.#report();
       });
     }
   }

@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { isErrno } from '../../agent/files.ts';
 import { unreachable } from '../../src/lib/assert.ts';
+import { isErrno } from '../../src/lib/errors.ts';
 import { bytes, entriesBelow, isRoot, overwrite } from './rig.ts';
 
 /** One character for each byte. `a.b` and `a b` sort between `a` and `a/b`. */

@@ -20,7 +20,7 @@ const calls = {
   hook(assignmentId: string, command: string[]) {
     const actions = [{ command, timeoutSeconds: 600 }];
     const run = { id: 'run-1', hook: 'afterDeploy' as const, revision: 1, actions };
-    agent.hooks.onRun({ type: 'hook.run', service: assignmentId, assignmentId, run });
+    agent.session.handlers.dispatch({ type: 'hook.run', service: assignmentId, assignmentId, run });
   },
   async exec(assignmentId: string, argv: string[]) {
     const { assigned, ports, runtime } = present(agent.supervisor.liveOf(assignmentId), 'the replica runs');

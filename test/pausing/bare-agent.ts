@@ -12,7 +12,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 const lease = { overMs: 3_600_000, killMs: 3_600_000 };
 const timing = { aliveMs: 100, leaveMs: 0, stoppingPollMs: 20, lease };
 
-export interface BareAgent extends Components, Pick<Components['modules'], 'hooks' | 'pausing'> {
+export interface BareAgent extends Components, Pick<Components['modules'], 'pausing'> {
   readonly leaseFile: string;
   /** Creates the volumes that are missing. */
   assign(set: readonly Assigned[]): Promise<void>;
@@ -39,7 +39,6 @@ export async function startBareAgent(dataDir: string): Promise<BareAgent> {
   const directories = new VolumeDirectories(dataDir);
   return {
     ...agent,
-    hooks,
     pausing,
     leaseFile: granted.file,
     async assign(set) {

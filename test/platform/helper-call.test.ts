@@ -54,9 +54,9 @@ test('a request with secrets fails if the engine does not respond in time', asyn
   const opening = join(directory, 'opening');
   writeFileSync(opening, JSON.stringify({ credentials: opening, used: { versions: {}, env: {} } }));
   const call = { socket, opening, path: '/containers/create', timeoutMs: 50 };
-  await expect(callWithSecrets({ ...call, kind: 'create', body: { Env: [] }, files: [] })).rejects.toThrow(
-    'has not answered for 0.05 s',
-  );
+  await expect(
+    callWithSecrets({ ...call, kind: 'create', body: { Image: 'app', Env: [], Labels: {} }, files: [] }),
+  ).rejects.toThrow('has not answered for 0.05 s');
 });
 
 test('a large stream passes from one helper into another', async () => {

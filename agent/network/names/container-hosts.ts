@@ -4,8 +4,8 @@
 // C2. The user of a rootless engine can replace that file, so it must belong to that user.
 
 import * as fs from 'node:fs';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
-import { isErrno } from '../../files.ts';
 import { agentLimits } from '../../limits.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { listContainers } from '../../runtimes/containers/container-list.ts';

@@ -6,7 +6,7 @@
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
-import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
+import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { closeBridges, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
@@ -122,13 +122,8 @@ export class AppNetworks {
     }
   }
 
-  async #find(name: string): Promise<Network | undefined> {
-    try {
-      return await this.#engine.ask<Network>({ path: `/networks/${name}` });
-    } catch (error) {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
-    }
+  #find(name: string): Promise<Network | undefined> {
+    return this.#engine.ask<Network>({ path: `/networks/${name}` }).catch(ignoreMissing);
   }
 
   /** The name of an interface has at most 15 characters. */

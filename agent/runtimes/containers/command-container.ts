@@ -27,9 +27,10 @@ interface Command {
 /** Runs a created container, with its output in `logFile`. One that `signal` aborts has failed. */
 export async function runCommandContainer(
   engine: Engine,
-  { container, logFile, onStarted }: Command,
+  command: Command,
   signal: AbortSignal,
 ): Promise<Answer> {
+  const { container, onStarted } = command;
   const end = (): void => {
     const path = `/containers/${container}/stop?t=${graceSeconds}`;
     void engine.ask({ method: 'POST', path }).catch(() => {}); // It has already exited.
@@ -41,7 +42,7 @@ export async function runCommandContainer(
     onStarted();
     if (signal.aborted) end(); // An engine does not stop a container that it still starts.
     const ended = exitCodeOf(engine, container, slowPollMs);
-    const output = await copyOutput(engine, { container, logFile, ended });
+    const output = await copyOutput(engine, command, ended);
     const code = await exitCodeOf(engine, container, pollMs);
     if (signal.aborted) return { ...failed('was ended'), output };
     return { hasPassed: code === 0, words: `exited with code ${code}`, output };
@@ -53,11 +54,8 @@ export async function runCommandContainer(
 /** Returns the tail of the output. */
 async function copyOutput(
   engine: Engine,
-  {
-    container,
-    logFile,
-    ended,
-  }: { readonly container: string; readonly logFile: string; readonly ended: Promise<unknown> },
+  { container, logFile }: Command,
+  ended: Promise<unknown>,
 ): Promise<string> {
   const path = `/containers/${container}/logs?stdout=1&stderr=1`;
   let last: Buffer = Buffer.alloc(0);

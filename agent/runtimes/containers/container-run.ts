@@ -60,3 +60,6 @@ export function writeImageUse(path: string, use: ImageUse): void {
 
 /** Undefined if the file is missing, or was torn by a power cut. */
 const readJson = (path: string): unknown => parseJson(readOr(path));
+
+/** Counts the machine's OOM kills since boot, or 0 if the kernel does not. Not every engine reports them: Podman on cgroup v1 does not. */
+export const memoryKills = (): number => Number(/^oom_kill (\d+)$/m.exec(readOr('/proc/vmstat'))?.[1] ?? 0);

@@ -15,13 +15,12 @@
 import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
 import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { isErrno } from '../../files.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { createDirectory } from '../../mounts/directories.ts';
 import { withVolumePaths } from '../../volumes/paths.ts';
@@ -121,7 +120,7 @@ export class ContainerRuntime implements Runtime {
     onProgress = (): void => {},
   ): Promise<string | undefined> {
     const note = (text: string): void =>
-      fs.appendFileSync(this.#logFileOf(assigned), `[orion] ${text}\n`, { mode: 0o600 });
+      fs.appendFileSync(this.#options.logFileOf(assigned.assignmentId), `[orion] ${text}\n`, { mode: 0o600 });
     try {
       return await this.#images.obtain({ assigned, isWanted, note, onProgress }, this.imageOf(assigned));
     } catch (error) {
@@ -416,7 +415,7 @@ export class ContainerRuntime implements Runtime {
         container,
         logPath: run.logPath,
         hasTerminal: hasTerminal(workload),
-        logFile: this.#logFileOf(assigned),
+        logFile: this.#options.logFileOf(assignmentId),
         positionFile: this.#containers.positionFileOf(assignmentId),
       }),
       isMemoryLimited: workload.resources.limits?.memory !== undefined,
@@ -446,10 +445,6 @@ export class ContainerRuntime implements Runtime {
     return (
       this.#live.get(assignmentId)?.container ?? readRun(this.#options.runFileOf(assignmentId))?.container
     );
-  }
-
-  #logFileOf({ assignmentId }: Assigned): string {
-    return this.#options.logFileOf(assignmentId);
   }
 }
 

@@ -28,6 +28,7 @@ import { hasOwnNetwork, innerPorts, needsGateway } from './container-network.ts'
 import {
   type ContainerRun,
   type ImageUse,
+  memoryKills,
   type NamespaceOwner,
   readImageUse,
   writeImageUse,
@@ -40,7 +41,6 @@ import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
 import type { Images } from './images.ts';
 import type { ContainerState } from './live-container.ts';
 import { LogPositionFile } from './log-position.ts';
-import { memoryKills } from './memory-kills.ts';
 import { callWithSecrets } from './secret-call.ts';
 
 /** C4: higher than any Linux pid. */

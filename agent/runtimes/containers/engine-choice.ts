@@ -7,12 +7,12 @@
 
 import * as fs from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { podmanSocket } from '../../../src/platform/engine/engine-socket.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
 import { engineRecordSchema } from '../../../src/protocol/agent/agent-directory.ts';
-import { isErrno, readWhole, writeWhole } from '../../files.ts';
+import { readWhole, writeWhole } from '../../files.ts';
 import { listContainers } from './container-list.ts';
 
 /** How long an engine or systemd may take to respond, in milliseconds. */

@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { join, posix } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
-import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
+import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { keptVolumesSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { makeDirectory, readWhole, writeWhole } from '../../files.ts';
@@ -87,13 +87,8 @@ export class ImageVolumes {
   }
 
   async #exists(name: string): Promise<boolean> {
-    try {
-      await this.#engine.ask({ path: `/volumes/${encodeURIComponent(name)}` });
-      return true;
-    } catch (error) {
-      if (isStatus(error, 404)) return false;
-      throw error;
-    }
+    const asked = this.#engine.ask({ path: `/volumes/${encodeURIComponent(name)}` });
+    return (await asked.then(() => true, ignoreMissing)) ?? false;
   }
 
   #record(replica: string, names: VolumeNames): void {

@@ -10,7 +10,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import { engineNameOf, type StoredImage } from '../../../src/model/services/stored-image.ts';
-import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
+import { type Engine, EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import {
   exactReference,
   haveSameRepository,
@@ -89,12 +89,9 @@ export class Images {
     image: string,
   ): Promise<{ readonly reference: string; readonly facts: ImageFacts } | undefined> {
     for (const reference of referencesOf(image, await this.#engine.isPodman())) {
-      try {
-        const path = `/images/${encodeURIComponent(reference)}/json`;
-        return { reference, facts: await this.#engine.ask<ImageFacts>({ path }) };
-      } catch (error) {
-        if (!isStatus(error, 404)) throw error;
-      }
+      const path = `/images/${encodeURIComponent(reference)}/json`;
+      const facts = await this.#engine.ask<ImageFacts>({ path }).catch(ignoreMissing);
+      if (facts !== undefined) return { reference, facts };
     }
     return undefined;
   }

@@ -3,15 +3,14 @@
 // The engine's wait endpoint is not used, because Podman 4.3 spends a thirtieth of a core on each container that is waited for.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { isErrno } from '../../files.ts';
 import { agentLimits } from '../../limits.ts';
 import { isAlive } from '../process/process-table.ts';
 import type { Handle } from '../runtime.ts';
-import { type ContainerEnd, type ContainerRun, writeRun } from './container-run.ts';
+import { type ContainerEnd, type ContainerRun, memoryKills, writeRun } from './container-run.ts';
 import type { LogCopy } from './log-copy.ts';
-import { memoryKills } from './memory-kills.ts';
 
 /** Interval for polling the process. */
 const pollMs = 50;
@@ -52,6 +51,10 @@ export interface LiveOptions {
 }
 
 export class LiveContainer {
+  readonly container: string;
+  readonly assigned: Assigned;
+  readonly run: ContainerRun;
+  readonly handle: Handle;
   readonly #options: LiveOptions;
   /** Resolves when its exit status and all its output are known, or cannot be found out. */
   readonly over: Promise<void>;
@@ -64,26 +67,14 @@ export class LiveContainer {
   #memoryKills: number;
 
   constructor(options: LiveOptions) {
+    this.container = options.container;
+    this.assigned = options.assigned;
+    this.run = options.run;
+    this.handle = options.handle;
     this.#options = options;
     this.#memoryKills = options.run.memoryKills ?? 0;
     options.logs.follow();
     this.over = this.#watch();
-  }
-
-  get container(): string {
-    return this.#options.container;
-  }
-
-  get assigned(): Assigned {
-    return this.#options.assigned;
-  }
-
-  get run(): ContainerRun {
-    return this.#options.run;
-  }
-
-  get handle(): Handle {
-    return this.#options.handle;
   }
 
   get isOver(): boolean {

@@ -4,6 +4,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Workload } from '../../../src/model/objects.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
@@ -296,9 +297,7 @@ export class ProcessRuntime implements Runtime {
     const killed = this.#killed.get(assignmentId) ?? [];
     const deadline = performance.now() + timeoutMs;
     const isEnding = (): boolean => (relay !== undefined && isAlive(relay)) || !killed.every(isReaped);
-    while (isEnding() && performance.now() < deadline) {
-      await new Promise((settle) => setTimeout(settle, flushPollMs));
-    }
+    while (isEnding() && performance.now() < deadline) await sleep(flushPollMs);
     this.#killed.delete(assignmentId);
   }
 

@@ -2,24 +2,24 @@
 // killed with the replica.
 
 import { spawn, type ChildProcess } from 'node:child_process';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { signalLiveGroup } from '../../../src/platform/process/signals.ts';
-import { isErrno } from '../../files.ts';
 import type { BesideEnd } from '../runtime.ts';
 
 export const outputBytesMax = 2_048;
 /** Timeout for the program's last output, since a leftover process may keep the pipe open for ever. */
 const outputMs = 100;
 
+export interface ProgramOptions {
+  readonly argv: readonly string[];
+  readonly cwd: string;
+  readonly environment: Readonly<Record<string, string>>;
+}
+
 export function runProgram(
-  options: {
-    readonly argv: readonly string[];
-    readonly cwd: string;
-    readonly environment: Readonly<Record<string, string>>;
-  },
+  { argv, cwd, environment }: ProgramOptions,
   onEnd: (end: BesideEnd) => void,
 ): () => void {
-  const { argv, cwd, environment } = options;
   const [program = '', ...args] = argv;
   let isOver = false;
   let written = Buffer.alloc(0);

@@ -8,6 +8,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { signalLiveGroup } from '../../../src/platform/process/signals.ts';
 import type { BesideEnd } from '../runtime.ts';
+import type { ProgramOptions } from './program.ts';
 
 /**
  * Each input line starts one run, and each output line is an exit code. The arguments are the directory, the program and its
@@ -20,12 +21,9 @@ case $(cd "$0" && command -v "$1") in
 *) while read -r _; do (cd "$0" && exec "$@" </dev/null 3>&-); echo $? >&3; done ;;
 esac`;
 
-export interface RepeatedProgramOptions {
-  readonly argv: readonly string[];
+export interface RepeatedProgramOptions extends ProgramOptions {
   /** The prefix of the shell's command (secrets/opening.ts). May be empty. */
   readonly opening: readonly string[];
-  readonly cwd: string;
-  readonly environment: Readonly<Record<string, string>>;
 }
 
 export class RepeatedProgram {

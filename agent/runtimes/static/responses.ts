@@ -7,7 +7,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { extname } from 'node:path';
 import type { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { isErrno } from '../../files.ts';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { acceptedIn, compressorFor, isCompressible } from './encodings.ts';
 import { EntityTags } from './entity-tags.ts';
 import { SiteFiles, type SiteFile } from './site-files.ts';

@@ -8,7 +8,7 @@ import { lookup } from 'mrmime';
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, open, realpath } from 'node:fs/promises';
 import { extname, join, sep } from 'node:path';
-import { isErrno } from '../../files.ts';
+import { isErrno } from '../../../src/lib/errors.ts';
 
 /** The caller closes it. */
 export interface SiteFile {

@@ -5,7 +5,7 @@
 
 import * as fs from 'node:fs';
 import { assert, present, unreachable } from '../../../src/lib/assert.ts';
-import { isErrno } from '../../files.ts';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { writeAttributes } from './attributes.ts';
 import { zeroBlock } from './blocks.ts';
 import { type Change, spaceOf } from './changes.ts';

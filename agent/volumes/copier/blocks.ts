@@ -5,7 +5,7 @@
 
 import { createCipheriv, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { isErrno } from '../../files.ts';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { copierLimits } from './limits.ts';
 
 const { blockBytes } = copierLimits;

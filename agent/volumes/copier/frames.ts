@@ -3,8 +3,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
-import { messageOf } from '../../../src/lib/errors.ts';
-import { isErrno } from '../../files.ts';
+import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { noBytes } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import { Damage, type Work } from './work.ts';

@@ -12,7 +12,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { isErrno } from '../../files.ts';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { applyPass, claiming } from './applier.ts';
 import { blockCountOf, hashAt, Hasher, zeroBlock, zeroHash } from './blocks.ts';
 import { hasReflinks } from './capture-methods.ts';

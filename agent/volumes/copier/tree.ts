@@ -7,8 +7,7 @@
 //     that is renamed and renamed back would otherwise leave wrong content under a stamp that is still valid.
 
 import * as fs from 'node:fs';
-import { OrionError } from '../../../src/lib/errors.ts';
-import { isErrno } from '../../files.ts';
+import { isErrno, OrionError } from '../../../src/lib/errors.ts';
 import { type Entry, isBelow, noBytes, parentOf, separator, shown } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import type { Work } from './work.ts';

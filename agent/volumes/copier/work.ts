@@ -3,10 +3,9 @@
 // The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool. So each loop calls `yield`.
 
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { OrionError } from '../../../src/lib/errors.ts';
+import { isErrno, OrionError } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
-import { isErrno } from '../../files.ts';
 import { copierLimits } from './limits.ts';
 
 export interface CopyOptions {

@@ -5,10 +5,10 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
-import { isErrno } from '../../files.ts';
 import { volumesDirectoryOf } from '../paths.ts';
 
 export type ImportSource = Extract<DataSource, { kind: 'path' | 'docker' }>;

@@ -15,17 +15,17 @@ import { collapseNotices } from '../history/collapses.ts';
 import type { ExtensionState } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
-interface StateOptions extends Pick<ModuleHost, 'desired' | 'assigned'> {
-  /** Whether the peer of the last session records places. */
-  readonly recordsPlaces: () => boolean;
-}
+/** Whether the peer of the last session records places. Faults, notices and causes came with the same release. */
+export const recordsPlaces = ({ session }: ModuleHost): boolean => session.capabilities.has('level4');
 
 /** `work` has the states of the tasks and of the extensions. */
 export function buildNodeState(
   parts: VolumeParts,
   work: readonly ExtensionState[],
-  { desired, assigned, recordsPlaces }: StateOptions,
+  host: ModuleHost,
 ): VolumeState {
+  const { desired, assigned } = host;
+  const isKnown = recordsPlaces(host);
   const { place, layout, directories, orders, ownership, faults } = parts;
   const { state: copier, problem } = parts.copier;
   const { missing, warnings } = ownership.state();
@@ -39,20 +39,17 @@ export function buildNodeState(
   const faulty = faults.state();
   const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
-  const listed = directories
-    .list()
-    .filter(({ uid }) => recordsPlaces() || faulty.every((one) => one.uid !== uid));
+  const listed = directories.list().filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
   const kept = layout.kept();
   const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
   states.push({
     warnings: notices.filter(({ kind }) => kind !== 'repair').map(({ uid, message }) => ({ uid, message })),
   });
-  const isKnown = recordsPlaces(); // Notices and causes came with the same release.
   return {
     ...(copier?.port !== undefined && { port: copier.port }),
     directories: listed.map((directory) => describeDirectory(parts, directory, isKnown)),
     missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
-    ...(recordsPlaces() && { places: [place.report()], faults: faulty }),
+    ...(isKnown && { places: [place.report()], faults: faulty }),
     copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
     kept: kept.map(({ name, uid, id, reason, cause, time, path }) => ({
       name,
@@ -74,11 +71,11 @@ export function buildNodeState(
 function describeDirectory(
   { ownership, faults, copier, sizes }: VolumeParts,
   { name, uid, epoch, isNew }: VolumeMarker & VolumeId,
-  recordsPlaces: boolean,
+  isKnown: boolean,
 ): VolumeState['directories'][number] {
   const stats = copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
   const volume = { name, uid, epoch };
-  const hasLineage = recordsPlaces && ownership.groupOf(uid) !== undefined;
+  const hasLineage = isKnown && ownership.groupOf(uid) !== undefined;
   return {
     ...stats,
     ...sizes.of(uid),

@@ -2,7 +2,8 @@
 //
 // C1. Every event leads to one review, which derives all work and the report from the orders and the disk.
 // C2. Copies and promotions go on from saved orders. Tasks wait for a leader's, since theirs may have ended.
-// C3 and C4 are about the starts of replicas (start-conditions.ts).
+// C3. Nothing starts on a volume that the orders call outdated, or whose workloads a move, restore or import has stopped.
+// C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
 // C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
 // C6. The files decide over the orders: a volume with a fault neither runs nor is copied (places/faults.ts).
 
@@ -14,6 +15,7 @@ import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, Witness } from '../../../src/protocol/agent/volume-orders.ts';
+import type { Lifecycle } from '../../lifecycle.ts';
 import type { ModuleHost } from '../../module.ts';
 import { clockReading } from '../clocks.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
@@ -27,7 +29,7 @@ import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts'
 import { CopierClient } from './copier-client.ts';
 import { configureCopier } from './copier-settings.ts';
 import type { VolumeExtension, VolumeHost } from './extension.ts';
-import { buildNodeState } from './node-state.ts';
+import { buildNodeState, recordsPlaces } from './node-state.ts';
 import { type TaskContext, tasksOf } from './ordered-tasks.ts';
 import { Ownership } from './ownership.ts';
 import type { VolumeParts } from './parts.ts';
@@ -36,7 +38,6 @@ import { Reporter } from './reporter.ts';
 import { SavedOrders } from './saved-orders.ts';
 import { Sizes } from './sizes.ts';
 import { abandonedStagings } from './staging.ts';
-import { startBlocker, startError } from './start-conditions.ts';
 import { Tasks } from './tasks.ts';
 
 const retryMs = 1_000;
@@ -44,15 +45,13 @@ const retryMs = 1_000;
 interface ReconcilerOptions extends ModuleHost {
   readonly pausing: Pausing;
   readonly members: () => Members | undefined;
-  /** Whether the peer of the last session records places. */
-  readonly recordsPlaces: () => boolean;
   /** Whether a program runs on the volume of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
   /** The place may have become usable. */
   readonly onPlace: () => void;
 }
 
-export class VolumeReconciler implements VolumeHost {
+export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly place: Place;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
@@ -86,7 +85,7 @@ export class VolumeReconciler implements VolumeHost {
       name: defaultPlace,
       root: volumesDirectoryOf(directory),
       agentDirectory: directory,
-      awaitsOrders: () => this.#phase === 'running' && this.#source === 'disk' && options.recordsPlaces(),
+      awaitsOrders: () => this.#phase === 'running' && this.#source === 'disk' && recordsPlaces(options),
     }));
     this.layout = new VolumeLayout(directory, place);
     this.directories = new VolumeDirectories(directory, place);
@@ -160,7 +159,6 @@ export class VolumeReconciler implements VolumeHost {
     this.#extensions.push(extension);
   }
 
-  /** The caller starts it after the supervisor has adopted its replicas. */
   start(): void {
     this.#phase = 'running';
     this.#review();
@@ -248,16 +246,31 @@ export class VolumeReconciler implements VolumeHost {
     return [this.place.root, ...this.#faults.inspector.mountsOf(volumes)];
   }
 
+  /** Returns what a replica with this claim must wait for, if anything (C3, C4, C6). */
   startBlocker(claim: VolumeEpoch): string | undefined {
-    return startBlocker(this.#parts, claim, {
-      hasSentOrders: this.#source === 'session',
-      mayGetOrders: performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs,
-      recordsPlaces: this.#options.recordsPlaces(),
-    });
+    const { name, uid, epoch } = claim;
+    const ownership = this.#ownership;
+    if (this.startError(claim) !== undefined) return undefined;
+    const group = ownership.groupOf(uid);
+    const awaited = group && this.#faults.startBlocker(group, claim);
+    if (awaited !== undefined) return awaited;
+    const volume = group?.volumes.find((one) => one.uid === uid && one.epoch === epoch);
+    if (volume !== undefined && ownership.isComing(volume)) return `the data of its volume ${name}`;
+    if (volume?.operation !== undefined && volume.operation.step !== 'preparing')
+      return `the ${volume.operation.kind} of its volume ${name}`;
+    const mayGetOrders = performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs;
+    // The first orders of a session may name a copy that is ahead.
+    const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces(this.#options));
+    const isInDoubt = ownership.has(claim)
+      ? ownership.isHandedOver(name) || (needsOrders && this.#source !== 'session')
+      : volume === undefined && mayGetOrders;
+    return isInDoubt ? `the leader to confirm that its volume ${name} is on this node` : undefined;
   }
 
-  startError(claim: VolumeEpoch): string | undefined {
-    return startError(this.#ownership, claim);
+  /** Returns why a replica with this claim must not start, if so (C3). */
+  startError({ name, uid, epoch }: VolumeEpoch): string | undefined {
+    const isOutdated = (this.#ownership.ordered(uid)?.epoch ?? epoch) > epoch;
+    return isOutdated ? `the volume ${name} has newer data than this replica was assigned` : undefined;
   }
 
   /** Makes a last copy at a shutdown, after the services have ended. It needs no leader, and never rejects. */

@@ -2,7 +2,7 @@
 // `orion exec` programs, those of their hooks, and all descendants.
 
 import * as fs from 'node:fs';
-import { isErrno } from '../../files.ts';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { hookVariable } from '../../hooks/left-programs.ts';
 import {
   agentVariable,

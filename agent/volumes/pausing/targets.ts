@@ -5,8 +5,9 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { isErrno } from '../../../src/lib/errors.ts';
 import { namesIn } from '../../../src/platform/fs/directories.ts';
-import { isErrno, isWritable } from '../../files.ts';
+import { isWritable } from '../../files.ts';
 import type { Freezer } from '../../runtimes/process/cgroups.ts';
 import { readOr, readStat } from '../../runtimes/process/process-table.ts';
 import { foreignProcess } from './processes.ts';

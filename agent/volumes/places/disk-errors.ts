@@ -1,8 +1,8 @@
 // Finds out whether a disk fails, without writing to it.
 
 import * as fs from 'node:fs';
-import { messageOf } from '../../../src/lib/errors.ts';
-import { isErrno, writeWhole } from '../../files.ts';
+import { isErrno, messageOf } from '../../../src/lib/errors.ts';
+import { writeWhole } from '../../files.ts';
 
 /** File systems report damage with codes that Node has no name for, so this lists the errors that have other causes. */
 export const isDiskError = (error: unknown): boolean =>

@@ -207,3 +207,8 @@ export function messageIn(reply: string): string {
 
 export const isStatus = (error: unknown, ...statuses: readonly number[]): boolean =>
   error instanceof EngineError && statuses.includes(error.status);
+
+/** For `catch`: an object that the engine does not have is undefined. */
+export function ignoreMissing(error: unknown): undefined {
+  if (!isStatus(error, 404)) throw error;
+}

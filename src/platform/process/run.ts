@@ -12,7 +12,7 @@ import { once } from 'node:events';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { assert } from '../../lib/assert.ts';
-import { messageOf } from '../../lib/errors.ts';
+import { isErrno, messageOf } from '../../lib/errors.ts';
 
 /** The program, and then its arguments. */
 type Command = readonly string[];
@@ -153,8 +153,8 @@ export function tryRunSync(command: Command, options: SyncOptions): Outcome {
   if (status === null && signal === null)
     return { stdout: '', stderr: '', error: startError(command, error) };
   let failure = classifyExit(status, signal);
-  if (hasCode(error, 'ETIMEDOUT')) failure = { kind: 'timedOut' };
-  if (hasCode(error, 'ENOBUFS')) failure = { kind: 'overflowed' };
+  if (isErrno(error, 'ETIMEDOUT')) failure = { kind: 'timedOut' };
+  if (isErrno(error, 'ENOBUFS')) failure = { kind: 'overflowed' };
   return { stdout, stderr, error: failure && new RunError(command, options, failure, stderr) };
 }
 
@@ -294,11 +294,8 @@ function classifyExit(status: number | null, signal: NodeJS.Signals | null): Fai
   return status === 0 ? undefined : { kind: 'exited', status };
 }
 
-const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof Error && 'code' in error && error.code === code;
-
 const startError = (command: Command, cause: unknown): RunError =>
-  new RunError(command, {}, { kind: hasCode(cause, 'ENOENT') ? 'missing' : 'unstartable', cause });
+  new RunError(command, {}, { kind: isErrno(cause, 'ENOENT') ? 'missing' : 'unstartable', cause });
 
 function describe(program: string, options: Partial<RunOptions>, failure: Failure): string {
   switch (failure.kind) {

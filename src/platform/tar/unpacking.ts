@@ -15,6 +15,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { isErrno } from '../../lib/errors.ts';
 import { type ArchiveLimits, EntryFilter } from './entry-filter.ts';
 import { type ReadEntry, refused } from './next-entry.ts';
 import { Turns } from './turns.ts';
@@ -84,7 +85,7 @@ export class Unpacking {
     try {
       return create(file);
     } catch (error) {
-      if (!hasCode(error, 'EEXIST')) throw error;
+      if (!isErrno(error, 'EEXIST')) throw error;
     }
     if (lstatSync(file).isDirectory()) throw refused(path, 'a directory of that name exists');
     unlinkSync(file);
@@ -104,12 +105,9 @@ export class Unpacking {
     try {
       mkdirSync(file, mode);
     } catch (error) {
-      if (!hasCode(error, 'EEXIST')) throw error;
+      if (!isErrno(error, 'EEXIST')) throw error;
       if (!lstatSync(file).isDirectory()) throw refused(path, 'it exists and is not a directory');
     }
     this.#directories.add(path);
   }
 }
-
-const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof Error && 'code' in error && error.code === code;
