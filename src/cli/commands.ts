@@ -660,26 +660,9 @@ export const commands: readonly CommandEntry[] = [
 ];
 
 /** The command that `args` begin with, the longest path first; undefined when there is none. */
-export function findCommand(args: readonly string[]): CommandEntry | undefined {
+export function findCommand(args: readonly string[], table = commands): CommandEntry | undefined {
   const typed = (count: number): string => args.slice(0, count).join(' ');
-  return [3, 2, 1].flatMap((count) => commands.find(({ path }) => path === typed(count)) ?? [])[0];
-}
-
-/**
- * Finds the command even if options precede or interrupt its path, as in `--yes cluster remove pi-3`. Also
- * returns the remaining words.
- */
-export function findMisplaced(
-  args: readonly string[],
-): { readonly entry: CommandEntry; readonly words: readonly string[] } | undefined {
-  const plain = [...args.keys()].filter((i) => args[i]?.startsWith('-') === false);
-  for (const start of plain.keys()) {
-    const entry = findCommand(plain.slice(start).map((i) => args[i] ?? ''));
-    if (entry === undefined) continue;
-    const path = new Set(plain.slice(start, start + entry.path.split(' ').length));
-    return { entry, words: args.filter((_, i) => !path.has(i)) };
-  }
-  return undefined;
+  return [3, 2, 1].flatMap((count) => table.find(({ path }) => path === typed(count)) ?? [])[0];
 }
 
 /** The commands that begin with `word` and another one, as `cluster …`. */

@@ -5,16 +5,16 @@ import { messageOf } from '../lib/errors.ts';
 import { version } from '../model/version.ts';
 import { didYouMean } from '../views/nearest.ts';
 import { fullHelp } from './built-help.ts';
-import { commands, commandsOf, type CommandEntry, findCommand, findMisplaced } from './commands.ts';
+import { commands, commandsOf, type CommandEntry, findCommand } from './commands.ts';
 import type { Context } from './context.ts';
 import { exitOk, exitUsage } from './exit.ts';
 import { firstHelp } from './first-help.ts';
 
-/** Like help, this command reads the table of commands, so it is not in it. */
-const completion: CommandEntry = {
-  path: '__complete',
-  load: async () => (await import('./complete.ts')).CompleteCommand,
-};
+/** Like help, `__complete` reads the table of commands, so it is not in it. */
+const runnable: readonly CommandEntry[] = [
+  ...commands,
+  { path: '__complete', load: async () => (await import('./complete.ts')).CompleteCommand },
+];
 
 /** Runs `args` (without node and the file) and resolves with the exit code. Never rejects. */
 export async function run(args: readonly string[], context: Context): Promise<number> {
@@ -23,7 +23,7 @@ export async function run(args: readonly string[], context: Context): Promise<nu
   if (isVersion(first)) return print(context, `${version}\n`);
   if (isHelp(first) && args.length <= 1) return print(context, await fullHelp());
   if (first === 'help') return run([...args.slice(1), '--help'], context);
-  const entry = first === completion.path ? completion : findCommand(args);
+  const entry = findCommand(args, runnable);
   if (entry !== undefined) return runCommand(entry, args, context);
   const group = commandsOf(first);
   const isOption = second?.startsWith('-') === true && !isHelp(second);
@@ -63,6 +63,24 @@ async function runCommand(entry: CommandEntry, args: readonly string[], context:
     return refuse(context, usageError(cli, { words, message: readable(messageOf(error)).trim() }));
   }
   return cli.run(parsed, context);
+}
+
+/**
+ * Finds the command even if options precede or interrupt its path, as in `--yes cluster remove pi-3`. Also
+ * returns the remaining words.
+ */
+function findMisplaced(
+  args: readonly string[],
+): { readonly entry: CommandEntry; readonly words: readonly string[] } | undefined {
+  const plain = [...args.keys()].filter((i) => args[i]?.startsWith('-') === false);
+  for (const start of plain.keys()) {
+    const rest = plain.slice(start).map((i) => args[i] ?? '');
+    const entry = findCommand(rest, runnable);
+    if (entry === undefined) continue;
+    const path = new Set(plain.slice(start, start + entry.path.split(' ').length));
+    return { entry, words: args.filter((_, i) => !path.has(i)) };
+  }
+  return undefined;
 }
 
 /**

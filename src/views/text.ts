@@ -70,13 +70,14 @@ export function untilText(timestamp: string, nowMs: number): string {
   return timeMs <= nowMs ? 'now' : `in ${ageOf(new Date(nowMs).toISOString(), timeMs)}`;
 }
 
-/** Formats a duration with at most two units: `1.5s`, `5m`, `1m30s`, `24h`. Empty if there is none. */
+/** Formats a duration, such as `0.4s`, `3m12s` or `2h5m`. Empty if there is none. */
 export function formatDuration(seconds: number | undefined): string {
   if (seconds === undefined) return '';
   if (seconds < 60) return `${Number(seconds.toFixed(1))}s`;
-  const [count, large, small] =
-    seconds < 3_600 ? [Math.floor(seconds), 'm', 's'] : [Math.floor(seconds / 60), 'h', 'm'];
-  return `${Math.floor(count / 60)}${large}${count % 60 === 0 ? '' : `${count % 60}${small}`}`;
+  const minutes = Math.floor(seconds / 60);
+  return minutes < 60
+    ? `${minutes}m${Math.floor(seconds % 60)}s`
+    : `${Math.floor(minutes / 60)}h${minutes % 60}m`;
 }
 
 /** Formats a size with a binary unit and at most one decimal: `512B`, `1.5Ki`, `3.9Gi`. */

@@ -79,6 +79,7 @@ test.each([
     'Options follow the command: orion get --peers http://pi-1:6060 svc\n',
   ],
   [['cluster', '--yes', 'remove', 'pi-3'], 'Options follow the command: orion cluster remove --yes pi-3\n'],
+  [['--', '__complete', 'get'], 'Options follow the command: orion __complete -- get\n'],
   [['get', 'svc', '--frobnicate'], 'error: unknown option --frobnicate\n'],
   [['get', 'svc', '-wo'], 'error: -o needs a value\n'],
   [['logs', 'hello', '--tail', '-5'], 'error: --tail needs a value\n'],

@@ -79,7 +79,7 @@ test('what is cut has ASCII dots at its end, and fits: a locale may say nothing 
   expect(clipped('日本語', 5)).toBe('日...');
 });
 
-test('a duration has at most two units, and omits a second one that is zero', () => {
+test('a duration of a minute or more has two units', () => {
   const texts = [undefined, 1.54, 60, 90.7, 3_600, 5_430, 86_400].map(formatDuration);
-  expect(texts).toEqual(['', '1.5s', '1m', '1m30s', '1h', '1h30m', '24h']);
+  expect(texts).toEqual(['', '1.5s', '1m0s', '1m30s', '1h0m', '1h30m', '24h0m']);
 });

@@ -22,7 +22,8 @@ test.each([
   ['# unknown=b\n# escape=`\nFROM a\nEXPOSE \\\n 86', 86],
   ['FROM a\nEXPOSE 87\nRUN python3 <<END\nfrom os import path\nEND', 87],
   ['FROM a\nONBUILD EXPOSE 1\nENV A="b P=1" P=88\nEXPOSE $P', 88],
-  ['FROM a\nEXPOSE 89\nRUM true', undefined],
+  ['FROM a\nEXPOSE 89\nRUM true', 89],
+  ['FROM a\nRUN echo $((1 << 2))\nEXPOSE 90', 90],
   ['FROM nginx:alpine', 80],
   ['FROM a\nCMD serve $PORT', 'PORT'],
 ])('the port of %j is %s', (Containerfile, port) => {

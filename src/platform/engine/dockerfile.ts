@@ -33,26 +33,32 @@ export const invalid = (place: string, problem: string): OrionError =>
 export const wordsOf = (text: string): readonly string[] =>
   text.match(/(?:\\.?|"(?:\\.|[^"\\])*"?|'[^']*'?|[^\s"'\\])+/g) ?? [];
 
-/** Throws INVALID. */
-export function parseDockerfile(file: string, content: string): ParsedDockerfile {
+/** Throws INVALID. With `isLenient`, it skips invalid instructions instead, so the result must never be built. */
+export function parseDockerfile(file: string, content: string, { isLenient = false } = {}): ParsedDockerfile {
   const lines = content.split(/\r?\n/);
   const escape = backtickDirective.test(content) ? '`' : '\\';
   const instructions: Instruction[] = [];
   const rest = lines.entries();
   let joined = '';
   let place = file;
+  const add = (): void => {
+    try {
+      instructions.push(parseInstruction(place, joined.trim(), () => rest.next().value?.[1]));
+    } catch (error) {
+      if (!isLenient) throw error;
+    }
+    joined = '';
+  };
   for (const [at, line] of rest) {
     if (/^\s*(#|$)/.test(line)) continue;
     if (joined === '') place = `${file}:${at + 1}`;
     const trimmed = line.trimEnd();
     joined += trimmed.endsWith(escape) ? trimmed.slice(0, -1) : trimmed;
-    if (trimmed.endsWith(escape)) continue;
-    instructions.push(parseInstruction(place, joined.trim(), () => rest.next().value?.[1]));
-    joined = '';
+    if (!trimmed.endsWith(escape)) add();
   }
-  if (joined !== '') instructions.push(parseInstruction(place, joined.trim(), () => undefined));
+  if (joined !== '') add();
   const unclear = instructions.find(({ text }) => text.includes('<<') && !isPlain(text));
-  if (unclear !== undefined && instructions.some(({ heredocs }) => heredocs.length > 0))
+  if (!isLenient && unclear !== undefined && instructions.some(({ heredocs }) => heredocs.length > 0))
     throw invalid(unclear.place, 'move this use of << into a heredoc');
   return { escape, instructions };
 }

@@ -2,7 +2,6 @@
 
 import { basename, join } from 'node:path';
 import { portOfImage } from '../../importing/image-ports.ts';
-import { isOrionError } from '../../lib/errors.ts';
 import { nameFrom } from '../../model/names.ts';
 import type { Job, Service } from '../../model/objects.ts';
 import { type Instruction, parseDockerfile, wordsOf } from '../../platform/engine/dockerfile.ts';
@@ -19,11 +18,12 @@ export const dockerfileIn = (directory: string): string | undefined =>
 /** `asProcess`: what the directory runs without its Dockerfile. Both have the same name, so that they are the same service. */
 export function dockerfileProgram(directory: string, file: string, asProcess: Program | undefined): Program {
   const text = textOf(join(directory, file));
+  const { instructions } = parseDockerfile(file, text, { isLenient: true }); // Its build reports the errors.
   return {
     name: asProcess?.name ?? nameFrom(basename(directory)),
     fields: { source: directory, dockerfile: file },
     description: `the image that its ${file} builds`,
-    port: exposedPort(readInstructions(file, text)) ?? (/\$\{?PORT\b/.test(text) ? 'PORT' : asProcess?.port),
+    port: exposedPort(instructions) ?? (/\$\{?PORT\b/.test(text) ? 'PORT' : asProcess?.port),
     notes: [],
   };
 }
@@ -75,16 +75,6 @@ function exposedPort(instructions: readonly Instruction[]): number | undefined {
 }
 
 const portOf = ({ port, inheritedPort }: Stage): number | undefined => port ?? inheritedPort;
-
-/** An invalid Dockerfile has none. Its build reports the error. */
-function readInstructions(file: string, text: string): readonly Instruction[] {
-  try {
-    return parseDockerfile(file, text).instructions;
-  } catch (error) {
-    if (isOrionError(error, 'INVALID')) return [];
-    throw error;
-  }
-}
 
 /** Enough for an image name. Variables that repeat each other would grow without bound. */
 const wordCharsMax = 512;

@@ -3,7 +3,6 @@
 import type { Alert, Incident } from '../../features/alerts/schema.ts';
 import { type BuiltInName, peerAlertNames } from '../../model/alerts/names.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
-import { formatDuration } from '../text.ts';
 
 type PeerProblem = ClusterView['alarms'][number];
 
@@ -42,9 +41,15 @@ export function ruleText({ spec }: Alert): string {
     above !== undefined && `> ${above}`,
     below !== undefined && `< ${below}`,
     (http ?? tcp) !== undefined && 'down',
-    job !== undefined && `no success of job/${job} in ${formatDuration(noSuccessSeconds)}`,
-    forSeconds > 0 && `for ${formatDuration(forSeconds)}`,
+    job !== undefined && `no success of job/${job} in ${formatExactly(noSuccessSeconds)}`,
+    forSeconds > 0 && `for ${formatExactly(forSeconds)}`,
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+/** Uses the largest unit that rounds nothing, since the text states a threshold. */
+function formatExactly(seconds: number): string {
+  if (seconds % 3_600 === 0) return `${seconds / 3_600}h`;
+  return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }

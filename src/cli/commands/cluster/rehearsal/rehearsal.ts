@@ -45,8 +45,9 @@ export async function dispensableLeader(client: OrionClient): Promise<string> {
 
 /** Rejects for an error status, and for a redirect, which says nothing about the service behind it. */
 export async function requestUrl(url: string): Promise<void> {
+  const { origin, pathname, search } = new URL(url); // Credentials in the URL are not sent.
   const { status } = await request(
-    { url, lookup, agent: 'shared' },
+    { url: origin + pathname + search, lookup, agent: 'shared' },
     {
       headers: { accept: '*/*', 'user-agent': 'orion' },
       signal: AbortSignal.timeout(urlTimeoutMs),
