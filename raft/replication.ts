@@ -117,11 +117,6 @@ export class Replication {
     return this.#impaired.counts(follower) ? this.matchOf(follower) : asIndex(0);
   }
 
-  /** Time of its last response (monotonic ms). */
-  lastHeardMsOf(follower: StoreId): number | undefined {
-    return this.#of(follower).lastHeardMs;
-  }
-
   /** It is fit, and needs no snapshot first. */
   couldLead(storeId: StoreId, sinceMs: number): boolean {
     return this.isFit(storeId, sinceMs) && this.#of(storeId).progress.kind !== 'snapshot';

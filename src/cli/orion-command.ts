@@ -166,25 +166,36 @@ export abstract class ClientCommand extends OrionCommand {
 export abstract class OutputCommand extends ClientCommand {
   output = outputOption();
 
-  /** The requested format. Throws `USAGE`, so call it before making changes. */
-  protected outputFormat(): OutputFormat {
+  protected override async prepare(): Promise<void> {
+    await super.prepare();
+    parseOutputFormat(this.output); // An invalid one must fail before any change.
+  }
+
+  protected get format(): OutputFormat {
     return parseOutputFormat(this.output);
   }
 
-  /** Prints `value` in `format`. */
-  protected async show<T>(format: OutputFormat, value: T, views: Views<T>): Promise<void> {
-    const text = await rendered(format, value, views, this.tableStyle(format));
-    if (format === 'table' || format === 'wide') this.noteSuggestions(text);
+  protected get showsTable(): boolean {
+    return this.format === 'table' || this.format === 'wide';
+  }
+
+  /** Prints `value` in the requested format. */
+  protected async show<T>(value: T, views: Views<T>): Promise<void> {
+    const text = await rendered(this.format, value, views, this.tableStyle(this.format));
+    if (this.showsTable) this.noteSuggestions(text);
     this.print(text);
+  }
+
+  /** Prints the result of a change. Its table has a line for each of `objects`, such as `node/pi-1 labelled`. */
+  protected showOutcome(value: unknown, objects: readonly string[], outcome: string): Promise<void> {
+    const table = (): string => objects.map((object) => `${object} ${outcome}\n`).join('');
+    return this.show(value, { table, names: () => objects });
   }
 
   /** Deletes an object and reports it with the verb `action`. */
   protected async deleteObject(kind: ObjectKind, name: string, action = 'deleted'): Promise<void> {
-    const format = this.outputFormat();
     await this.client().delete(collectionOf(kind), name);
-    const object = objectName(kind, name);
-    const views = { table: () => `${object} ${action}\n`, names: () => [object] };
-    await this.show(format, { kind, name, action }, views);
+    await this.showOutcome({ kind, name, action }, [objectName(kind, name)], action);
   }
 }
 

@@ -55,7 +55,7 @@ import type { SealSecret } from '../protocol/api/secrets.ts';
 import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
 import type { LeaderStats } from '../protocol/api/watch.ts';
 import { ArchiveClient, type ArchiveUpload } from './archives.ts';
-import { Connection, type ConnectionOptions, type Request } from './connection.ts';
+import { Connection, type ConnectionOptions } from './connection.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
 import type {
   DeleteOptions,
@@ -131,7 +131,7 @@ export class OrionClient {
 
   /** Applies the text of an orion.yaml. Its paths must be absolute on the nodes. */
   async apply(text: string, options: ApplyOptions): Promise<ApplyResponse> {
-    return this.#json({
+    return this.#connection.json({
       method: 'POST',
       path: `/api/apply${queryText({ dryRun: options.dryRun, prune: options.prune })}`,
       headers: { 'content-type': `application/${options.format}`, ...conditions(options) },
@@ -143,11 +143,11 @@ export class OrionClient {
   /** As {@link apply}, and stores secrets and settings in the same write. */
   async deploy(body: DeployBody, options: Omit<ApplyOptions, 'format'> = {}): Promise<ApplyResponse> {
     const path = `/api/deploy${queryText({ dryRun: options.dryRun, prune: options.prune })}`;
-    return this.#json({ method: 'POST', path, ...jsonBody(body, options), ...keyOf(options) });
+    return this.#write('POST', path, body, options);
   }
 
   async list<C extends Collection>(collection: C, options: ListOptions = {}): Promise<List<Collections[C]>> {
-    return this.#json({ method: 'GET', path: `/api/${collection}${queryText({ ...options })}` });
+    return this.#read(`/api/${collection}`, { ...options });
   }
 
   /** The whole list, fetched in pages that are all as of one resourceVersion. */
@@ -174,7 +174,7 @@ export class OrionClient {
     let page: List<Collections[C]> | undefined;
     do {
       const query = queryText({ ...options, continue: page?.continue, limit: pageItems });
-      page = await this.#json<List<Collections[C]>>({
+      page = await this.#connection.json<List<Collections[C]>>({
         method: 'GET',
         path: `/api/${collection}${query}`,
         onTry,
@@ -190,7 +190,7 @@ export class OrionClient {
     name: string,
     options: ReadOptions = {},
   ): Promise<Collections[C]> {
-    return this.#json({ method: 'GET', path: objectPath(collection, name) + queryText({ ...options }) });
+    return this.#read(objectPath(collection, name), { ...options });
   }
 
   /** Like {@link get}, but returns undefined while the object still has `resourceVersion`. */
@@ -215,29 +215,17 @@ export class OrionClient {
   }
 
   async putSetting(name: string, data: string, options: PutOptions = {}): Promise<Setting> {
-    const path = objectPath('settings', name);
-    return this.#json({ method: 'PUT', path, ...jsonBody({ data }, options), ...keyOf(options) });
+    return this.#write('PUT', objectPath('settings', name), { data }, options);
   }
 
   /** Starts an upgrade of all machines to uploaded releases, or undoes the last one. Throws CONFLICT or QUORUM_AT_RISK. */
   async upgrade(body: UpgradeBody, options: WriteOptions = {}): Promise<Upgrade> {
-    return this.#json({
-      method: 'POST',
-      path: '/api/upgrades',
-      answerMs: limits.upgradeRequestMs,
-      ...jsonBody(body, options),
-      ...keyOf(options),
-    });
+    return this.#write('POST', '/api/upgrades', body, options, limits.upgradeRequestMs);
   }
 
   /** Holds back the messages of an alert, which need not exist yet. Deleting the silence ends it early. */
   async silence(body: SilenceBody, options: WriteOptions = {}): Promise<Silence> {
-    return this.#json({
-      method: 'POST',
-      path: '/api/silences',
-      ...jsonBody(body, options),
-      ...keyOf(options),
-    });
+    return this.#write('POST', '/api/silences', body, options);
   }
 
   /** Sends a test message. Throws CONFLICT with the reason if the receiver does not accept it. */
@@ -248,9 +236,7 @@ export class OrionClient {
 
   /** Sets the shared address. Throws CONFLICT if it is in use, or if no node can hold it. */
   async setAddress(spec: AddressSpec, options: WriteOptions = {}): Promise<SharedAddress> {
-    const path = objectPath('addresses', addressName);
-    const answerMs = addressLimits.setMs;
-    return this.#json({ method: 'PUT', path, answerMs, ...jsonBody(spec, options), ...keyOf(options) });
+    return this.#write('PUT', objectPath('addresses', addressName), spec, options, addressLimits.setMs);
   }
 
   /** The value cannot be read back. Throws CONFLICT in an insecure cluster. */
@@ -264,14 +250,12 @@ export class OrionClient {
     const text = (): string => (typeof secret === 'string' ? secret : new TextDecoder().decode(secret));
     const body =
       this.#seal === undefined ? { data: text() } : { sealed: this.#seal(secretKey, name, secret) };
-    const path = objectPath('secrets', name);
-    return this.#json({ method: 'PUT', path, ...jsonBody(body, options), ...keyOf(options) });
+    return this.#write('PUT', objectPath('secrets', name), body, options);
   }
 
   /** Stores a certificate for route hosts and its private key, both PEM. Throws CONFLICT in an insecure cluster. */
   async putCertificate(name: string, files: CertificateBody, options: PutOptions = {}): Promise<Certificate> {
-    const path = objectPath('certificates', name);
-    return this.#json({ method: 'PUT', path, ...jsonBody(files, options), ...keyOf(options) });
+    return this.#write('PUT', objectPath('certificates', name), files, options);
   }
 
   /** Deletes the CAs for local names with their certificates. The cluster then creates new ones. */
@@ -285,7 +269,7 @@ export class OrionClient {
 
   /** The queues that have messages. */
   async queues(): Promise<readonly Queue[]> {
-    return (await this.#json<{ items: Queue[] }>({ method: 'GET', path: '/api/queues' })).items;
+    return (await this.#read<{ items: Queue[] }>('/api/queues')).items;
   }
 
   /** A queue needs no declaration: it exists while it has messages. */
@@ -304,102 +288,98 @@ export class OrionClient {
   }
 
   async scale(name: string, replicas: number, options: WriteOptions = {}): Promise<Service> {
-    return this.#postService(name, 'scale', { replicas }, options);
+    return this.#act('services', name, 'scale', { replicas }, options);
   }
 
   /** Starts a run of a job. `env` overrides variables of the job, and `args` follow its arguments. */
   async runJob(name: string, { env, args, input, ...options }: RunOptions = {}): Promise<Run> {
-    const path = `${objectPath('jobs', name)}/run`;
-    return this.#json({
-      method: 'POST',
-      path,
-      ...jsonBody({ env, args, input }, options),
-      ...keyOf(options),
-    });
+    return this.#write('POST', `${objectPath('jobs', name)}/run`, { env, args, input }, options);
   }
 
   /** Its state is `cancelled` once its processes have ended. Throws CONFLICT if it has succeeded or failed. */
   async cancelRun(name: string, options: WriteOptions = {}): Promise<Run> {
     const path = objectPath('runs', name);
-    return this.#json({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
+    return this.#connection.json({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
   }
 
   /** Restarts every replica, as a new revision with the same spec. `pull` pulls the tag again instead of running the pinned image. */
   async restart(name: string, options: WriteOptions & { readonly pull?: boolean } = {}): Promise<Service> {
-    return this.#postService(name, 'restart', options.pull === true ? { pull: true } : {}, options);
+    return this.#act('services', name, 'restart', options.pull === true ? { pull: true } : {}, options);
   }
 
   /** Stops every replica until the service is started. `replicas` keeps its value. */
   async stop(name: string, options: WriteOptions = {}): Promise<Service> {
-    return this.#postService(name, 'stop', {}, options);
+    return this.#act('services', name, 'stop', {}, options);
   }
 
   /** Runs the replicas of a stopped service again. */
   async start(name: string, options: WriteOptions = {}): Promise<Service> {
-    return this.#postService(name, 'start', {}, options);
+    return this.#act('services', name, 'start', {}, options);
   }
 
   /** Makes a kept revision's spec the newest one; the number of replicas stays. */
   async undo(name: string, { revision, ...options }: UndoOptions = {}): Promise<Service> {
-    return this.#postService(name, 'undo', revision === undefined ? {} : { revision }, options);
+    return this.#act('services', name, 'undo', revision === undefined ? {} : { revision }, options);
   }
 
   /** Where the replicas of a node would be placed if it were gone. */
   async planLoss(node: string, options: ReadOptions = {}): Promise<LossResponse> {
-    return this.#json({
-      method: 'GET',
-      path: `${objectPath('nodes', node)}/loss${queryText({ ...options })}`,
-    });
+    return this.#read(`${objectPath('nodes', node)}/loss`, { ...options });
   }
 
   /** The replica moves that would balance the nodes. */
   async planRebalance(options: ReadOptions = {}): Promise<RebalanceResponse> {
-    return this.#json({ method: 'GET', path: `/api/rebalance${queryText({ ...options })}` });
+    return this.#read('/api/rebalance', { ...options });
   }
 
   /** Starts a replacement of replica `index` on `node`, which takes its place once it is healthy. */
   async move(name: string, index: number, node: string, options: WriteOptions = {}): Promise<Service> {
-    return this.#postService(name, 'move', { index, node }, options);
+    return this.#act('services', name, 'move', { index, node }, options);
   }
 
   /** Lets a service leave the node that has its data. No data is copied or deleted. */
   async unbind(name: string, { node, index, ...options }: UnbindOptions = {}): Promise<Service> {
-    return this.#postService(name, 'unbind', { node, index }, options);
+    return this.#act('services', name, 'unbind', { node, index }, options);
   }
 
   /** The same for a job. */
   async unbindJob(name: string, { node, index, ...options }: UnbindOptions = {}): Promise<Job> {
-    const path = `${objectPath('jobs', name)}/unbind`;
-    return this.#json({ method: 'POST', path, ...jsonBody({ node, index }, options), ...keyOf(options) });
+    return this.#act('jobs', name, 'unbind', { node, index }, options);
   }
 
   /** Places no new replicas on a node; those that it has stay. */
   async cordon(node: string, options: WriteOptions = {}): Promise<Node> {
-    return this.#postNode(node, 'cordon', {}, options);
+    return this.#act('nodes', node, 'cordon', {}, options);
   }
 
   /** Uses a node again; this also ends its drain. */
   async uncordon(node: string, options: WriteOptions = {}): Promise<Node> {
-    return this.#postNode(node, 'uncordon', {}, options);
+    return this.#act('nodes', node, 'uncordon', {}, options);
   }
 
   /** Lets a node plan repositories that have credentials or the role admin, and build privileged images. */
   async trust(node: string, options: WriteOptions = {}): Promise<Node> {
-    return this.#postNode(node, 'trust', {}, options);
+    return this.#act('nodes', node, 'trust', {}, options);
   }
 
   async untrust(node: string, options: WriteOptions = {}): Promise<Node> {
-    return this.#postNode(node, 'untrust', {}, options);
+    return this.#act('nodes', node, 'untrust', {}, options);
   }
 
   /** Moves a node's replicas to other nodes. Its Drained condition reports the progress. */
   async drain(node: string, { deadlineSeconds, ...options }: DrainOptions = {}): Promise<Node> {
-    return this.#postNode(node, 'drain', deadlineSeconds === undefined ? {} : { deadlineSeconds }, options);
+    return this.#act(
+      'nodes',
+      node,
+      'drain',
+      deadlineSeconds === undefined ? {} : { deadlineSeconds },
+      options,
+    );
   }
 
   /** Lets the disk that a node has take the place of its missing one, whose volumes and copies are given up. */
   async acceptDisk(node: string, disk: string, options: WriteOptions = {}): Promise<Node> {
-    return this.#postNode(node, 'accept-disk', { disk }, options);
+    return this.#act('nodes', node, 'accept-disk', { disk }, options);
   }
 
   /** Sets labels of a node, and removes those whose value is null. */
@@ -408,28 +388,27 @@ export class OrionClient {
     labels: Readonly<Record<string, string | null>>,
     options: WriteOptions = {},
   ): Promise<Node> {
-    return this.#postNode(node, 'labels', { labels }, options);
+    return this.#act('nodes', node, 'labels', { labels }, options);
   }
 
   /** Promotes, aborts, pauses or resumes a service's rollout. Throws CONFLICT if none is in progress. */
   async rollout(name: string, action: RolloutAction, options: WriteOptions = {}): Promise<Service> {
-    return this.#postService(name, 'rollout', { action }, options);
+    return this.#act('services', name, 'rollout', { action }, options);
   }
 
   /** The kept revisions of a service, newest first. */
   async revisions(name: string, options: ReadOptions = {}): Promise<List<RevisionView>> {
-    const path = `${objectPath('services', name)}/revisions${queryText({ ...options })}`;
-    return this.#json({ method: 'GET', path });
+    return this.#read(`${objectPath('services', name)}/revisions`, { ...options });
   }
 
   /** The outcome of a write, by the id in an OUTCOME_UNKNOWN error. Throws NOT_FOUND until it is applied. */
   async operation(id: string): Promise<OperationView> {
-    return this.#json({ method: 'GET', path: `/api/operations/${encodeURIComponent(id)}` });
+    return this.#read(`/api/operations/${encodeURIComponent(id)}`);
   }
 
   /** The audit log, newest first. */
   async audit(options: Pick<ListOptions, 'limit' | 'continue'> = {}): Promise<AuditResponse> {
-    return this.#json({ method: 'GET', path: `/api/audit${queryText({ ...options })}` });
+    return this.#read('/api/audit', { ...options });
   }
 
   /**
@@ -480,18 +459,12 @@ export class OrionClient {
     options: WriteOptions = {},
   ): Promise<Collections['backuptargets']> {
     const path = `${objectPath('backuptargets', name)}/accept`;
-    return this.#json({
-      method: 'POST',
-      path,
-      ...jsonBody({ node }, options),
-      ...keyOf(options),
-      answerMs: 130_000,
-    });
+    return this.#write('POST', path, { node }, options, 130_000);
   }
 
   /** Begins a check of all repositories of a backup target. It has ended when `status.checkRequest` is absent. */
   async checkTarget(name: string, options: WriteOptions = {}): Promise<Collections['backuptargets']> {
-    return this.#json({
+    return this.#connection.json({
       method: 'POST',
       path: `${objectPath('backuptargets', name)}/check`,
       ...keyOf(options),
@@ -500,7 +473,7 @@ export class OrionClient {
 
   /** Begins a backup of the state to each voter and backup target. */
   async startBackup(options: WriteOptions = {}): Promise<Collections['backups']> {
-    return this.#json({ method: 'POST', path: '/api/backups', ...keyOf(options) });
+    return this.#connection.json({ method: 'POST', path: '/api/backups', ...keyOf(options) });
   }
 
   /**
@@ -538,18 +511,13 @@ export class OrionClient {
 
   /** Names an image whose configuration and layers were uploaded with `uploadArchive`. */
   pushImage(reference: string, image: StoredImage): Promise<Image> {
-    return this.#json({
-      method: 'POST',
-      path: '/api/images',
-      ...jsonBody({ reference, image }, {}),
-      ...keyOf({}),
-    });
+    return this.#write('POST', '/api/images', { reference, image });
   }
 
   /** Stores a release tarball on the peers. `read` yields the file from an offset on. */
   async uploadRelease(spec: Release['spec'], read: ArchiveUpload['read']): Promise<Release> {
     await this.uploadArchive({ digest: spec.digest, bytes: spec.bytes, read });
-    return this.#json({ method: 'POST', path: '/api/releases', ...jsonBody(spec, {}), ...keyOf({}) });
+    return this.#write('POST', '/api/releases', spec);
   }
 
   /** The shell script that installs the build of a peer on a new machine. */
@@ -564,86 +532,86 @@ export class OrionClient {
 
   /** The leader's stats for peers and nodes: disks, lag, load, builds. A peer of the first release throws NOT_FOUND. */
   async stats(signal?: AbortSignal): Promise<LeaderStats> {
-    return this.#json({ method: 'GET', path: '/api/cluster/stats', stop: signal });
+    return this.#connection.json({ method: 'GET', path: '/api/cluster/stats', stop: signal });
   }
 
   /** Current usage of replicas and nodes. This and the next two methods throw NOT_FOUND if the leader is too old. */
   async usage(): Promise<Usage> {
-    return this.#json({ method: 'GET', path: '/api/usage' });
+    return this.#read('/api/usage');
   }
 
   /** The usage of a service over time; by default, in the last 15 minutes. */
   async serviceUsage(service: string, range?: UsageRange): Promise<ServiceUsage> {
-    return this.#json({
-      method: 'GET',
-      path: `${objectPath('services', service)}/usage${queryText({ range })}`,
-    });
+    return this.#read(`${objectPath('services', service)}/usage`, { range });
   }
 
   /** The same for a node. */
   async nodeUsage(node: string, range?: UsageRange): Promise<NodeHistory> {
-    return this.#json({ method: 'GET', path: `${objectPath('nodes', node)}/usage${queryText({ range })}` });
+    return this.#read(`${objectPath('nodes', node)}/usage`, { range });
   }
 
   /** Only this response contains the token. Throws CONFLICT in an insecure cluster, or if the name is taken. */
   async createToken(token: AskedToken): Promise<NewToken> {
-    return this.#json({ method: 'POST', path: '/api/tokens', ...jsonBody(token), key: 'new' });
+    return this.#write('POST', '/api/tokens', token);
   }
 
   /** A single-use link that logs a browser in to the dashboard, with the role of the caller. */
   async loginLink(): Promise<LoginLink> {
-    return this.#json({ method: 'POST', path: '/api/session/links' });
+    return this.#connection.json({ method: 'POST', path: '/api/session/links' });
   }
 
   /** The caller's name and role. */
   async whoami(): Promise<WhoAmI> {
-    return this.#json({ method: 'GET', path: '/api/whoami' });
+    return this.#read('/api/whoami');
   }
 
   /** Adds a peer, which must be running with `--join`; the leader promotes it when it has caught up, unless `as: learner`. */
   async addPeer(peer: AddPeerOptions): Promise<MembersResponse> {
     const { id, api, raft, as = 'voter', replace = false } = peer;
     const body = jsonBody({ id, api, raft, as, replace });
-    return this.#json({ method: 'POST', path: '/api/cluster/peers', ...body });
+    return this.#connection.json({ method: 'POST', path: '/api/cluster/peers', ...body });
   }
 
   async removePeer(id: string): Promise<MembersResponse> {
-    return this.#json({ method: 'DELETE', path: `/api/cluster/peers/${encodeURIComponent(id)}` });
+    return this.#connection.json({ method: 'DELETE', path: `/api/cluster/peers/${encodeURIComponent(id)}` });
   }
 
   /** Makes a voter of a learner that has caught up. */
   async promotePeer(id: string): Promise<MembersResponse> {
-    return this.#json({ method: 'POST', path: `/api/cluster/peers/${encodeURIComponent(id)}/promote` });
+    return this.#connection.json({
+      method: 'POST',
+      path: `/api/cluster/peers/${encodeURIComponent(id)}/promote`,
+    });
   }
 
   /** Transfers leadership to the voter `to`, or to the most up-to-date one. */
   async transferLeadership(to?: string): Promise<TransferResponse> {
-    return this.#json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
+    return this.#connection.json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
   }
 
   /** Freezes the leader, which resumes by itself. Throws QUORUM_AT_RISK unless the cluster can do without it. */
   async pauseLeader(seconds: number): Promise<PauseResponse> {
-    return this.#json({ method: 'POST', path: '/api/cluster/pause', ...jsonBody({ seconds }) });
+    return this.#connection.json({ method: 'POST', path: '/api/cluster/pause', ...jsonBody({ seconds }) });
   }
 
   /** Whether the cluster is secure, and its certificates. */
   async security(): Promise<SecurityResponse> {
-    return this.#json({ method: 'GET', path: '/api/security' });
+    return this.#read('/api/security');
   }
 
   /** A token with which one machine can join, as a peer or only as an agent. */
   async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteResponse> {
-    return this.#json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
+    return this.#connection.json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
   }
 
   /** A token with which another cluster joins this hub as `name`. It dials `addresses` (`HOST:PORT`), or else the peers. */
   async inviteCluster(name: string, addresses?: readonly string[]): Promise<ClusterInvitation> {
-    return this.#json({ method: 'POST', path: '/api/clusters', ...jsonBody({ name, addresses }) });
+    return this.#connection.json({ method: 'POST', path: '/api/clusters', ...jsonBody({ name, addresses }) });
   }
 
   /** Makes this cluster a member of the hub that issued `token`. Deleting the returned object ends the link. */
   async joinHub(token: string, allow: Hub['spec']['allow'] = 'readonly'): Promise<Hub> {
-    return this.#json({
+    return this.#connection.json({
       method: 'POST',
       path: '/api/hubs',
       answerMs: joinHubMs,
@@ -656,7 +624,7 @@ export class OrionClient {
     const request = { method: 'POST', path: '/api/security/lock', ...jsonBody(how) } as const;
     for (let tries = 1; ;) {
       try {
-        const response = await this.#json<SecurityResponse>(request);
+        const response = await this.#connection.json<SecurityResponse>(request);
         if (response.mode !== 'open') return response; // while keys are generated, a peer waits a second and then reports `open`
       } catch (error) {
         // The request is idempotent.
@@ -669,7 +637,12 @@ export class OrionClient {
   /** Rotates the cluster's CA. With `finish`, stops trusting earlier CAs. */
   async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityResponse> {
     const answerMs = limits.rotateMs;
-    return this.#json({ method: 'POST', path: '/api/security/rotate', answerMs, ...jsonBody({ finish }) });
+    return this.#connection.json({
+      method: 'POST',
+      path: '/api/security/rotate',
+      answerMs,
+      ...jsonBody({ finish }),
+    });
   }
 
   /** Whether the first peer that responds is ready, and if not, why. */
@@ -678,17 +651,29 @@ export class OrionClient {
     return JSON.parse(body) as ReadyResponse;
   }
 
-  async #postService(name: string, verb: string, body: object, options: WriteOptions): Promise<Service> {
-    const path = `${objectPath('services', name)}/${verb}`;
-    return this.#json({ method: 'POST', path, ...jsonBody(body, options), ...keyOf(options) });
+  /** Posts an action on an object, which responds with that object. */
+  #act<C extends Collection>(
+    collection: C,
+    name: string,
+    verb: string,
+    body: object,
+    options: WriteOptions,
+  ): Promise<Collections[C]> {
+    return this.#write('POST', `${objectPath(collection, name)}/${verb}`, body, options);
   }
 
-  async #postNode(name: string, verb: string, body: object, options: WriteOptions): Promise<Node> {
-    const path = `${objectPath('nodes', name)}/${verb}`;
-    return this.#json({ method: 'POST', path, ...jsonBody(body, options), ...keyOf(options) });
+  /** Sends JSON with an idempotency key, so that it can be repeated. */
+  #write<T>(
+    method: 'POST' | 'PUT',
+    path: string,
+    body: object,
+    options: PutOptions = {},
+    answerMs?: number,
+  ): Promise<T> {
+    return this.#connection.json({ method, path, answerMs, ...jsonBody(body, options), ...keyOf(options) });
   }
 
-  async #json<T>(request: Request): Promise<T> {
-    return JSON.parse(await this.#connection.text(request)) as T;
+  #read<T>(path: string, query: Parameters<typeof queryText>[0] = {}): Promise<T> {
+    return this.#connection.json({ method: 'GET', path: path + queryText(query) });
   }
 }

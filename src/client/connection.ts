@@ -14,6 +14,7 @@
 import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
+import { parseJson } from '../lib/json.ts';
 import type { ClusterView } from '../protocol/api/api.ts';
 import { parsedProblem, problemError } from '../protocol/api/problem.ts';
 import { isFinal, isPassing, lastWord, unreachable } from './failures.ts';
@@ -55,7 +56,7 @@ export interface Request {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   /** A longer timeout for a slow request. */
-  readonly answerMs?: number;
+  readonly answerMs?: number | undefined;
   /** How long a peer may hold a long poll, in milliseconds: the deadline is later by as much. */
   readonly waitMs?: number;
   /** Aborts the request. */
@@ -204,6 +205,10 @@ export class Connection {
         throw new OrionError('OUTCOME_UNKNOWN', outcome, { cause: error }); // T3
       }
     });
+  }
+
+  async json<T>(request: Request): Promise<T> {
+    return JSON.parse(await this.text(request)) as T;
   }
 
   /** The streaming body of a successful read. Only its start has a timeout. */
@@ -381,11 +386,7 @@ const keyOf = ({ view }: Contact): string => `rv:${view.appliedIndex}:${randomUu
 
 /** Validates the response of `/api/cluster`, because the server may not be orion. */
 function parsedView(body: string): ClusterView | undefined {
-  try {
-    const value = JSON.parse(body) as Partial<ClusterView> | null;
-    const isView = typeof value?.appliedIndex === 'number' && Array.isArray(value.peers);
-    return isView ? (value as ClusterView) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(body) as Partial<ClusterView> | null | undefined;
+  const isView = typeof value?.appliedIndex === 'number' && Array.isArray(value.peers);
+  return isView ? (value as ClusterView) : undefined;
 }

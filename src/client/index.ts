@@ -93,23 +93,20 @@ export class OrionClient extends Client {
   /** Writes a volume to `to` as a tar file, and leaves `to` open. If this throws, tar rejects what was written. */
   async exportVolume(name: string, to: NodeJS.WritableStream, options: ExportOptions = {}): Promise<void> {
     const path = `${objectPath('volumes', name)}/export`;
-    const tunnel = await this.connect((peer, check) =>
-      openTunnel(peer, path, undefined, { refused: problemError, check }),
-    );
-    await receiveExport(tunnel, to, options);
+    await receiveExport(await this.#open(path), to, options);
   }
 
   /** Stores a named file on a node, unless one has it. After an interruption, the next call resumes. */
   async uploadFile(file: UploadedFile): Promise<void> {
     const path = `/api/files/${encodeURIComponent(file.sha256)}/upload${queryText({ bytes: file.bytes })}`;
-    const tunnel = await this.connect((peer, check) =>
-      openTunnel(peer, path, undefined, { refused: problemError, check }),
-    );
-    await sendFile(tunnel, file);
+    await sendFile(await this.#open(path), file);
   }
 
   #tunnel(service: string, request: TunnelRequest, { replica }: ReplicaOptions): Promise<Tunnel> {
-    const path = `${objectPath('services', service)}/tunnel${queryText({ replica })}`;
+    return this.#open(`${objectPath('services', service)}/tunnel${queryText({ replica })}`, request);
+  }
+
+  #open(path: string, request?: TunnelRequest): Promise<Tunnel> {
     return this.connect((peer, check) => openTunnel(peer, path, request, { refused: problemError, check }));
   }
 }

@@ -1,7 +1,14 @@
 // A wait between two tries.
 
-/** Resolves after `ms` milliseconds. */
-export const pause = (ms: number): Promise<void> =>
+/** Resolves early if `stop` aborts. */
+export const pause = (ms: number, stop?: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
-    setTimeout(resolve, ms);
+    const settle = (): void => {
+      clearTimeout(timer);
+      stop?.removeEventListener('abort', settle);
+      resolve();
+    };
+    const timer = setTimeout(settle, ms);
+    stop?.addEventListener('abort', settle);
+    if (stop?.aborted === true) settle();
   });

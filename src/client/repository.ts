@@ -32,26 +32,31 @@ export class RepositoryClient {
 
   /** Creates the repository, or replaces all its options. */
   async follow(body: RepositoryBody, options: PutOptions = {}): Promise<Repository> {
-    return this.#json({ method: 'PUT', path: this.#path, ...jsonBody(body, options), ...keyOf(options) });
+    return this.#connection.json({
+      method: 'PUT',
+      path: this.#path,
+      ...jsonBody(body, options),
+      ...keyOf(options),
+    });
   }
 
   /** What the newest commit would deploy as a new app. It changes no object. */
   async plan(body: PlanBody): Promise<RepositoryPlan> {
     const answerMs = gitLimits.planMs + 2 * limits.requestMs;
-    return this.#json({ ...this.#post('plan', {}), ...jsonBody(body), answerMs });
+    return this.#connection.json({ ...this.#post('plan', {}), ...jsonBody(body), answerMs });
   }
 
   async pause(options: WriteOptions = {}): Promise<Repository> {
-    return this.#json(this.#post('pause', options));
+    return this.#connection.json(this.#post('pause', options));
   }
 
   async resume(options: WriteOptions = {}): Promise<Repository> {
-    return this.#json(this.#post('resume', options));
+    return this.#connection.json(this.#post('resume', options));
   }
 
   /** Lets the next poll try the failed commits again. */
   async retry(options: WriteOptions = {}): Promise<Repository> {
-    return this.#json(this.#post('retry', options));
+    return this.#connection.json(this.#post('retry', options));
   }
 
   /** Starts a poll. Throws CONFLICT if the repository is paused. */
@@ -78,7 +83,7 @@ export class RepositoryClient {
     for (const untilMs = performance.now() + outageMsMax; ; await pause(readMs)) {
       try {
         signal?.throwIfAborted();
-        return await this.#json({ method: 'GET', path: this.#path, stop: signal });
+        return await this.#connection.json({ method: 'GET', path: this.#path, stop: signal });
       } catch (error) {
         if (!isOrionError(error, 'UNREACHABLE', ...passingCodes) || performance.now() > untilMs) throw error;
       }
@@ -87,9 +92,5 @@ export class RepositoryClient {
 
   #post(verb: string, options: WriteOptions): Request {
     return { method: 'POST', path: `${this.#path}/${verb}`, headers: conditions(options), ...keyOf(options) };
-  }
-
-  async #json<T = Repository>(request: Request): Promise<T> {
-    return JSON.parse(await this.#connection.text(request)) as T;
   }
 }

@@ -95,7 +95,7 @@ export class VolumeClient {
   /** Returns the volume that got the data, which is a new one with `as`. */
   async restore({ at, as, onStart, ...options }: RestoreOptions = {}): Promise<Volume> {
     const request = { ...this.#post('restore', { at, as }, options), answerMs: historyMs };
-    const { id, volume, entry } = await this.#json<RestoreStarted>(request);
+    const { id, volume, entry } = await this.#connection.json<RestoreStarted>(request);
     onStart?.(entry);
     return new VolumeClient(this.#connection, volume).#wait({ id, kind: 'restore' }, options);
   }
@@ -103,17 +103,17 @@ export class VolumeClient {
   /** Continues its group from a copy while its node is down. Writes since that copy are lost. */
   async failover({ to, generation, force, empty, ...options }: FailoverOptions = {}): Promise<Volume> {
     const accepted = generation && { epoch: generation.epoch, number: generation.number };
-    return this.#json(this.#post('failover', { to, generation: accepted, force, empty }, options));
+    return this.#connection.json(this.#post('failover', { to, generation: accepted, force, empty }, options));
   }
 
   /** Releases it while it is held back. The files on its node then replace its copies. `epoch`: the one that the caller has seen. */
   async accept({ epoch, ...options }: AcceptOptions = {}): Promise<Volume> {
-    return this.#json(this.#post('accept', { epoch }, options));
+    return this.#connection.json(this.#post('accept', { epoch }, options));
   }
 
   /** Its copies, backups and kept data, newest first. */
   async history(): Promise<VolumeHistory> {
-    return this.#json({ method: 'GET', path: `${this.#path}/history`, answerMs: historyMs });
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/history`, answerMs: historyMs });
   }
 
   /** Deletes the kept data that has this id in the history. */
@@ -123,7 +123,7 @@ export class VolumeClient {
   }
 
   async #perform(kind: Work['kind'], body: object, options: WaitOptions): Promise<Volume> {
-    const { id } = await this.#json<{ id: string }>(this.#post(kind, body, options));
+    const { id } = await this.#connection.json<{ id: string }>(this.#post(kind, body, options));
     return this.#wait({ id, kind }, options);
   }
 
@@ -152,7 +152,7 @@ export class VolumeClient {
     for (let isFirst = true; ; isFirst = false) {
       signal?.throwIfAborted();
       try {
-        return await this.#json({ method: 'GET', path: this.#path, stop: signal });
+        return await this.#connection.json({ method: 'GET', path: this.#path, stop: signal });
       } catch (error) {
         if (!isOrionError(error, 'UNREACHABLE', 'CLUSTER_UNREACHABLE', ...passingCodes)) throw error;
         if (performance.now() > untilMs)
@@ -169,9 +169,5 @@ export class VolumeClient {
 
   #post(verb: string, body: object, options: WriteOptions): Request {
     return { method: 'POST', path: `${this.#path}/${verb}`, ...jsonBody(body), ...keyOf(options) };
-  }
-
-  async #json<T>(request: Request): Promise<T> {
-    return JSON.parse(await this.#connection.text(request)) as T;
   }
 }

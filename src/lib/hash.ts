@@ -39,25 +39,5 @@ export function randomId(): string {
   return randomUUID().replaceAll('-', '');
 }
 
-/** Incremental SHA-256. */
-export class Sha256 {
-  readonly #hash: Hash;
-
-  constructor(hash: Hash = createHash('sha256')) {
-    this.#hash = hash;
-  }
-
-  update(bytes: Uint8Array): void {
-    this.#hash.update(bytes);
-  }
-
-  /** An independent copy of the current state. */
-  copy(): Sha256 {
-    return new Sha256(this.#hash.copy());
-  }
-
-  /** 32 bytes. Finalises the hash. */
-  digest(): Buffer {
-    return this.#hash.digest();
-  }
-}
+/** An incremental SHA-256, for code that imports no Node module. */
+export const createSha256 = (): Hash => createHash('sha256');

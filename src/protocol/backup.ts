@@ -9,7 +9,7 @@
 // before.
 
 import { messageOf, OrionError } from '../lib/errors.ts';
-import { Sha256 } from '../lib/hash.ts';
+import { createSha256 } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
 import { formatAt, supportedLevel } from '../model/level.ts';
 import { archiveDigestSchema } from '../model/services/source-schema.ts';
@@ -66,7 +66,7 @@ export async function* writeBackup(
   chunks: AsyncIterable<BackupChunk>,
   read?: (archive: ArchiveName) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const hash = new Sha256();
+  const hash = createSha256();
   const hashed = (bytes: Buffer): Buffer => (hash.update(bytes), bytes);
   yield hashed(Buffer.concat([Buffer.from(magic), frame(Buffer.from(JSON.stringify(header)))]));
   for await (const { number, bytes, checksum } of chunks) {
@@ -163,7 +163,7 @@ const damaged = (at: number, why: string): OrionError =>
 /** A stream of bytes, taken in pieces of known length, and hashed as it is taken. */
 class Input {
   readonly #source: AsyncIterator<Uint8Array>;
-  readonly #hash = new Sha256();
+  readonly #hash = createSha256();
   #rest: Buffer = Buffer.alloc(0);
   at = 0;
 

@@ -1,8 +1,8 @@
 // Chooses the port on which other proxies reach this one. It is persisted, because they keep using the last port that they
 // learned.
 
-import { createServer } from 'node:net';
 import { readRelayPort, saveRelayPort } from '../platform/fs/relay-port-file.ts';
+import { tryListening } from '../platform/net/sockets.ts';
 
 const defaultPort = 8_060;
 /** Ports to try, for machines that run proxies of several users or clusters. */
@@ -18,13 +18,7 @@ export async function chooseRelayPort(directory: string): Promise<number | undef
 /** The same for a proxy whose agent keeps the port. */
 export async function freeRelayPort(kept: number | undefined): Promise<number | undefined> {
   const others = Array.from({ length: portsMax }, (_, i) => defaultPort + i);
-  for (const port of kept === undefined ? others : [kept, ...others]) if (await isFree(port)) return port;
+  for (const port of kept === undefined ? others : [kept, ...others])
+    if ((await tryListening({ port, exclusive: true })) === undefined) return port;
   return undefined;
 }
-
-const isFree = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ port, exclusive: true }, () => server.close(() => resolve(true)));
-  });

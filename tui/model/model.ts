@@ -14,8 +14,8 @@ import { paintQuestion } from '../../src/views/model/dialog.ts';
 import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
 import type { Effect, Input, Now } from '../../src/views/model/messages.ts';
-import type { Outcome } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
+import { takeInput } from '../../src/views/model/take-input.ts';
 import { isSameQuery, type UsageQuery } from '../../src/views/model/usage.ts';
 import type { Body, ViewContext } from '../../src/views/model/view.ts';
 import type { World } from '../../src/views/model/world.ts';
@@ -79,7 +79,9 @@ export class Model {
 
   #take(input: Input): void {
     const state = this.#state;
-    const { world, mode, now } = state;
+    const { mode } = state;
+    const outcome = takeInput(input, state);
+    if (outcome !== undefined) state.settle(outcome);
     switch (input.kind) {
       case 'key':
         state.clearFlash();
@@ -94,58 +96,19 @@ export class Model {
       case 'peer':
         return this.#takePeer(input.event);
       case 'reset':
-        world.reset(input.items, Number(input.resourceVersion));
-        this.#maybeSettle(world.rebalance.onChange(world));
         return this.#loadRevisions(() => true);
       case 'changes':
-        world.apply(input.changes, Number(input.resourceVersion));
-        this.#maybeSettle(world.rebalance.onChange(world));
         return this.#loadRevisions((service) =>
           input.changes.some(({ object }) => object.kind === 'Service' && object.metadata.name === service),
         );
-      case 'stats':
-        world.measure(input.stats);
-        return state.freshness.onStats(input.stats, now.monotonicMs);
-      case 'view':
-        world.cluster = input.cluster;
-        return state.freshness.onView(input.cluster);
       case 'log.lines':
       case 'log.end':
         return this.#takeLog(input);
       case 'revisions':
         return void state.revisions.set(input.service, input.items);
-      case 'loss':
-        return void world.plans.losses.set(input.node, input.response);
-      case 'moves':
-        world.plans.moves = input.response;
-        return this.#maybeSettle(world.rebalance.onPlan(input.response));
-      case 'live':
-        return world.refreshLiveStatus(input.items, now.wallMs);
-      case 'summaries':
-        world.summaries = input.response;
-        return undefined;
-      case 'usage.now':
-        world.usage.now = input.response;
-        return undefined;
-      case 'usage.service':
-        world.usage.service = input;
-        return undefined;
-      case 'usage.node':
-        world.usage.node = input;
-        return undefined;
-      case 'written':
-        if (input.write.move !== undefined) world.rebalance.onMoveAccepted(input.write.move);
-        return state.say(`${input.write.what}: ${input.outcome}`, 'good');
-      case 'failed':
-        if (input.write?.move !== undefined) world.rebalance.stop();
-        return state.say(`${input.what}: ${input.error}`, 'bad');
       default:
-        return unreachable(input);
+        return undefined;
     }
-  }
-
-  #maybeSettle(outcome: Outcome | undefined): void {
-    if (outcome !== undefined) this.#state.settle(outcome);
   }
 
   /** Reports every switch to another peer, however brief. */
@@ -161,7 +124,6 @@ export class Model {
         );
       }
     }
-    state.freshness.onPeer(event, state.now.monotonicMs);
   }
 
   #takeLog(input: Extract<Input, { kind: 'log.lines' | 'log.end' }>): void {

@@ -1,12 +1,12 @@
 // The overview of all clusters, and the switcher in the top bar.
 
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { listClusters } from '../../src/views/federation/clusters.ts';
 import { memberOfRow, overviewTable } from '../../src/views/federation/overview.ts';
 import { pollSummaries, type Summaries } from '../../src/views/federation/summary-feed.ts';
 import { valueOf } from '../../src/views/model/response.ts';
-import { useResponse } from '../live/responses.ts';
+import { useResponse, useWhileVisible } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { parsePath } from '../paths.ts';
 import { clientOf, hub } from '../session/session.ts';
@@ -19,20 +19,7 @@ const urlOf = (name: string | undefined, section = ''): string =>
 
 export function Clusters(): VNode {
   const [summaries, setSummaries] = useState<Summaries>(undefined);
-  useEffect(() => {
-    let stop: AbortController | undefined;
-    const pollIfVisible = (): void => {
-      stop?.abort();
-      stop = new AbortController();
-      if (!document.hidden) pollSummaries(clientOf, setSummaries, stop.signal);
-    };
-    pollIfVisible();
-    document.addEventListener('visibilitychange', pollIfVisible);
-    return () => {
-      stop?.abort();
-      document.removeEventListener('visibilitychange', pollIfVisible);
-    };
-  }, []);
+  useWhileVisible((signal) => pollSummaries(clientOf, setSummaries, signal));
   // With a `target`, the browser loads the page again.
   const nameCell = (key: string): VNode => {
     const name = memberOfRow(key);

@@ -37,3 +37,21 @@ export function useCurrentUsage(isNeeded: boolean): void {
     return () => feed?.usage.stop();
   }, [feed, isNeeded]);
 }
+
+/** Calls `start` whenever the tab becomes visible, and aborts its signal when the tab is hidden or `key` changes. */
+export function useWhileVisible(start: (signal: AbortSignal) => void, key?: unknown): void {
+  useEffect(() => {
+    let stop: AbortController | undefined;
+    const restart = (): void => {
+      stop?.abort();
+      stop = new AbortController();
+      if (!document.hidden) start(stop.signal);
+    };
+    restart();
+    document.addEventListener('visibilitychange', restart);
+    return () => {
+      stop?.abort();
+      document.removeEventListener('visibilitychange', restart);
+    };
+  }, [key]);
+}

@@ -10,9 +10,9 @@ import { Feed } from '../../src/views/live/feed.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
 import { glyphsFor } from '../../src/views/model/glyphs.ts';
 import { newListState } from '../../src/views/model/list-state.ts';
-import type { Input } from '../../src/views/model/messages.ts';
-import { type Outcome, say } from '../../src/views/model/outcome.ts';
+import type { Outcome } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
+import { takeInput } from '../../src/views/model/take-input.ts';
 import type { ViewContext } from '../../src/views/model/view.ts';
 import { World } from '../../src/views/model/world.ts';
 import { member } from '../federation/member.ts';
@@ -94,7 +94,9 @@ class Store {
       openClient: (peers) => clientOf(member, peers),
       kinds: objectKinds.filter(mayRead),
       onInput: (input) => {
-        this.outcome.set(this.#take(input));
+        if (input.kind === 'changes') this.#changes += input.changes.length;
+        if (input.kind === 'stats') this.#skewMs = input.stats.at + input.stats.ageMs - Date.now();
+        this.outcome.set(takeInput(input, this.context()));
         if (input.kind === 'changes' || input.kind === 'stats') this.#invalidate();
         else this.#renderNow();
       },
@@ -121,52 +123,6 @@ class Store {
       performance.now() + Math.min(pauseMs.max, pauseMs.min + this.#changes * pauseMs.perChange);
     this.#changes = 0;
     this.frame.set(this.frame.value + 1);
-  }
-
-  #take(input: Input): Outcome | undefined {
-    const { world, freshness } = this;
-    const { plans, rebalance } = world;
-    switch (input.kind) {
-      case 'reset':
-        world.reset(input.items, Number(input.resourceVersion));
-        return rebalance.onChange(world);
-      case 'changes':
-        this.#changes += input.changes.length;
-        world.apply(input.changes, Number(input.resourceVersion));
-        return rebalance.onChange(world);
-      case 'peer':
-        freshness.onPeer(input.event, performance.now());
-        break;
-      case 'stats':
-        world.measure(input.stats);
-        freshness.onStats(input.stats, performance.now());
-        this.#skewMs = input.stats.at + input.stats.ageMs - Date.now();
-        break;
-      case 'view':
-        world.cluster = input.cluster;
-        freshness.onView(input.cluster);
-        break;
-      case 'live':
-        world.refreshLiveStatus(input.items, this.wallMs);
-        break;
-      case 'usage.now':
-        world.usage.now = input.response;
-        break;
-      case 'loss':
-        plans.losses.set(input.node, input.response);
-        break;
-      case 'moves':
-        plans.moves = input.response;
-        return rebalance.onPlan(input.response);
-      case 'written':
-        if (input.write.move !== undefined) rebalance.onMoveAccepted(input.write.move);
-        return say(`${input.write.what}: ${input.outcome}`, 'good');
-      case 'failed':
-        if (input.write?.move !== undefined) rebalance.stop();
-        return say(`${input.what}: ${input.error}`, 'bad');
-      default: // views fetch logs, revisions and histories themselves
-    }
-    return undefined;
   }
 }
 

@@ -1,10 +1,11 @@
 // Reads a log into a buffer while the tab is visible, and renders at most once per frame.
 
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { pause } from '../../src/client/pause.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { SeenLines } from '../../src/protocol/agent/seen-lines.ts';
+import { useWhileVisible } from '../live/responses.ts';
 import { client } from '../session/session.ts';
 import { LogBuffer } from './buffer.ts';
 
@@ -64,24 +65,13 @@ class LogStream {
 export function useLogStream(query: LogQuery): LogStream {
   const stream = useMemo(() => new LogStream(query), [JSON.stringify(query)]);
   const [, setDraws] = useState(0);
-  useEffect(() => {
-    let reading: AbortController | undefined;
+  useWhileVisible((signal) => {
     let frame: number | undefined;
     const draw = (): void => {
       frame = undefined;
       setDraws((count) => count + 1); // not the time of the frame: an equal state would not render
     };
-    const onVisibility = (): void => {
-      reading?.abort();
-      reading = new AbortController();
-      if (!document.hidden) void stream.read(reading.signal, () => (frame ??= requestAnimationFrame(draw)));
-    };
-    onVisibility();
-    document.addEventListener('visibilitychange', onVisibility);
-    return () => {
-      document.removeEventListener('visibilitychange', onVisibility);
-      reading?.abort();
-    };
-  }, [stream]);
+    void stream.read(signal, () => (frame ??= requestAnimationFrame(draw)));
+  }, stream);
   return stream;
 }

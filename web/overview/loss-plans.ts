@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
 import { absenceOf } from '../../src/views/kinds/peer.ts';
-import { failureText } from '../../src/views/live/failure-text.ts';
+import { fetched } from '../../src/views/live/failure-text.ts';
 import type { Fetched } from '../../src/views/model/response.ts';
 import type { World } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
@@ -35,12 +35,6 @@ function inputsOf({ objects, cluster, stats }: World): string {
   ]);
 }
 
-const planOf = (node: string): Promise<readonly [string, NonNullable<Fetched<LossResponse>>]> =>
-  client.planLoss(node).then(
-    (value) => [node, { value }],
-    (error: unknown) => [node, { error: failureText(error, 'page') }],
-  );
-
 /** Needs no timer, because a visible tab renders every second. */
 export function useLossPlans(nodes: readonly string[]): Round & { readonly refresh: () => void } {
   const [round, setRound] = useState<Round>({ plans: new Map(), wallMs: 0 });
@@ -51,7 +45,8 @@ export function useLossPlans(nodes: readonly string[]): Round & { readonly refre
     const inputs = nodes.join() + inputsOf(store.world);
     if (inputs === last.inputs) return;
     Object.assign(last, { inputs, nextMs: Infinity });
-    void Promise.all(nodes.map(planOf)).then((plans) => {
+    const planning = nodes.map(async (node) => [node, await fetched(client.planLoss(node), 'page')] as const);
+    void Promise.all(planning).then((plans) => {
       const endMs = performance.now();
       last.nextMs = endMs + Math.min(pauseMs.max, pauseMs.min + (endMs - startMs) * pauseMs.perMs);
       if (plans.some(([, plan]) => 'error' in plan)) last.inputs = '';

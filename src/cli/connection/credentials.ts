@@ -7,6 +7,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/json.ts';
+import { isRaw } from '../../model/documents/raw.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { replaceFile } from '../../platform/fs/durable-file.ts';
 import { textOfFile } from '../../project/input-text.ts';
@@ -63,13 +65,8 @@ export const caIn = (token: string | undefined): string | undefined => claimIn(t
 
 /** Reads a claim without verifying the token. */
 export function claimIn(token: string | undefined, claim: 'ca' | 'sub'): string | undefined {
-  try {
-    const claims: unknown = JSON.parse(Buffer.from(token?.split('.')[1] ?? '', 'base64url').toString());
-    const value = (claims as Readonly<Record<string, unknown>>)[claim];
-    return typeof value === 'string' ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const claims = parseJson(Buffer.from(token?.split('.')[1] ?? '', 'base64url').toString());
+  return isRaw(claims) && typeof claims[claim] === 'string' ? claims[claim] : undefined;
 }
 
 const fileOf = (env: Environment): string => join(dirname(contextFileOf(env)), 'credentials.json');

@@ -10,17 +10,18 @@ import type { PlannedCommit } from '../../project/plan.ts';
 import type { ApplyResponse } from '../../protocol/api/api.ts';
 import { findObject } from '../commands/inspect/observe.ts';
 import { applyFiles } from '../commands/services/apply.ts';
-import { itemsOf, ownerOf, programsIn } from '../commands/services/start-owner.ts';
+import { ownerOf, programsIn } from '../commands/services/start-owner.ts';
 import { type Reporting, storeValues } from '../commands/services/stored-values.ts';
+import { listIfKnown } from '../connection/endpoints.ts';
 import { objectName } from '../kinds.ts';
 
 export async function readClusterFacts(client: OrionClient, app: string): Promise<ClusterFacts> {
   const [{ mode }, services, settings, volumes, nodes] = await Promise.all([
     client.security(),
-    itemsOf(client.listAll('services')),
-    itemsOf(client.listAll('settings')),
-    itemsOf(client.listAll('volumes')),
-    itemsOf(client.listAll('nodes')),
+    listIfKnown(client, 'services'),
+    listIfKnown(client, 'settings'),
+    listIfKnown(client, 'volumes'),
+    listIfKnown(client, 'nodes'),
   ]);
   return clusterFactsOf(app, { isSecure: mode === 'locked', services, settings, volumes, nodes });
 }
@@ -49,7 +50,7 @@ export async function applyCommit(
   const before = (await programsIn(client)).filter((one) => ownerOf(one) === app);
   const dryRun = (): Promise<unknown> => applyFiles(client, files, { dryRun: true, prune, stderr });
   await storeValues(client, { name: app, stored: plan.values }, { ...reporting, dryRun });
-  const response = await applyFiles(client, files, { dryRun: false, prune, stderr });
+  const response = await applyFiles(client, files, { prune, stderr });
   const listed = new Set(response.changes.map(({ kind, name }) => objectName(kind, name)));
   for (const name of before.map(({ kind, metadata }) => objectName(kind, metadata.name)))
     if (!listed.has(name))

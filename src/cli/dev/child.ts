@@ -79,6 +79,13 @@ export class Child {
     await this.#exited;
   }
 
+  /** Stops it without its services, and kills it if that takes longer than `ms`. */
+  async stopWithin(ms: number): Promise<void> {
+    const timer = setTimeout(() => this.kill(), ms);
+    await this.stop(false);
+    clearTimeout(timer);
+  }
+
   kill(): void {
     this.#process?.kill('SIGKILL');
   }

@@ -106,11 +106,7 @@ export class DevCommand extends OrionCommand {
   }
 
   async #apply(cluster: DevCluster, files: ManifestFiles): Promise<void> {
-    const response = await applyFiles(cluster.client, files, {
-      dryRun: false,
-      prune: false,
-      stderr: this.context.stderr,
-    });
+    const response = await applyFiles(cluster.client, files, { stderr: this.context.stderr });
     this.print(`${renderChanges(response)}\n`);
     for (const warning of warningsOf(response, files)) this.say(`warning: ${warning}`);
   }

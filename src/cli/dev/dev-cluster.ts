@@ -121,13 +121,7 @@ export class DevCluster {
         await agent.stop(true);
       }),
     );
-    await Promise.all(
-      this.peers.map(async (peer) => {
-        const timer = setTimeout(() => peer.kill(), peerStopMs);
-        await peer.stop(false);
-        clearTimeout(timer);
-      }),
-    );
+    await Promise.all(this.peers.map((peer) => peer.stopWithin(peerStopMs)));
   }
 
   /** Kills all children at once; services may keep running. */

@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrionError } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/json.ts';
 import { replaceFile } from '../../platform/fs/durable-file.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 
@@ -52,18 +53,14 @@ export function readDevState(directory: string): DevState | undefined {
 }
 
 function parse(text: string): DevState | undefined {
-  try {
-    const state = JSON.parse(text) as Partial<DevState> | null;
-    const isWhole =
-      typeof state?.dev?.pid === 'number' &&
-      Array.isArray(state.agents) &&
-      Array.isArray(state.peers) &&
-      state.peers.length > 0 &&
-      state.peers.every((peer: Partial<DevPeer> | null) => typeof peer?.api === 'string');
-    return isWhole ? (state as DevState) : undefined;
-  } catch {
-    return undefined;
-  }
+  const state = parseJson(text) as Partial<DevState> | null | undefined;
+  const isWhole =
+    typeof state?.dev?.pid === 'number' &&
+    Array.isArray(state.agents) &&
+    Array.isArray(state.peers) &&
+    state.peers.length > 0 &&
+    state.peers.every((peer: Partial<DevPeer> | null) => typeof peer?.api === 'string');
+  return isWhole ? (state as DevState) : undefined;
 }
 
 export function writeDevState(directory: string, state: DevState): void {

@@ -1,11 +1,11 @@
 // The directory of an `orion dev`. Later starts reuse its ports and data.
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { loadCluster, type ClusterConfig } from '../../platform/config/cluster.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { tryListening } from '../../platform/net/sockets.ts';
 import { readDevState } from './dev-state.ts';
 import { isAlive } from './process-identity.ts';
 
@@ -121,10 +121,5 @@ async function freePort(from: number): Promise<number> {
   throw new OrionError('CONFLICT', `no free port from ${from} to ${from + portsToTry - 1}`);
 }
 
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
-}
+const isFree = async (port: number): Promise<boolean> =>
+  (await tryListening({ host: '127.0.0.1', port })) === undefined;

@@ -6,7 +6,7 @@
 // W3. A failure is reported and watching continues, because the next change may fix it.
 
 import { relative } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pause } from '../../client/pause.ts';
 
 const pollMs = 250;
 /** The pause is at least this many times the duration of the previous scan. */
@@ -47,9 +47,6 @@ export async function redeploy({ versions, applied, apply, signal }: Redeploying
     if (all.length > 0 && !signal.aborted) await apply(namesOf(all));
   }
 }
-
-const pause = (ms: number, signal: AbortSignal): Promise<void> =>
-  sleep(ms, undefined, { signal }).catch(() => undefined);
 
 /** Added, modified and deleted files. */
 function changedFiles(before: Versions, now: Versions): readonly string[] {

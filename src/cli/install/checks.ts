@@ -11,7 +11,7 @@ import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { readDiskSpaceSync } from '../../platform/fs/disk-space.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
-import { type Check, type Examined, type Finding, good, runChecks } from './finding.ts';
+import { type Check, type Examined, type Finding, good, runChecks, warning, wrong } from './finding.ts';
 import { agentDirectory, peerDirectory } from './machine.ts';
 import { ownPlace } from './own-name.ts';
 import { directoryOfServices } from './services.ts';
@@ -44,7 +44,7 @@ const services: Check<Examined> = ({ machine, directory, system }) => {
   });
   if (ended.length === 0) return good(`${machine.name} in cluster ${machine.cluster}: ${units.join(', ')}`);
   const remedy = `\`systemctl restart ${ended.join(' ')}\`; \`journalctl -u ${ended[0]}\` shows why it exited`;
-  return { state: 'wrong', found: `not running: ${ended.join(', ')}`, remedy };
+  return wrong(`not running: ${ended.join(', ')}`, remedy);
 };
 
 /** Before setup, the ports must be free; afterwards, the peers must respond. */
@@ -54,7 +54,7 @@ const ports: Check<Examined> = async ({ machine, neighbours }) => {
       const { api, raft } = await ownPlace(undefined);
       return good(`${api.port} and ${raft.port} at ${api.host} are free`);
     } catch (error) {
-      return { state: 'wrong', found: messageOf(error), remedy: 'see `orion cluster init --help`' };
+      return wrong(messageOf(error), 'see `orion cluster init --help`');
     }
   }
   const silent = neighbours.filter(({ problem, aheadMs }) => aheadMs === undefined && problem !== '');
@@ -71,7 +71,7 @@ const clock: Check<Examined> = ({ neighbours }) => {
   const now = new Date().toISOString().slice(0, 16);
   if (worst === undefined || worst.offMs <= clockMs) return good(`${now} UTC, no skew detected`);
   const found = `${now} UTC: ${Math.round(worst.offMs / 1_000)} s away from ${worst.url}`;
-  return { state: 'warning', found, remedy: '`timedatectl set-ntp true`, here or there' };
+  return warning(found, '`timedatectl set-ntp true`, here or there');
 };
 
 const disk: Check<Examined> = ({ directory }) => {
@@ -80,8 +80,7 @@ const disk: Check<Examined> = ({ directory }) => {
   const free = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
   const ms = syncedWriteMs(place);
   const found = `${free}, ${ms.toFixed(1)} ms for a synced write`;
-  if (freeBytes < freeBytesMin)
-    return { state: 'warning', found, remedy: 'free up space: a full disk stops writes' };
+  if (freeBytes < freeBytesMin) return warning(found, 'free up space: a full disk stops writes');
   if (ms < slowMs) return good(found);
   const remedy = 'keep the data on an SSD (--data-dir): each change of the cluster waits for such a write';
   return { state: ms < tooSlowMs ? 'warning' : 'wrong', found, remedy };
@@ -118,17 +117,13 @@ const permissions: Check<Examined> = ({ machine, directory }) => {
     const keys = fs.statSync(join(own, 'credentials.json'));
     if ((keys.mode & 0o077) !== 0) {
       const found = `other users can read the keys in ${own}`;
-      return { state: 'wrong', found, remedy: `\`chmod 600 ${own}/credentials.json\`` };
+      return wrong(found, `\`chmod 600 ${own}/credentials.json\``);
     }
     if (uid === 0) continue; // A root agent gives some entries to services.
     const strange = fs.readdirSync(own).find((name) => fs.lstatSync(join(own, name)).uid !== uid);
     if (strange === undefined) continue;
     const remedy = `\`chown -R --reference=${own} ${own}\``;
-    return {
-      state: 'wrong',
-      found: `${join(own, strange)} belongs to another user than ${own}`,
-      remedy,
-    };
+    return wrong(`${join(own, strange)} belongs to another user than ${own}`, remedy);
   }
   return good('only their owners can read the keys');
 };
@@ -140,7 +135,7 @@ const certificates: Check<Examined> = ({ machine, directory }) => {
   const found = `the certificate of this machine expires on ${new Date(endMs).toISOString().slice(0, 10)}`;
   if (endMs - Date.now() > 30 * dayMs) return good(found);
   const remedy = 'it is renewed as soon as the agent reaches a peer: see the other lines';
-  return { state: 'warning', found, remedy };
+  return warning(found, remedy);
 };
 
 const names: Check<Examined> = async ({ neighbours }) => {
@@ -151,9 +146,9 @@ const names: Check<Examined> = async ({ neighbours }) => {
     const remedy = `give ${host} its address in the network, in /etc/hosts or in DNS`;
     try {
       const { address } = await lookup(host);
-      if (isLoopback(address)) return { state: 'wrong', found: `${host} leads to ${address}`, remedy };
+      if (isLoopback(address)) return wrong(`${host} leads to ${address}`, remedy);
     } catch (error) {
-      return { state: 'wrong', found: `${host} is not found: ${messageOf(error)}`, remedy };
+      return wrong(`${host} is not found: ${messageOf(error)}`, remedy);
     }
   }
   return good(hosts.length === 0 ? 'peers are known by their addresses' : `${hosts.join(', ')} are found`);

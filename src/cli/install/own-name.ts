@@ -1,12 +1,13 @@
 // The name and addresses of a new machine, from options or detected.
 
 import { lookup } from 'node:dns/promises';
-import { createServer, isIP, isIPv4 } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import { hostname } from 'node:os';
 import { formatAddress, isWildcard, parseAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { isHere, machineAddresses } from '../../platform/discovery/machine-addresses.ts';
+import { tryListening } from '../../platform/net/sockets.ts';
 import type { Place } from './machine.ts';
 
 const apiPort = 6_060;
@@ -77,11 +78,7 @@ async function resolvesHere(host: string): Promise<boolean> {
 
 /** Throws CONFLICT, or USAGE for a port that this user may not bind. */
 async function assertFree(address: Address): Promise<void> {
-  const code = await new Promise<string | undefined>((resolve) => {
-    const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-    server.listen(address, () => server.close(() => resolve(undefined)));
-  });
+  const code = await tryListening(address);
   if (code === undefined) return;
   const { port } = address;
   const taken = `port ${port} is taken: \`ss -ltnp "sport = :${port}"\` shows which program uses it. Stop it, or give orion another port with --address HOST:PORT`;

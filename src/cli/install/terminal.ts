@@ -76,13 +76,7 @@ export class Terminal implements Runner {
   async remove(): Promise<void> {
     this.#state = 'stopping';
     for (const timer of this.#timers) clearTimeout(timer);
-    await Promise.all(
-      this.#children.map(async (child) => {
-        const timer = setTimeout(() => child.kill(), limits.stopMs);
-        await child.stop(false);
-        clearTimeout(timer);
-      }),
-    );
+    await Promise.all(this.#children.map((child) => child.stopWithin(limits.stopMs)));
   }
 
   #child(id: 'peer' | 'agent', args: readonly string[]): Child {

@@ -1,12 +1,13 @@
 // Adapts a detected program to the cluster that is to run it.
 
 import type { OrionClient } from '../../client/index.ts';
-import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { OrionError } from '../../lib/errors.ts';
 import type { Job, Service } from '../../model/objects.ts';
 import { mayHaveEngine } from '../../model/scheduling/node.ts';
 import { pushedImageName } from '../../model/services/image-name.ts';
 import { chooseProgram } from '../../project/detect/dockerfile.ts';
 import { isContainer, type Program } from '../../project/detect/program.ts';
+import { listIfKnown } from '../connection/endpoints.ts';
 
 export const hasEngine = async (client: OrionClient): Promise<boolean> =>
   mayHaveEngine((await client.listAll('nodes')).items);
@@ -35,11 +36,6 @@ export async function adaptProgram(
 }
 
 async function pushedPort(client: OrionClient, image: string): Promise<number | undefined> {
-  try {
-    const { items } = await client.listAll('images');
-    return items.find(({ spec }) => spec.reference === pushedImageName(image))?.spec.variants[0]?.port;
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND')) return undefined; // Peers of earlier releases lack the kind.
-    throw error;
-  }
+  const images = await listIfKnown(client, 'images');
+  return images.find(({ spec }) => spec.reference === pushedImageName(image))?.spec.variants[0]?.port;
 }

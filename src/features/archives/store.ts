@@ -10,7 +10,7 @@ import { promises as fs } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { Sha256 } from '../../lib/hash.ts';
+import { createSha256 } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { readDiskSpace } from '../../platform/fs/disk-space.ts';
@@ -256,7 +256,7 @@ export class ArchiveStore {
       yield* piecesOf(this.#pathOf(digest), offset);
       return;
     }
-    const hash = new Sha256();
+    const hash = createSha256();
     let held: Uint8Array | undefined; // The last chunk is sent only after the digest is verified.
     for await (const piece of piecesOf(this.#pathOf(digest), 0)) {
       if (held !== undefined) yield held;

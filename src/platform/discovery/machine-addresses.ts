@@ -1,8 +1,9 @@
 // The addresses of this machine that others can reach.
 
-import { createServer, isIPv4 } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { virtualInterface } from '../../lib/address.ts';
 import { defaultRoutes, ownInterfaces } from '../net/interfaces.ts';
+import { tryListening } from '../net/sockets.ts';
 
 /** Self-assigned addresses (RFC 3927, RFC 4291). */
 const linkLocal = /^(169\.254\.|fe[89ab][0-9a-f]:)/i;
@@ -20,14 +21,8 @@ export function machineAddresses(): readonly string[] {
 }
 
 /** Whether one can listen at this IP address of the machine; also true for one that another program provides, and for loopback. */
-export function isHere(host: string): Promise<boolean> {
-  if (machineAddresses().includes(host)) return Promise.resolve(true);
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code !== 'EADDRNOTAVAIL'));
-    server.listen({ host, port: 0 }, () => server.close(() => resolve(true)));
-  });
-}
+export const isHere = async (host: string): Promise<boolean> =>
+  machineAddresses().includes(host) || (await tryListening({ host, port: 0 })) !== 'EADDRNOTAVAIL';
 
 /** The address that takes the place of `host` on this machine, of the same protocol; undefined while it has none. */
 export const successorOf = (host: string): string | undefined =>

@@ -1,7 +1,7 @@
 // Opens plain connections, for probes, tunnels and transports. It loads neither TLS nor `ws`, since small helper programs use it.
 
 import { once } from 'node:events';
-import { connect, type LookupFunction, type Socket } from 'node:net';
+import { connect, createServer, type ListenOptions, type LookupFunction, type Socket } from 'node:net';
 import type { Address } from '../../lib/address.ts';
 
 interface TcpOptions {
@@ -37,6 +37,14 @@ export async function isListening(address: Address, options: TcpOptions = {}): P
   socket?.destroy();
   return socket !== undefined;
 }
+
+/** Listens for a moment, and returns the code of the error if that fails. */
+export const tryListening = (options: ListenOptions): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    server.listen(options, () => server.close(() => resolve(undefined)));
+  });
 
 async function connected(socket: Socket): Promise<Socket> {
   socket.on('error', () => {});

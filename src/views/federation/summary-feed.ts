@@ -1,7 +1,7 @@
 // Polls a summary of each cluster while the overview is shown. A slow cluster delays no other.
 
 import type { OrionClient } from '../../client/client.ts';
-import { failureText } from '../live/failure-text.ts';
+import { failureText, fetched } from '../live/failure-text.ts';
 import type { Fetched } from '../model/response.ts';
 import { listClusters, type NamedCluster } from './clusters.ts';
 
@@ -41,7 +41,7 @@ export function pollSummaries(
   const summaryOf = (one: NamedCluster): ClusterSummary => ({ ...one, health: healths.get(one.member) });
   const refresh = async (member: string | undefined): Promise<void> => {
     pending.add(member);
-    healths.set(member, await readHealth(open(member)));
+    healths.set(member, await fetched(readHealth(open(member))));
     pending.delete(member);
     if (!stop.aborted && clusters !== undefined) onChange({ value: clusters.map(summaryOf) });
   };
@@ -60,21 +60,15 @@ export function pollSummaries(
   void poll();
 }
 
-async function readHealth(client: OrionClient): Promise<Fetched<Health>> {
-  try {
-    const nodes = (await client.listAll('nodes')).items;
-    const services = (await client.listAll('services')).items.filter(({ status }) => status.desired > 0);
-    const alerts = (await client.listAll('alerts')).items.filter(({ status }) => status.state === 'firing');
-    return {
-      value: {
-        nodes: shareOf(nodes, ({ status }) => status.state === 'ready'),
-        services: shareOf(services, ({ status }) => status.ready >= status.desired),
-        alerts: alerts.map(({ metadata }) => metadata.name),
-      },
-    };
-  } catch (error) {
-    return { error: failureText(error) };
-  }
+async function readHealth(client: OrionClient): Promise<Health> {
+  const nodes = (await client.listAll('nodes')).items;
+  const services = (await client.listAll('services')).items.filter(({ status }) => status.desired > 0);
+  const alerts = (await client.listAll('alerts')).items.filter(({ status }) => status.state === 'firing');
+  return {
+    nodes: shareOf(nodes, ({ status }) => status.state === 'ready'),
+    services: shareOf(services, ({ status }) => status.ready >= status.desired),
+    alerts: alerts.map(({ metadata }) => metadata.name),
+  };
 }
 
 const shareOf = <T>(items: readonly T[], isReady: (item: T) => boolean): Share => ({

@@ -4,6 +4,7 @@
 import { type ErrorCode, messageOf } from '../../lib/errors.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { ProblemError } from '../../protocol/api/problem.ts';
+import type { Fetched } from '../model/response.ts';
 
 type Screen = 'terminal' | 'page';
 type Advice = Readonly<Record<Screen, string>>;
@@ -46,3 +47,10 @@ export function failureText(error: unknown, screen: Screen = 'terminal'): string
     .map((part, i) => (i < reported.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part))
     .join(' ');
 }
+
+/** Resolves with the value of a request, or with the text of its failure. */
+export const fetched = <T>(request: Promise<T>, screen?: Screen): Promise<NonNullable<Fetched<T>>> =>
+  request.then(
+    (value) => ({ value }),
+    (error: unknown) => ({ error: failureText(error, screen) }),
+  );

@@ -6,17 +6,15 @@
 // F3. Nothing here throws: a failure becomes an input.
 
 import type { OrionClient } from '../../client/client.ts';
+import { pause } from '../../client/pause.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import { type ObjectKind, thirdLevelKinds } from '../../model/kinds.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
-import type { LossResponse } from '../../protocol/api/api.ts';
-import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import { shownKinds } from '../kinds/list.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
-import type { Fetched } from '../model/response.ts';
-import { failureText } from './failure-text.ts';
+import { failureText, fetched } from './failure-text.ts';
 import { StatusFeed } from './status-feed.ts';
 import { UsageFeed } from './usage-feed.ts';
 
@@ -225,21 +223,14 @@ export class Feed {
   }
 
   loadLoss(node: string): void {
-    const deliver = (response: Fetched<LossResponse>): void =>
-      this.#onInput({ kind: 'loss', node, response });
-    this.#client.planLoss(node).then(
-      (value) => deliver({ value }),
-      (error: unknown) => deliver({ error: failureText(error) }),
+    void fetched(this.#client.planLoss(node)).then((response) =>
+      this.#onInput({ kind: 'loss', node, response }),
     );
   }
 
   loadMoves(): void {
-    const deliver = (response: Fetched<readonly PlannedMove[]>): void =>
-      this.#onInput({ kind: 'moves', response });
-    this.#client.planRebalance().then(
-      ({ moves }) => deliver({ value: moves }),
-      (error: unknown) => deliver({ error: failureText(error) }),
-    );
+    const moves = this.#client.planRebalance().then((plan) => plan.moves);
+    void fetched(moves).then((response) => this.#onInput({ kind: 'moves', response }));
   }
 
   write(write: Write): void {
@@ -249,16 +240,4 @@ export class Feed {
         this.#onInput({ kind: 'failed', what: write.what, error: failureText(error), write }),
     );
   }
-}
-
-function pause(delayMs: number, stop: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const settle = (): void => {
-      clearTimeout(timer);
-      stop.removeEventListener('abort', settle);
-      resolve();
-    };
-    const timer = setTimeout(settle, delayMs);
-    stop.addEventListener('abort', settle);
-  });
 }

@@ -6,14 +6,12 @@
 import type { OrionClient } from '../../client/client.ts';
 import type { Input } from '../model/messages.ts';
 import type { UsageQuery } from '../model/usage.ts';
-import { failureText } from './failure-text.ts';
+import { fetched } from './failure-text.ts';
 
 /** The intervals at which current usage and histories get new samples. */
 const freshMs = { now: 5_000, history: 10_000 };
 /** The query changes with each row while the user scrolls, so it is debounced. */
 const settleMs = 150;
-
-const failed = (error: unknown): { readonly error: string } => ({ error: failureText(error) });
 
 export class UsageFeed {
   readonly #client: () => OrionClient;
@@ -51,26 +49,13 @@ export class UsageFeed {
     signal.addEventListener('abort', () => clearTimeout(timer), { once: true });
   }
 
-  #loadNow(): Promise<Input> {
-    return this.#client()
-      .usage()
-      .then(
-        (value): Input => ({ kind: 'usage.now', response: { value } }),
-        (error: unknown): Input => ({ kind: 'usage.now', response: failed(error) }),
-      );
+  async #loadNow(): Promise<Input> {
+    return { kind: 'usage.now', response: await fetched(this.#client().usage()) };
   }
 
-  #loadHistory({ kind, name }: NonNullable<UsageQuery['history']>): Promise<Input> {
-    const client = this.#client();
-    if (kind === 'Service') {
-      return client.serviceUsage(name).then(
-        (value): Input => ({ kind: 'usage.service', name, response: { value } }),
-        (error: unknown): Input => ({ kind: 'usage.service', name, response: failed(error) }),
-      );
-    }
-    return client.nodeUsage(name).then(
-      (value): Input => ({ kind: 'usage.node', name, response: { value } }),
-      (error: unknown): Input => ({ kind: 'usage.node', name, response: failed(error) }),
-    );
+  async #loadHistory({ kind, name }: NonNullable<UsageQuery['history']>): Promise<Input> {
+    return kind === 'Service'
+      ? { kind: 'usage.service', name, response: await fetched(this.#client().serviceUsage(name)) }
+      : { kind: 'usage.node', name, response: await fetched(this.#client().nodeUsage(name)) };
   }
 }

@@ -28,15 +28,11 @@ export class CertSetCommand extends OutputCommand {
   key = Option.String('--key', { required: true, description: 'PEM file with the private key' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const files = { chain: textOf(this.chain), key: textOf(this.key) };
     const certificate = await this.client().putCertificate(this.name, files);
-    const name = objectName('certificate', this.name);
-    await this.show(format, certificate, {
-      table: ({ spec, status }) =>
-        `${name} set: for ${spec.hosts.join(', ')}, until ${status.notAfter?.slice(0, 10)}\n`,
-      names: () => [name],
-    });
+    const { spec, status } = certificate;
+    const outcome = `set: for ${spec.hosts.join(', ')}, until ${status.notAfter?.slice(0, 10)}`;
+    await this.showOutcome(certificate, [objectName('certificate', this.name)], outcome);
   }
 }
 
@@ -65,9 +61,8 @@ export class CertCaCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     if (this.replace) return this.#replace();
-    const format = this.outputFormat();
     const security = await this.client().security();
-    await this.show(format, this.isCluster ? clusterCas(security) : localCas(security), {
+    await this.show(this.isCluster ? clusterCas(security) : localCas(security), {
       table: (all) => all.map((pem) => `${pem.trimEnd()}\n`).join(''),
       names: (all) => all,
     });

@@ -36,7 +36,6 @@ export class SecretSetCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const data = await this.#given();
     if (data.length > limits.secretBytesMax) {
       throw new OrionError(
@@ -45,8 +44,7 @@ export class SecretSetCommand extends OutputCommand {
       );
     }
     const secret = await this.client().putSecret(this.name, data);
-    const name = objectName('secret', this.name);
-    await this.show(format, secret, { table: () => `${name} set\n`, names: () => [name] });
+    await this.showOutcome(secret, [objectName('secret', this.name)], 'set');
   }
 
   async #given(): Promise<Buffer> {
@@ -70,7 +68,7 @@ export class SecretListCommand extends KindCommand {
   };
 
   protected override async run(): Promise<void> {
-    await this.showAll(this.outputFormat(), 'Secret');
+    await this.showAll('Secret');
   }
 }
 

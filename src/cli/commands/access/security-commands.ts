@@ -32,13 +32,11 @@ export class CertStatusCommand extends OutputCommand {
   };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const security = await client.security();
     const { items } = security.mode === 'open' ? { items: [] } : await client.listAll('certificates');
-    const certificates = listViews({ name: 'Certificate', singular: 'certificate' });
+    const certificates = listViews('Certificate');
     await this.show(
-      format,
       { ...security, certificates: items },
       {
         table: (response, style) =>
@@ -69,14 +67,13 @@ export class CertRotateCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const response = await this.client().rotateAuthority({ finish: this.isFinal });
     try {
       const contexts = response.token === undefined ? [] : this.access().replaceToken(response.token);
       for (const context of contexts) this.say(`context ${context} has your new token`);
     } finally {
       // The old token is revoked, so the new one is printed even if it cannot be stored.
-      await this.show(format, response, { table: renderSecurity, names: namesIn });
+      await this.show(response, { table: renderSecurity, names: namesIn });
     }
   }
 }
@@ -101,18 +98,17 @@ export class ClusterInviteCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const response = await client.invite({ role: this.isForAgent ? 'agent' : 'peer' });
     if (this.install) {
       const { command, architectures } = await prepareInstaller(client, this.context.programs.mainFile);
       const line = `${command} ${response.token}`;
-      await this.show(format, { ...response, line }, { table: () => `${line}\n`, names: () => [line] });
+      await this.show({ ...response, line }, { table: () => `${line}\n`, names: () => [line] });
       return this.say(
         `Run it on the other machine (Linux on ${architectures.join(' or ')}), within 15 minutes.`,
       );
     }
-    await this.show(format, response, {
+    await this.show(response, {
       table: ({ token }) => `${token}\n`,
       names: ({ token }) => [token],
     });

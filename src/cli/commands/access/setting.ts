@@ -11,7 +11,7 @@ import { OutputCommand } from '../../orion-command.ts';
 import { KindCommand, oneViews } from '../inspect/kind-command.ts';
 
 const category = 'Settings';
-const settingViews = oneViews({ name: 'Setting', singular: 'setting' });
+const settingViews = oneViews('Setting');
 
 export class SettingSetCommand extends OutputCommand {
   static override paths = [['setting', 'set']];
@@ -34,10 +34,8 @@ export class SettingSetCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const setting = await this.client().putSetting(this.name, await this.#given());
-    const name = objectName('setting', this.name);
-    await this.show(format, setting, { table: () => `${name} set\n`, names: () => [name] });
+    await this.showOutcome(setting, [objectName('setting', this.name)], 'set');
   }
 
   async #given(): Promise<string> {
@@ -88,9 +86,8 @@ export class SettingGetCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const setting = await this.client().get('settings', this.name);
-    await this.show(format, setting, { ...settingViews, table: ({ spec }) => this.#text(spec.data) });
+    await this.show(setting, { ...settingViews, table: ({ spec }) => this.#text(spec.data) });
   }
 
   /** On a terminal, adds a final line break so that the prompt starts on a new line. */
@@ -108,7 +105,7 @@ export class SettingListCommand extends KindCommand {
   };
 
   protected override async run(): Promise<void> {
-    await this.showAll(this.outputFormat(), 'Setting');
+    await this.showAll('Setting');
   }
 }
 

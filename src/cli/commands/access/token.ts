@@ -51,7 +51,6 @@ export class TokenCreateCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const role = tokenRoles.find((one) => one === this.role);
     if (role === undefined) {
       throw new OrionError('USAGE', `--role is one of ${tokenRoles.join(', ')}, not "${this.role}"`);
@@ -67,7 +66,7 @@ export class TokenCreateCommand extends OutputCommand {
       ...limits,
       ...(ttlSeconds !== undefined && { ttlSeconds }),
     });
-    await this.show(format, created, {
+    await this.show(created, {
       table: ({ token }) => `${token}\n`,
       names: () => [objectName('token', name)],
     });
@@ -91,7 +90,7 @@ export class TokenListCommand extends KindCommand {
   };
 
   protected override async run(): Promise<void> {
-    await this.showAll(this.outputFormat(), 'Token');
+    await this.showAll('Token');
   }
 }
 
@@ -117,8 +116,7 @@ export class WhoAmICommand extends OutputCommand {
   };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    await this.show(format, await this.client().whoami(), {
+    await this.show(await this.client().whoami(), {
       table: ({ name, role }) => `${name} (${role})\n`,
       names: ({ name }) => [name],
     });

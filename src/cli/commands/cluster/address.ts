@@ -36,7 +36,6 @@ export class AddressSetCommand extends OutputCommand {
   ownMac = Option.Boolean('--own-mac', false, { description: 'Move a MAC address with it; needs Ethernet' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const set = await client.setAddress({
       address: this.address,
@@ -51,7 +50,7 @@ export class AddressSetCommand extends OutputCommand {
       const hint = 'It stays set: `orion describe address/shared` shows its state.';
       throw new OrionError('CONFLICT', `No node holds ${this.address} yet. ${hint}`);
     }
-    await this.show(format, address, {
+    await this.show(address, {
       table: () => `${this.address} is on ${holder}\n`,
       names: () => [objectName('Address', addressName)],
     });

@@ -1,10 +1,8 @@
 // `orion cluster backup`, and the lines about backups in `orion cluster status`.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OrionClient } from '../../../client/index.ts';
 import type { Backup } from '../../../model/objects.ts';
 import { failuresOf, newestFirst, placeOf, storedCopies } from '../../../model/state-backups.ts';
-import type { ClusterView } from '../../../protocol/api/api.ts';
 import { ageOf, printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
@@ -24,7 +22,6 @@ export class ClusterBackupCommand extends OutputCommand {
   };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     let backup = await client.startBackup();
     const { name } = backup.metadata;
@@ -35,23 +32,13 @@ export class ClusterBackupCommand extends OutputCommand {
     const copies = storedCopies(backup).map(
       (copy) => `  ${printable(`${placeOf(copy)}: ${copy.location}`)}\n`,
     );
-    await this.show(format, backup, {
+    await this.show(backup, {
       table: ({ status }) => `${objectName('backup', name)} ${status.state}\n${copies.join('')}`,
       names: () => [objectName('backup', name)],
     });
     for (const failure of failuresOf(backup)) this.say(printable(`backup failed for ${failure}`));
     if (backup.status.state !== 'complete') this.exitCode = exitFailed;
   }
-}
-
-/** Needs no quorum. Undefined if the cluster's level has no backups, or the peer cannot list them. */
-export async function backupsOf(
-  client: OrionClient,
-  { level }: ClusterView,
-): Promise<readonly Backup[] | undefined> {
-  if ((level?.active ?? 1) < 3) return undefined;
-  const list = await client.list('backups', { consistency: 'stale' }).catch(() => undefined);
-  return list?.items;
 }
 
 /** `last backup 3h ago: peer pi-1, target nas`, and the failures of the newest one. */

@@ -25,11 +25,10 @@ abstract class MembersCommand extends OutputCommand {
   }
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     for (const note of await this.notes()) this.say(note);
     if (!this.yes) await this.#ask(await this.client().cluster());
     const response = await this.change();
-    await this.show(format, response, {
+    await this.show(response, {
       table: () => `${this.outcome()}\n${outlook(response.voters, response.tolerance)}\n`,
       names: () => [objectName('peer', this.id)],
     });

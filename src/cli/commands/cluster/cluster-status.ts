@@ -12,8 +12,8 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf } from '../../output/columns.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
-import { backupsOf, renderBackups } from './cluster-backup.ts';
-import { alertsOf, renderAlerts } from './status-alerts.ts';
+import { renderBackups } from './cluster-backup.ts';
+import { renderAlerts } from './status-alerts.ts';
 
 export class ClusterStatusCommand extends OutputCommand {
   static override paths = [['cluster', 'status']];
@@ -25,17 +25,19 @@ export class ClusterStatusCommand extends OutputCommand {
   };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const view = await clusterStatus(client);
-    const security = format === 'table' || format === 'wide' ? await securityOf(client) : undefined;
-    const backups = security && (await backupsOf(client, view));
-    const alerts = security && (await alertsOf(client, view));
-    await this.show(format, view, {
+    const security = this.showsTable ? await securityOf(client) : undefined;
+    // These reads need no leader. Levels below 3 have neither kind, and a peer may be unable to serve its state.
+    const hasKinds = security !== undefined && (view.level?.active ?? 1) >= 3;
+    const stale = { consistency: 'stale' } as const;
+    const backups = hasKinds ? await client.list('backups', stale).catch(() => undefined) : undefined;
+    const alerts = hasKinds ? await client.list('alerts', stale).catch(() => undefined) : undefined;
+    await this.show(view, {
       table: (value, style) =>
         renderCluster(value, style) +
-        renderAlerts(value, alerts ?? [], style) +
-        renderBackups(backups, style) +
+        renderAlerts(value, alerts?.items ?? [], style) +
+        renderBackups(backups?.items, style) +
         renderSecurity(security, style),
       names: ({ peers }) => peers.map(({ id }) => objectName('peer', id)),
     });

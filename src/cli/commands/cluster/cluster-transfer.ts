@@ -21,7 +21,6 @@ export class ClusterTransferCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     if (!this.yes) {
       const view = await this.client().cluster();
       if (this.id !== undefined) memberOf(view, this.id);
@@ -29,7 +28,7 @@ export class ClusterTransferCommand extends OutputCommand {
       await confirm(this.context, `${view.leader ?? 'the leader'} hands leadership to ${heir}`);
     }
     const response = await this.client().transferLeadership(this.id);
-    await this.show(format, response, {
+    await this.show(response, {
       table: () => `${response.leader} leads\n`,
       names: () => [objectName('peer', response.leader)],
     });

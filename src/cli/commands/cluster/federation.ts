@@ -36,9 +36,8 @@ export class FederationInviteCommand extends FederationCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const invitation = await this.client().inviteCluster(this.name, this.addresses);
-    await this.show(format, invitation, {
+    await this.show(invitation, {
       table: ({ token }) => `orion federation join ${token}\n`,
       names: ({ token }) => [token],
     });
@@ -66,7 +65,6 @@ export class FederationJoinCommand extends FederationCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const { allow } = this;
     if (allow !== 'readonly' && allow !== 'developer')
       throw new OrionError('USAGE', `--allow is readonly or developer, not "${allow}"`);
@@ -74,7 +72,7 @@ export class FederationJoinCommand extends FederationCommand {
     await this.client().joinHub(token.trim(), allow);
     const hub = await this.#connected();
     const name = objectName('Hub', hub.metadata.name);
-    await this.show(format, hub, {
+    await this.show(hub, {
       table: () => `joined ${name} as ${hub.spec.member}; its users have at most the role ${allow} here\n`,
       names: () => [name],
     });
@@ -103,7 +101,6 @@ export class FederationLeaveCommand extends FederationCommand {
   };
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const [hub] = (await this.client().list('hubs')).items;
     if (hub === undefined)
       throw new OrionError(

@@ -22,7 +22,6 @@ export class NodeDiskAcceptCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const name = objectName('node', this.name);
     const problem = placeOf(await client.get('nodes', this.name))?.problem;
@@ -38,7 +37,7 @@ export class NodeDiskAcceptCommand extends OutputCommand {
     );
     if (!this.yes) await confirm(this.context, `this gives up the missing disk of ${this.name}`);
     const node = await client.acceptDisk(this.name, defaultPlace);
-    await this.show(format, node, { table: () => `${name} accepts its disk\n`, names: () => [name] });
+    await this.showOutcome(node, [name], 'accepts its disk');
   }
 }
 

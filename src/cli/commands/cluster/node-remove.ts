@@ -1,14 +1,14 @@
 // `orion node remove NAME [--force]`: deletes a node that is down, or throws out one that is not.
 
 import { Option } from 'clipanion';
-import type { OrionClient } from '../../../client/client.ts';
+import type { OrionClient } from '../../../client/index.ts';
 import { pause } from '../../../client/pause.ts';
-import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { findObject } from '../inspect/observe.ts';
 
 const pollMs = 250;
 /** It covers a change of the leader, which starts the wait again. */
@@ -34,7 +34,6 @@ export class NodeRemoveCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const nodes = this.force ? (await client.listAll('nodes')).items : [];
     const live = nodes.find(({ metadata, status }) => metadata.name === this.name && status.state !== 'down');
@@ -43,7 +42,7 @@ export class NodeRemoveCommand extends OutputCommand {
     if (live !== undefined) await this.#followRemoval(client, live);
     const name = objectName('node', this.name);
     const response = { kind: 'Node', name: this.name, action: 'deleted' };
-    await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });
+    await this.showOutcome(response, [name], 'removed');
   }
 
   async #confirmLosses(client: OrionClient): Promise<void> {
@@ -63,14 +62,8 @@ export class NodeRemoveCommand extends OutputCommand {
       this.say(
         `Its peer still has all keys of the cluster: \`orion cluster remove ${this.name}\` removes it.`,
       );
-    const isListed = async (): Promise<boolean> => {
-      try {
-        return (await client.get('nodes', this.name)).metadata.uid === metadata.uid;
-      } catch (error) {
-        if (isOrionError(error, 'NOT_FOUND')) return false;
-        throw error;
-      }
-    };
+    const isListed = async (): Promise<boolean> =>
+      (await findObject(client, 'nodes', this.name))?.metadata.uid === metadata.uid;
     if (!(await isListed())) return;
     this.say(`${status.address} is cut off; waiting until its replicas may be replaced`);
     const endMs = performance.now() + goneMs;

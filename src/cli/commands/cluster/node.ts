@@ -16,11 +16,9 @@ import { LeavingVolumes } from './drain-volumes.ts';
 abstract class NodeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
-  /** `outcome`: the text printed after the node's name. */
+  /** `outcome` is the text after the node's name. */
   protected async report(write: Promise<Node>, outcome: string): Promise<void> {
-    const format = this.outputFormat();
-    const name = objectName('node', this.name);
-    await this.show(format, await write, { table: () => `${name} ${outcome}\n`, names: () => [name] });
+    await this.showOutcome(await write, [objectName('node', this.name)], outcome);
   }
 }
 
@@ -34,7 +32,6 @@ export class NodeCordonCommand extends NodeCommand {
   };
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     await this.report(this.client().cordon(this.name), 'takes no new replicas');
   }
 }
@@ -49,7 +46,6 @@ export class NodeUncordonCommand extends NodeCommand {
   };
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     await this.report(this.client().uncordon(this.name), 'takes replicas again');
   }
 }
@@ -78,7 +74,6 @@ export class NodeDrainCommand extends NodeCommand {
   });
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const deadlineSeconds =
       this.deadline === undefined ? undefined : Math.ceil(parseDuration(this.deadline, '--deadline') / 1_000);
     const timeoutMs = this.timeout === undefined ? undefined : parseDuration(this.timeout, '--timeout');
@@ -141,7 +136,6 @@ export class NodeLabelCommand extends NodeCommand {
   labels = Option.Rest({ name: 'KEY=VALUE|KEY-', required: 1 });
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const labels = parseLabelChanges(this.labels);
     await this.report(this.client().label(this.name, labels), 'labelled');
   }
@@ -158,7 +152,6 @@ export class NodeTrustCommand extends NodeCommand {
   };
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     await this.report(this.client().trust(this.name), 'is trusted');
   }
 }
@@ -174,7 +167,6 @@ export class NodeUntrustCommand extends NodeCommand {
   };
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     await this.report(this.client().untrust(this.name), 'is not trusted');
   }
 }

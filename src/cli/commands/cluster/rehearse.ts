@@ -29,7 +29,6 @@ export class RehearseCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const pauseSeconds = parseCount(this.seconds, '--seconds', 1);
     if (pauseSeconds > limits.pauseSecondsMax) {
       throw new OrionError('USAGE', `--seconds is at most ${limits.pauseSecondsMax}, not ${pauseSeconds}`);
@@ -61,7 +60,6 @@ export class RehearseCommand extends OutputCommand {
         this.exitCode = exitInterrupted;
       } finally {
         await this.show(
-          format,
           { faults: reports },
           { table: () => reports.map(reportText).join(''), names: () => reports.map(({ fault }) => fault) },
         );

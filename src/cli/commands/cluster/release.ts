@@ -22,15 +22,10 @@ export class ReleaseUploadCommand extends OutputCommand {
   files = Option.Rest({ name: 'FILE', required: 1 });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const items: Release[] = [];
     for (const file of this.files) items.push(await uploadRelease(client, file));
     const names = items.map(({ kind, metadata }) => objectName(kind, metadata.name));
-    await this.show(
-      format,
-      { items },
-      { table: () => names.map((name) => `${name} uploaded\n`).join(''), names: () => names },
-    );
+    await this.showOutcome({ items }, names, 'uploaded');
   }
 }

@@ -41,7 +41,6 @@ export class SilenceCommand extends OutputCommand {
   }
 
   async #start(alert: string, duration: string): Promise<void> {
-    const format = this.outputFormat();
     const forSeconds = silenceSeconds(duration);
     if (forSeconds === undefined)
       throw new OrionError('USAGE', `--for must be ${silenceDurationHint}, not "${duration}"`);
@@ -49,10 +48,7 @@ export class SilenceCommand extends OutputCommand {
     const { items } = await client.listAll('alerts');
     const silence = await client.silence({ alert, forSeconds, subject: this.subject, comment: this.comment });
     const name = objectName('silence', silence.metadata.name);
-    await this.show(format, silence, {
-      table: () => `${name} set for ${duration}, until ${timeText(silence.spec.until)}\n`,
-      names: () => [name],
-    });
+    await this.showOutcome(silence, [name], `set for ${duration}, until ${timeText(silence.spec.until)}`);
     const known = [...items.map(({ metadata }) => metadata.name), ...builtInNames];
     if (known.includes(alert)) return;
     this.say(`warning: there is no alert "${alert}" yet${didYouMean(alert, known)}`);
@@ -60,7 +56,6 @@ export class SilenceCommand extends OutputCommand {
   }
 
   async #end(alert: string): Promise<void> {
-    const format = this.outputFormat();
     const { subject } = this;
     const client = this.client();
     const { items } = await client.listAll('silences');
@@ -80,10 +75,7 @@ export class SilenceCommand extends OutputCommand {
     }
     for (const { metadata } of ended) await client.delete('silences', metadata.name);
     const names = ended.map(({ metadata }) => objectName('silence', metadata.name));
-    await this.show(format, ended, {
-      table: () => names.map((name) => `${name} ended\n`).join(''),
-      names: () => names,
-    });
+    await this.showOutcome(ended, names, 'ended');
   }
 }
 

@@ -1,21 +1,10 @@
 // The alerts in `orion cluster status`.
 
-import type { OrionClient } from '../../../client/index.ts';
 import type { Alert } from '../../../features/alerts/schema.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import { alertNameOf, currentIncidents, peerAlertText } from '../../../views/explain/alert-text.ts';
 import { printable } from '../../../views/text.ts';
 import type { TableStyle } from '../../output/table.ts';
-
-/** A stale read, which needs no leader. Undefined if the peer cannot serve its state. */
-export async function alertsOf(
-  client: OrionClient,
-  { level }: ClusterView,
-): Promise<readonly Alert[] | undefined> {
-  if ((level?.active ?? 1) < 3) return undefined;
-  const list = await client.list('alerts', { consistency: 'stale' }).catch(() => undefined);
-  return list?.items;
-}
 
 /** Problems that peers report replace the stored alerts of the same name, which are outdated without a leader. */
 export function renderAlerts(

@@ -37,9 +37,8 @@ export class VersionCommand extends OutputCommand {
   };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const own = buildOf(version);
-    if (format === 'table' || format === 'wide') this.print(`client  ${own}  level ${supportedLevel}\n`); // needs no peer
+    if (this.showsTable) this.print(`client  ${own}  level ${supportedLevel}\n`); // needs no peer
     const client = this.client();
     const view = await client.cluster();
     const stats = await leaderStats(client, view);
@@ -51,7 +50,7 @@ export class VersionCommand extends OutputCommand {
       agents: stats === undefined ? null : agentsOf(stats),
       proxies: stats === undefined ? null : proxiesOf(stats),
     };
-    await this.show(format, versions, {
+    await this.show(versions, {
       table: ({ peers, agents, proxies, level }, style) =>
         `\n${renderTable([...columns('PEER', own), levelColumn, apiColumn], peers, style)}` +
         (agents === null || agents.length === 0

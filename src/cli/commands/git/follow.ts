@@ -59,7 +59,6 @@ export class GitFollowCommand extends OutputCommand {
   forgeUrl = Option.String('--forge-url', { description: 'Home page of the forge (default: from URL)' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const body = await this.#body();
     const client = this.client();
     const before = (await client.list('repositories')).items.find(
@@ -70,10 +69,7 @@ export class GitFollowCommand extends OutputCommand {
     const repository = await client.repository(this.name).follow({ ...body, variables });
     const { url, branch, role, paused } = repository.spec;
     const object = objectName('Repository', this.name);
-    await this.show(format, repository, {
-      table: () => `${object} follows ${url}${branch === undefined ? '' : `#${branch}`}\n`,
-      names: () => [object],
-    });
+    await this.showOutcome(repository, [object], `follows ${url}${branch === undefined ? '' : `#${branch}`}`);
     if (before?.spec.role === 'admin' && role !== 'admin' && this.role === undefined)
       this.say('warning: this change drops its role admin; an admin can grant it again with --role admin');
     this.say(

@@ -12,7 +12,7 @@ export class GitListCommand extends KindCommand {
   static override usage = { category, description: 'List followed repositories, with their commits.' };
 
   protected override async run(): Promise<void> {
-    await this.showAll(this.outputFormat(), 'Repository');
+    await this.showAll('Repository');
   }
 }
 
@@ -20,10 +20,8 @@ abstract class PausingCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
   protected async send(verb: 'pause' | 'resume'): Promise<void> {
-    const format = this.outputFormat();
     const repository = await this.client().repository(this.name)[verb]();
-    const object = objectName('Repository', this.name);
-    await this.show(format, repository, { table: () => `${object} ${verb}d\n`, names: () => [object] });
+    await this.showOutcome(repository, [objectName('Repository', this.name)], `${verb}d`);
   }
 }
 

@@ -9,7 +9,6 @@ import { printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import type { OutputFormat } from '../../output/output.ts';
 
 export class GitSyncCommand extends OutputCommand {
   static override paths = [['git', 'sync']];
@@ -27,15 +26,11 @@ export class GitSyncCommand extends OutputCommand {
   #announced: string | undefined;
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const signal = AbortSignal.timeout(parseDuration(this.timeout, '--timeout'));
     const repository = this.client().repository(this.name);
     if (this.retry) await repository.retry();
     try {
-      await this.#conclude(
-        format,
-        await repository.sync({ signal, onProgress: (one) => this.#announce(one) }),
-      );
+      await this.#conclude(await repository.sync({ signal, onProgress: (one) => this.#announce(one) }));
     } catch (error) {
       if (!signal.aborted) throw error;
       this.#fail(
@@ -53,7 +48,7 @@ export class GitSyncCommand extends OutputCommand {
     if (services.length > 0) this.say(`  progress: orion rollout status ${services.join(' ')}`);
   }
 
-  async #conclude(format: OutputFormat, repository: Repository): Promise<void> {
+  async #conclude(repository: Repository): Promise<void> {
     const { poll, deployments } = repository.status;
     const object = objectName('Repository', this.name);
     if (poll?.error !== undefined) return this.#fail(`cannot sync ${object}: ${poll.error}`);
@@ -67,10 +62,7 @@ export class GitSyncCommand extends OutputCommand {
       const hint = `Push a fix, or try it again: orion git sync ${this.name} --retry`;
       return this.#fail(`failed to deploy ${commitText(commit)}\n${message}\n${hint}`);
     }
-    await this.show(format, repository, {
-      table: () => `${object} deployed ${commitText(commit)}\n`,
-      names: () => [object],
-    });
+    await this.showOutcome(repository, [object], `deployed ${commitText(commit)}`);
   }
 
   #fail(message: string): void {

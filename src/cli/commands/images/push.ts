@@ -26,7 +26,6 @@ export class ImagePushCommand extends OutputCommand {
   image = Option.String({ name: 'IMAGE' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const problem = imagePushSchema.shape.reference.safeParse(this.image).error?.issues[0];
     if (problem !== undefined) throw new OrionError('USAGE', `"${this.image}": ${problem.message}`);
     const client = this.client();
@@ -40,10 +39,7 @@ export class ImagePushCommand extends OutputCommand {
     const stored = await storeLocalImage(this.image, upload, this.context.env);
     const image = await client.pushImage(this.image, stored);
     const name = objectName('image', image.metadata.name);
-    await this.show(format, image, {
-      table: () => `${name} pushed for ${stored.arch}: sent ${formatBytes(sent)}\n`,
-      names: () => [name],
-    });
+    await this.showOutcome(image, [name], `pushed for ${stored.arch}: sent ${formatBytes(sent)}`);
     for (const note of await notesOn(client, image, stored)) this.say(`note: ${note}`);
   }
 }

@@ -16,7 +16,6 @@ import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
 import { factsOf, renderFacts } from '../../output/facts.ts';
-import type { OutputFormat } from '../../output/output.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
 import { needs } from './kind-command.ts';
 
@@ -41,28 +40,28 @@ export class DescribeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME', required: false });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const { kind, name } = parseTarget(this.kind, this.name);
     if (name === undefined) {
       throw new OrionError('USAGE', `describe needs a name: orion describe ${kind.singular} NAME`);
     }
-    if (kind.name === 'Peer') return this.#describePeer(format, name);
+    if (kind.name === 'Peer') return this.#describePeer(name);
     const description = await describe(this.client(), kind.name, name);
-    const endpoints = needs(format, kind.name, 'endpoints') ? await readEndpoints(this.client()) : undefined;
-    await this.show(format, description, {
+    const endpoints =
+      this.showsTable && needs(kind.name, 'endpoints') ? await readEndpoints(this.client()) : undefined;
+    await this.show(description, {
       table: (value, style) => renderDescription(value, style, endpoints),
       names: () => [objectName(kind.singular, name)],
     });
   }
 
-  async #describePeer(format: OutputFormat, id: string): Promise<void> {
+  async #describePeer(id: string): Promise<void> {
     const client = this.client();
     const cluster = await leaderView(client, await client.cluster());
     const { peers, alarms } = cluster;
     const object = peers.find((peer) => peer.id === id);
     if (object === undefined) throw new OrionError('NOT_FOUND', `There is no peer ${id}.`);
     const description = { object, alarms: alarms.filter(({ peer }) => peer === id) };
-    await this.show(format, description, {
+    await this.show(description, {
       table: (value, style) =>
         renderFacts(factsOf('Peer', value.object, { nowMs: Date.now(), cluster }), style) +
         value.alarms.map((problem) => `${style.paint(printable(peerAlertText(problem)), 'bad')}\n`).join(''),

@@ -20,8 +20,7 @@ export class EventsCommand extends KindCommand {
   regarding = Option.String('--for', { description: 'Only events of this object: KIND/NAME' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    await this.showAll(format, 'Event', this.regarding === undefined ? undefined : regarding(this.regarding));
+    await this.showAll('Event', this.regarding === undefined ? undefined : regarding(this.regarding));
   }
 }
 

@@ -7,12 +7,11 @@ import { collectionOf } from '../../../model/kinds.ts';
 import { printable } from '../../../views/text.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
 import { exitFailed } from '../../exit.ts';
-import { kindNames, type Kind, parseKind, parseTarget } from '../../kinds.ts';
+import { kindNames, parseKind, parseTarget } from '../../kinds.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
-import type { OutputFormat } from '../../output/output.ts';
+import { renderTable } from '../../output/table.ts';
 import type { Listing } from './get-all-clusters.ts';
-import { appColumns, appRecord, appViews, readApps } from './get-apps.ts';
-import { modelTableColumns, modelViews, readModels } from './get-models.ts';
+import { readApps, readModels } from './get-derived.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
 
 export class GetCommand extends KindCommand {
@@ -38,12 +37,11 @@ export class GetCommand extends KindCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    if (this.allClusters) return this.#showAllClusters(format);
+    if (this.allClusters) return this.#showAllClusters();
     const app = /^apps?(?:\/(.+))?$/i.exec(this.kind);
-    if (app !== null) return this.#showApps(format, app[1] ?? this.name);
+    if (app !== null) return this.#showDerived('app', app[1] ?? this.name, readApps);
     const model = /^models?(?:\/(.+))?$/i.exec(this.kind);
-    if (model !== null) return this.#showModels(format, model[1] ?? this.name);
+    if (model !== null) return this.#showDerived('model', model[1] ?? this.name, readModels);
     const { kind, name } = parseTarget(this.kind, this.name);
     const isSelecting = this.selector !== undefined || this.fieldSelector !== undefined;
     if (isSelecting && (name !== undefined || kind.name === 'Peer')) {
@@ -51,89 +49,73 @@ export class GetCommand extends KindCommand {
         kind.name === 'Peer' ? 'peers do not support selectors' : 'give a name or a selector, not both';
       throw new OrionError('USAGE', `${why}: remove --selector and --field-selector`);
     }
-    if (kind.name === 'Peer') return this.#showPeers(format, kind, name);
-    if (name === undefined) return this.showAll(format, kind.name);
-    if (this.watch) return this.showAll(format, kind.name, `metadata.name=${name}`);
+    if (kind.name === 'Peer') return this.#showPeers(name);
+    if (name === undefined) return this.showAll(kind.name);
+    if (this.watch) return this.showAll(kind.name, `metadata.name=${name}`);
     const object = await this.client().get(collectionOf(kind.name), name);
-    return this.show(format, object, oneViews(kind, await this.lookupsFor(format, kind.name)));
+    return this.show(object, oneViews(kind.name, await this.lookupsFor(kind.name)));
   }
 
-  async #showAllClusters(format: OutputFormat): Promise<void> {
+  async #showAllClusters(): Promise<void> {
     const selectors = this.selectors();
     const conflict = Object.entries({
       '--cluster': this.cluster !== undefined,
       '--watch': this.watch,
-      '-o name, which omits the cluster': format === 'name',
+      '-o name, which omits the cluster': this.format === 'name',
       'a name: use --field-selector metadata.name=NAME': this.name !== undefined || this.kind.includes('/'),
       [`selectors for ${this.kind}`]:
         /^(app|model|peer)s?$/i.test(this.kind) && Object.keys(selectors).length > 0,
     }).find(([, applies]) => applies);
     if (conflict !== undefined)
       throw new OrionError('USAGE', `--all-clusters does not work with ${conflict[0]}`);
-    if (/^apps?$/i.test(this.kind))
-      return this.#showMerged(format, async (client) => ({
-        items: await readApps(client),
-        columns: appColumns,
-        record: appRecord,
-      }));
-    if (/^models?$/i.test(this.kind))
-      return this.#showMerged(format, async (client) => ({
-        items: await readModels(client),
-        columns: modelTableColumns,
-      }));
+    if (/^apps?$/i.test(this.kind)) return this.#showMerged(readApps);
+    if (/^models?$/i.test(this.kind)) return this.#showMerged(readModels);
     const kind = parseKind(this.kind).name;
     if (kind === 'Peer')
-      return this.#showMerged(format, async (client) => ({
+      return this.#showMerged(async (client) => ({
         items: (await clusterStatus(client)).peers,
         columns: columnsOf(kind, Date.now),
       }));
-    return this.#showMerged(format, async (client) => ({
+    return this.#showMerged(async (client) => ({
       items: inOrder(kind, (await client.listAll(collectionOf(kind), selectors)).items),
-      columns: columnsOf(kind, Date.now, await this.lookupsFor(format, kind, client)),
+      columns: columnsOf(kind, Date.now, await this.lookupsFor(kind, client)),
     }));
   }
 
-  async #showMerged<T extends object>(
-    format: OutputFormat,
-    read: (client: OrionClient) => Promise<Listing<T>>,
-  ): Promise<void> {
+  async #showMerged<T extends object>(read: (client: OrionClient) => Promise<Listing<T>>): Promise<void> {
     const { readAllClusters } = await import('./get-all-clusters.ts');
     const { merged, table } = await readAllClusters(this.access(), read);
-    await this.show(format, merged, { table, names: () => [] });
+    await this.show(merged, { table, names: () => [] });
     for (const { cluster, error } of merged.missing) {
       this.say(`error: cluster ${cluster} is missing from this list: ${printable(error)}`);
       this.exitCode = exitFailed;
     }
   }
 
-  async #showApps(format: OutputFormat, name: string | undefined): Promise<void> {
+  async #showDerived<T extends { readonly name: string }>(
+    kind: 'app' | 'model',
+    name: string | undefined,
+    read: (client: OrionClient) => Promise<Listing<T>>,
+  ): Promise<void> {
     if (this.watch || Object.keys(this.selectors()).length > 0)
-      throw new OrionError('USAGE', 'apps cannot be watched or selected: use orion get services');
-    const apps = await readApps(this.client());
-    if (name === undefined) return this.show(format, { items: apps.map(appRecord) }, appViews(apps));
-    const app = apps.find((one) => one.name === name);
-    if (app === undefined)
-      throw new OrionError('NOT_FOUND', `There is no app "${name}": see orion get apps.`);
-    return this.show(format, appRecord(app), appViews([app]));
+      throw new OrionError('USAGE', `${kind}s cannot be watched or selected: use orion get services`);
+    const { items, columns, record = (item) => item } = await read(this.client());
+    const shown = items.filter((one) => name === undefined || one.name === name);
+    if (name !== undefined && shown.length === 0)
+      throw new OrionError('NOT_FOUND', `There is no ${kind} "${name}": see orion get ${kind}s.`);
+    const records = shown.map(record);
+    return this.show(name === undefined ? { items: records } : records[0], {
+      table: (_records, style) => renderTable(columns, shown, style),
+      names: () => shown.map((one) => `${kind}/${one.name}`),
+    });
   }
 
-  async #showModels(format: OutputFormat, name: string | undefined): Promise<void> {
-    if (this.watch || Object.keys(this.selectors()).length > 0)
-      throw new OrionError('USAGE', 'models cannot be watched or selected: use orion get services');
-    const items = await readModels(this.client());
-    if (name === undefined) return this.show(format, { items }, modelViews(items));
-    const model = items.find((one) => one.name === name);
-    if (model === undefined)
-      throw new OrionError('NOT_FOUND', `There is no model "${name}": see orion get models.`);
-    return this.show(format, model, modelViews([model]));
-  }
-
-  async #showPeers(format: OutputFormat, kind: Kind, name: string | undefined): Promise<void> {
+  async #showPeers(name: string | undefined): Promise<void> {
     if (this.watch) throw new OrionError('USAGE', 'peers cannot be watched: use orion cluster status');
     const view = await clusterStatus(this.client());
-    if (name === undefined) return this.show(format, { items: view.peers }, listViews(kind));
+    if (name === undefined) return this.show({ items: view.peers }, listViews('Peer'));
     const peer = view.peers.find(({ id }) => id === name);
     if (peer === undefined) throw new OrionError('NOT_FOUND', `There is no peer ${name}.`);
-    return this.show(format, peer, oneViews(kind));
+    return this.show(peer, oneViews('Peer'));
   }
 }

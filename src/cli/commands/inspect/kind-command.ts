@@ -7,18 +7,18 @@ import type { List } from '../../../protocol/api/api.ts';
 import type { ServiceOf } from '../../../views/explain/route-state.ts';
 import type { Lookups } from '../../../views/kinds/kind-view.ts';
 import { kindView, nameOf } from '../../../views/kinds/list.ts';
-import type { Listed } from '../../../views/model/refs.ts';
+import type { KindName, Listed } from '../../../views/model/refs.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
-import { type Kind, objectName } from '../../kinds.ts';
+import { objectName } from '../../kinds.ts';
 import { ListCommand } from '../../orion-command.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
-import type { OutputFormat, Views } from '../../output/output.ts';
+import type { Views } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 import { followObjects } from './follow.ts';
 
 export abstract class KindCommand extends ListCommand {
   /** Prints the selected objects of `kind`, and with `-w` their changes. */
-  protected async showAll(format: OutputFormat, kind: ObjectKind, fields?: string): Promise<void> {
+  protected async showAll(kind: ObjectKind, fields?: string): Promise<void> {
     const { fieldSelector, ...others } = this.selectors();
     const all = [fieldSelector, fields].filter((one) => one !== undefined).join(',');
     const selectors = all === '' ? others : { ...others, fieldSelector: all };
@@ -27,31 +27,28 @@ export abstract class KindCommand extends ListCommand {
         client: this.client(),
         kind,
         selectors,
-        format,
-        style: this.tableStyle(format),
+        format: this.format,
+        style: this.tableStyle(this.format),
         print: (text) => this.print(text),
         say: (text) => this.say(text),
       });
     }
     const list = await this.client().listAll(collectionOf(kind), selectors);
-    const lookups = await this.lookupsFor(format, kind);
-    await this.show(format, list, listViews({ name: kind, singular: kind.toLowerCase() }, lookups));
-    if (list.items.length > 0 || (format !== 'table' && format !== 'wide')) return;
+    const lookups = await this.lookupsFor(kind);
+    await this.show(list, listViews(kind, lookups));
+    if (list.items.length > 0 || !this.showsTable) return;
     const isSelected = Object.keys(selectors).length > 0;
     const plural = kind === 'Cluster' ? 'member clusters' : collectionOf(kind);
     this.say(`there are no ${plural}${isSelected ? ' that match' : ''}`);
   }
 
   /** Reads the other objects that the table needs, in sequence, so that one connection is enough. */
-  protected async lookupsFor(
-    format: OutputFormat,
-    kind: ObjectKind,
-    client: OrionClient = this.client(),
-  ): Promise<Lookups> {
+  protected async lookupsFor(kind: ObjectKind, client: OrionClient = this.client()): Promise<Lookups> {
+    if (!this.showsTable) return {};
     return {
-      serviceOf: needs(format, kind, 'serviceOf') ? await this.#readServices(client) : undefined,
-      replicasOf: needs(format, kind, 'replicasOf') ? await this.#readReplicas(client) : undefined,
-      endpoints: needs(format, kind, 'endpoints') ? await readEndpoints(client) : undefined,
+      serviceOf: needs(kind, 'serviceOf') ? await this.#readServices(client) : undefined,
+      replicasOf: needs(kind, 'replicasOf') ? await this.#readReplicas(client) : undefined,
+      endpoints: needs(kind, 'endpoints') ? await readEndpoints(client) : undefined,
     };
   }
 
@@ -68,23 +65,19 @@ export abstract class KindCommand extends ListCommand {
   }
 }
 
-export const needs = (format: OutputFormat, kind: ObjectKind, lookup: keyof Lookups): boolean =>
-  (format === 'table' || format === 'wide') &&
+export const needs = (kind: ObjectKind, lookup: keyof Lookups): boolean =>
   kindView(kind).columns.some((column) => 'needs' in column && column.needs === lookup);
 
 /** The output formats of a list. */
-export function listViews(
-  { name, singular }: Pick<Kind, 'name' | 'singular'>,
-  lookups?: Lookups,
-): Views<Pick<List<Listed>, 'items'>> {
+export function listViews(kind: KindName, lookups?: Lookups): Views<Pick<List<Listed>, 'items'>> {
   return {
-    table: ({ items }, style) => renderTable(columnsOf(name, Date.now, lookups), inOrder(name, items), style),
-    names: ({ items }) => items.map((one) => objectName(singular, nameOf(one))),
+    table: ({ items }, style) => renderTable(columnsOf(kind, Date.now, lookups), inOrder(kind, items), style),
+    names: ({ items }) => items.map((one) => objectName(kind, nameOf(one))),
   };
 }
 
 /** The output formats of one object. */
-export function oneViews(kind: Pick<Kind, 'name' | 'singular'>, lookups?: Lookups): Views<Listed> {
+export function oneViews(kind: KindName, lookups?: Lookups): Views<Listed> {
   const { table, names } = listViews(kind, lookups);
   return {
     table: (one, style) => table({ items: [one] }, style),

@@ -23,7 +23,6 @@ export class PlanCommand extends OutputCommand {
   lose = Option.String('--lose', { required: true, description: 'Node whose loss is simulated' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const response = await this.client().planLoss(this.lose);
     const unplaced = response.placement.filter(({ node }) => node === null).length;
     const { volumes = [] } = response;
@@ -33,7 +32,7 @@ export class PlanCommand extends OutputCommand {
       ...(unavailable === 0 ? [] : [`${plural(unavailable, 'volume')} would be unavailable`]),
     ].join(', and ');
     const volumeLines = volumes.map(({ name, text }) => `${objectName('volume', name)} ${text}\n`);
-    await this.show(format, response, {
+    await this.show(response, {
       table: ({ placement }) =>
         [
           ...placement.map(placeText),

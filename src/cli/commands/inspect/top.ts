@@ -65,7 +65,6 @@ export class TopCommand extends OutputCommand {
   }
 
   async #report<T>(ranking: Ranking<T>): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const usage = await usageFrom(client);
     if (ranking.service !== undefined && ranking.rowsOf(usage).length === 0) {
@@ -73,11 +72,11 @@ export class TopCommand extends OutputCommand {
       this.say(`no replica of ${ranking.service} runs`);
     }
     const { stdout } = this.context;
-    if (isTerminal(stdout) && (format === 'table' || format === 'wide')) {
-      const style = { ...this.tableStyle(format), paint: plain };
+    if (isTerminal(stdout) && this.showsTable) {
+      const style = { ...this.tableStyle(this.format), paint: plain };
       return interruptible(({ signal }) => this.#follow(client, { ranking, usage, style, signal }));
     }
-    await this.show(format, ranking.rowsOf(usage), {
+    await this.show(ranking.rowsOf(usage), {
       table: (rows, style) => renderTable(ranking.columnsFor(rows), rows, style),
       names: (rows) => rows.map(ranking.nameOf),
     });

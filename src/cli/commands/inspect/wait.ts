@@ -42,7 +42,6 @@ export class WaitCommand extends OutputCommand {
   timeout = Option.String('--timeout', '5m', { description: 'How long to wait: 30s, 5m, 1h' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const { kind, name } = parseTarget(this.kind, this.name);
     if (kind.name === 'Peer')
       throw new OrionError('USAGE', 'cannot wait for a peer: see orion cluster status');
@@ -60,10 +59,7 @@ export class WaitCommand extends OutputCommand {
         );
       }
       const outcome = goal.kind === 'delete' ? 'deleted' : 'condition met';
-      await this.show(format, last ?? null, {
-        table: () => `${objectName(kind.name, name)} ${outcome}\n`,
-        names: () => [objectName(kind.name, name)],
-      });
+      await this.showOutcome(last ?? null, [objectName(kind.name, name)], outcome);
     } finally {
       clearTimeout(timer);
     }

@@ -10,7 +10,6 @@ import { whyOf } from '../../../views/explain/why.ts';
 import { printable } from '../../../views/text.ts';
 import { nameOfKind, objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import type { OutputFormat } from '../../output/output.ts';
 import { renderWhy } from '../../output/why.ts';
 import { findObject, objectsNow } from './observe.ts';
 
@@ -32,13 +31,12 @@ export class WhyCommand extends OutputCommand {
   name = Option.String({ name: 'SERVICE|ASSIGNMENT|JOB|URL' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    if (/^https?:\/\//i.test(this.name)) return this.#explainUrl(format, urlOf(this.name));
+    if (/^https?:\/\//i.test(this.name)) return this.#explainUrl(urlOf(this.name));
     const client = this.client();
     const run = nameOfKind('Run', this.name);
     const jobName =
       run === undefined ? nameOfKind('Job', this.name) : (await client.get('runs', run)).spec.job;
-    if (jobName !== undefined) return this.#explainJob(format, await client.get('jobs', jobName));
+    if (jobName !== undefined) return this.#explainJob(await client.get('jobs', jobName));
     const name = nameIn(this.name);
     const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Event']);
     // Only apps and volumes need the jobs, which peers of the first release do not have.
@@ -57,17 +55,17 @@ export class WhyCommand extends OutputCommand {
     const why = whyOf(name, facts);
     if (object === undefined || why === undefined) {
       const job = await findObject(client, 'jobs', this.name);
-      if (job !== undefined) return this.#explainJob(format, job);
+      if (job !== undefined) return this.#explainJob(job);
       throw new OrionError('NOT_FOUND', `There is neither a service nor an assignment "${name}".`);
     }
-    await this.show(format, why, {
+    await this.show(why, {
       table: (value, style) =>
         renderWhy(objectName(object.kind, name), diagnose(object, facts), style, value),
       names: (value) => [objectName(value.kind, value.name)],
     });
   }
 
-  async #explainJob(format: OutputFormat, job: Job): Promise<void> {
+  async #explainJob(job: Job): Promise<void> {
     const objects = await objectsNow(this.client(), ['Service', 'Job', 'Run', 'Assignment', 'Node']);
     const facts = {
       services: objects.of('Service'),
@@ -79,7 +77,7 @@ export class WhyCommand extends OutputCommand {
       wallMs: Date.now(),
     };
     const name = objectName('job', job.metadata.name);
-    await this.show(format, whyJob(job, facts), {
+    await this.show(whyJob(job, facts), {
       table: (_why, style) => renderWhy(name, diagnoseJob(job, facts), style),
       names: () => [name],
     });
@@ -91,7 +89,7 @@ export class WhyCommand extends OutputCommand {
     return hasVolumes ? (await this.client().listAll('volumes')).items : [];
   }
 
-  async #explainUrl(format: OutputFormat, url: URL): Promise<void> {
+  async #explainUrl(url: URL): Promise<void> {
     const objects = await objectsNow(this.client(), ['Route', 'Service', 'Certificate', 'Node']);
     const why = whyUrl(url, {
       routes: objects.of('Route'),
@@ -99,7 +97,7 @@ export class WhyCommand extends OutputCommand {
       certificates: objects.of('Certificate'),
       nodes: objects.of('Node'),
     });
-    await this.show(format, why, {
+    await this.show(why, {
       table: renderWhyUrl,
       names: ({ service }) => (service === undefined ? [] : [objectName('service', service)]),
     });

@@ -22,17 +22,13 @@ export class CancelCommand extends OutputCommand {
   target = Option.String({ name: 'RUN|job/NAME' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const job = nameOfKind('Job', this.target);
     const runs =
       job === undefined
         ? [await this.client().cancelRun(parseName('Run', this.target))]
         : await this.#cancelAll(job);
     const names = runs.map(({ metadata }) => objectName('run', metadata.name));
-    await this.show(format, runs, {
-      table: () => names.map((name) => `${name} cancelled\n`).join(''),
-      names: () => names,
-    });
+    await this.showOutcome(runs, names, 'cancelled');
     if (runs.length === 0) this.say(`job/${job} has no active run`);
   }
 

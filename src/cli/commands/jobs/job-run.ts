@@ -44,21 +44,20 @@ export class RunCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const created = await this.client().runJob(parseName('Job', this.job), {
       ...(this.env !== undefined && { env: parseVariables(this.env) }),
       ...(this.args.length > 0 && { args: this.args }),
       ...(this.input !== undefined && { input: payloadOf(await this.#read(this.input)) }),
     });
     const run = objectName('run', created.metadata.name);
-    const views = { table: () => `${run} created\n`, names: () => [run] };
-    if (!this.follow) return this.show(format, created, views);
+
+    if (!this.follow) return this.showOutcome(created, [run], 'created');
     this.say(`${run} created`);
-    const showsOutput = format === 'table' || format === 'wide'; // R1
+
     const [ended] = await interruptible((stop) =>
       Promise.all([
         this.#untilEnded(created, stop.signal),
-        showsOutput ? this.#printOutput(created, stop.signal) : undefined,
+        this.showsTable ? this.#printOutput(created, stop.signal) : undefined, // R1
       ]).finally(() => stop.abort()),
     );
     if (ended === undefined) {
@@ -66,7 +65,7 @@ export class RunCommand extends OutputCommand {
       this.exitCode = exitInterrupted;
       return;
     }
-    if (!showsOutput) await this.show(format, ended, views);
+    if (!this.showsTable) await this.showOutcome(ended, [run], 'created');
     this.say(`${run} ${printable(resultText(ended))}`);
     this.exitCode = ended.status.state === 'succeeded' ? exitOk : ended.status.exitCode || exitFailed; // R2
   }

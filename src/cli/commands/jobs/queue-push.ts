@@ -32,7 +32,6 @@ export class QueuePushCommand extends QueueCommand {
   delay = Option.String('--delay', '0', { description: 'Deliver it only after this time: 30s, 5m, 1h' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     if (!/^-?\d+$/.test(this.priority)) {
       throw new OrionError('USAGE', `--priority is a whole number, not "${this.priority}"`);
     }
@@ -44,7 +43,7 @@ export class QueuePushCommand extends QueueCommand {
     };
     const text = await this.#given();
     const ids = this.lines ? await this.#pushLines(text, options) : [await this.queue().push(text, options)];
-    await this.show(format, this.lines ? { ids } : { id: ids[0] }, {
+    await this.show(this.lines ? { ids } : { id: ids[0] }, {
       table: () => ids.map((id) => `${id}\n`).join(''),
       names: () => ids,
     });

@@ -12,7 +12,6 @@ import { ageOf } from '../../../views/text.ts';
 import { parseCount } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import type { OutputFormat } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 
 export const category = 'Queues';
@@ -51,16 +50,11 @@ export class QueueListCommand extends OutputCommand {
   static override usage = { category, description: 'List the queues that have messages.' };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    const items = await this.client().queues();
-    await this.show(
-      format,
-      { items },
-      {
-        table: (_, style) => renderTable(queueColumns, items, style),
-        names: () => items.map(({ name }) => name),
-      },
-    );
+    const list = { items: await this.client().queues() };
+    await this.show(list, {
+      table: ({ items }, style) => renderTable(queueColumns, items, style),
+      names: ({ items }) => items.map(({ name }) => name),
+    });
   }
 }
 
@@ -73,9 +67,9 @@ export abstract class QueueCommand extends OutputCommand {
     return this.client().queue(this.name);
   }
 
-  protected async showCount(format: OutputFormat, count: number, action: string): Promise<void> {
+  protected async showCount(count: number, action: string): Promise<void> {
     const text = `queue/${this.name}: ${count} ${count === 1 ? 'message' : 'messages'} ${action}\n`;
-    await this.show(format, { count }, { table: () => text, names: () => [this.name] });
+    await this.show({ count }, { table: () => text, names: () => [this.name] });
   }
 }
 
@@ -86,13 +80,12 @@ abstract class MessageListCommand extends QueueCommand {
   offset = Option.String('--offset', '0', { description: 'How many to skip' });
 
   protected async list(which: 'peek' | 'dead'): Promise<void> {
-    const format = this.outputFormat();
     const page = {
       limit: inRange(parseCount(this.limit, '--limit'), '--limit', [1, queueLimits.listedMax]),
       offset: inRange(parseCount(this.offset, '--offset'), '--offset', [0, queueLimits.queueMax.messages]),
     };
     const list = await this.queue()[which](page);
-    await this.show(format, list, {
+    await this.show(list, {
       table: ({ items }, style) => renderTable(messageColumns, items, style),
       names: ({ items }) => items.map(({ id }) => id),
     });
@@ -136,14 +129,13 @@ export class QueueNextCommand extends QueueCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const message = await this.queue().next({
       waitSeconds: secondsOf(this.wait, '--wait', [0, queueLimits.waitSecondsMax]),
       hideSeconds: secondsOf(this.hide, '--hide', [1, queueLimits.timerSecondsMax]),
     });
     if (message === undefined)
       throw new OrionError('NOT_FOUND', `The queue "${this.name}" has no ready message.`);
-    await this.show(format, message, {
+    await this.show(message, {
       table: ({ id, data }) => `${id}\n${dataText(data)}\n`,
       names: ({ id }) => [id],
     });
@@ -157,10 +149,9 @@ export class QueueAckCommand extends QueueCommand {
   id = Option.String({ name: 'ID' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     if (!(await this.queue().ack(this.id)))
       throw new OrionError('NOT_FOUND', `The queue "${this.name}" has no message "${this.id}".`);
-    await this.showCount(format, 1, 'deleted');
+    await this.showCount(1, 'deleted');
   }
 }
 
@@ -171,7 +162,7 @@ export class QueueRequeueCommand extends QueueCommand {
   id = Option.String({ name: 'ID', required: false });
 
   protected override async run(): Promise<void> {
-    await this.showCount(this.outputFormat(), await this.queue().requeue(this.id), 'requeued');
+    await this.showCount(await this.queue().requeue(this.id), 'requeued');
   }
 }
 
@@ -183,7 +174,6 @@ export class QueuePurgeCommand extends QueueCommand {
   yes = Option.Boolean('-y,--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const queue = this.queue();
     const { dead, name } = this;
     if (!this.yes)
@@ -191,6 +181,6 @@ export class QueuePurgeCommand extends QueueCommand {
         this.context,
         `This deletes all ${dead ? 'dead letters' : 'messages'} of the queue "${name}"`,
       );
-    await this.showCount(format, await queue.purge({ dead }), 'deleted');
+    await this.showCount(await queue.purge({ dead }), 'deleted');
   }
 }

@@ -55,7 +55,6 @@ export class ApplyCommand extends FollowCommand {
   protected override readonly takesClusters = true;
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     this.timeoutMs();
     const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
@@ -71,7 +70,7 @@ export class ApplyCommand extends FollowCommand {
     this.wait ??= true;
     for (const [at, { name, member }] of this.clusters.entries()) {
       this.say(`cluster ${name}:`);
-      if (at > 0 && this.outputFormat() === 'yaml') this.print('---\n');
+      if (at > 0 && this.format === 'yaml') this.print('---\n');
       await this.#apply(this.access().clientOf(member), files, { cluster: name }).catch((error: unknown) => {
         this.reportError(error);
         this.exitCode = this.codeOf(error);
@@ -93,15 +92,12 @@ export class ApplyCommand extends FollowCommand {
     label?: { readonly cluster: string },
   ): Promise<void> {
     const { dryRun, prune } = this;
-    const format = this.outputFormat();
-    const response = {
-      ...(await send(client, files, { dryRun, prune, stderr: this.context.stderr })),
-      ...label,
-    };
+    const { stderr } = this.context;
+    const response = { ...(await send(client, files, { dryRun, prune, stderr })), ...label };
     const warnings = warningsOf(response, files);
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
-    await this.show(format, response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
-    if (!dryRun || format === 'name') this.warn(warnings);
+    await this.show(response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
+    if (!dryRun || this.format === 'name') this.warn(warnings);
     if (dryRun || files.serviceNames.length === 0) return;
     await this.sayTraces(client, changedServices(response));
     if (this.follows) await this.follow(client, files.serviceNames);
@@ -133,11 +129,11 @@ export class ApplyCommand extends FollowCommand {
 async function send(
   client: OrionClient,
   files: ManifestFiles,
-  { stderr, ...options }: { readonly dryRun: boolean; readonly prune: boolean; readonly stderr: Writable },
+  { stderr, ...options }: { readonly dryRun?: boolean; readonly prune?: boolean; readonly stderr: Writable },
 ): Promise<ApplyResponse> {
   try {
     const { text, format } = requestFor(files.manifests);
-    if (!options.dryRun) await onceLevelRises(client, () => uploadFiles(client, files, stderr));
+    if (options.dryRun !== true) await onceLevelRises(client, () => uploadFiles(client, files, stderr));
     return await onceLevelRises(client, () => client.apply(text, { format, ...options }));
   } catch (error) {
     if (!isOrionError(error) || error.issues.length === 0) throw error;

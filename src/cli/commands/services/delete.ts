@@ -26,7 +26,6 @@ export class DeleteCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const { kind, name } = parseTarget(this.kind, this.name);
     if (name === undefined)
       throw new OrionError('USAGE', `delete needs a name: orion delete ${kind.singular} NAME`);

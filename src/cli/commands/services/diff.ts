@@ -34,15 +34,11 @@ export class DiffCommand extends OutputCommand {
   #differs = false;
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
-    const response = await applyFiles(client, files, {
-      dryRun: true,
-      prune: this.prune,
-      stderr: this.context.stderr,
-    });
+    const { stderr } = this.context;
+    const response = await applyFiles(client, files, { dryRun: true, prune: this.prune, stderr });
     this.#differs = response.changes.some(({ action }) => action !== 'unchanged');
-    await this.show(format, response, { ...applyViews, table: renderDiff });
+    await this.show(response, { ...applyViews, table: renderDiff });
   }
 }

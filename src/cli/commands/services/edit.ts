@@ -44,7 +44,6 @@ export class EditCommand extends FollowCommand {
   name = Option.String({ name: 'NAME', required: false });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const { kind, name } = parseTarget(this.kind, this.name);
     if (kind.name !== 'Service' && kind.name !== 'Job') {
@@ -66,7 +65,7 @@ export class EditCommand extends FollowCommand {
     }
     await rm(directory, { recursive: true });
     if (response === undefined) return this.say('nothing was changed');
-    await this.show(format, response, applyViews);
+    await this.show(response, applyViews);
     this.warn(response.warnings ?? []);
     await this.sayTraces(client, changedServices(response));
     if (this.follows && object.kind === 'Service') await this.follow(client, [name]);

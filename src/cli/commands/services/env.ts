@@ -27,12 +27,11 @@ abstract class EnvCommand extends FollowCommand {
     change: (env: Variables) => Variables,
     warnings: (before: Variables) => readonly string[],
   ): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const name = parseName('Service', this.name);
     const client = this.client();
     const { before, response } = await applyChange(client, name, change);
-    await this.show(format, response, applyViews);
+    await this.show(response, applyViews);
     this.warn([...warnings(variablesOf(before)), ...(response.warnings ?? [])]);
     if (response.changes.every(({ action }) => action === 'unchanged')) return;
     if (!isStarted(before)) {

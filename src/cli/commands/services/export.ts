@@ -5,16 +5,18 @@ import type { Alert } from '../../../features/alerts/schema.ts';
 import { manifestText, type Remark } from '../../../importing/manifest-text.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { hasRule } from '../../../model/alerts/incident.ts';
-import { collectionOf, type Collections } from '../../../model/kinds.ts';
+import { collectionOf } from '../../../model/kinds.ts';
 import { briefService, inOrder } from '../../../model/manifest/brief-service.ts';
 import { askedIn, askedInJob, documentOf, togetherFor } from '../../../model/manifest/manifest.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Channel, Job, Route, Secret, Service, Volume } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
+import { listIfKnown } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { type Objects, objectsNow } from '../inspect/observe.ts';
+import { ownerOf } from './start-owner.ts';
 
 export class ExportCommand extends ClientCommand {
   static override paths = [['export']];
@@ -39,22 +41,12 @@ export class ExportCommand extends ClientCommand {
     const hasVolumes = chosen.some(({ spec }) => spec.volumes !== undefined);
     const volumes = hasVolumes ? (await this.client().listAll('volumes')).items : [];
     const secrets = await this.#secretsOf(chosen);
-    const alerts = (await this.#listIfKnown('alerts')).filter(hasRule);
-    const channels = await this.#listIfKnown('channels');
+    const alerts = (await listIfKnown(this.client(), 'alerts')).filter(hasRule);
+    const channels = await listIfKnown(this.client(), 'channels');
     const texts = [...new Set(named.map(ownerOf))].map((owner) =>
       exported(owner, named, { objects, volumes, secrets, alerts, channels }),
     );
     this.print(texts.join('---\n'));
-  }
-
-  /** Peers of earlier releases lack these kinds. */
-  async #listIfKnown<Name extends 'alerts' | 'channels'>(name: Name): Promise<readonly Collections[Name][]> {
-    try {
-      return (await this.client().listAll(name)).items;
-    } catch (error) {
-      if (!isOrionError(error, 'NOT_FOUND')) throw error;
-      return [];
-    }
   }
 
   /** None for a role that may not list them. */
@@ -81,8 +73,6 @@ function objectNamed(text: string, objects: Objects): Exportable {
   if (found !== undefined) return found;
   throw new OrionError('NOT_FOUND', `There is no ${kind.toLowerCase()} "${name}".`);
 }
-
-const ownerOf = ({ metadata }: Exportable): string => metadata.owner ?? metadata.name;
 
 interface Known {
   readonly objects: Objects;

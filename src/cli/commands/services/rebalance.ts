@@ -31,14 +31,12 @@ export class RebalanceCommand extends OutputCommand {
   dryRun = Option.Boolean('--dry-run', false, { description: 'Show the moves, and move nothing' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const moves = this.dryRun
       ? (await client.planRebalance()).moves
       : await interruptible(({ signal }) => this.#moveAll(client, signal));
     const note = this.dryRun ? ' (dry run)' : '';
     await this.show(
-      format,
       { moves },
       {
         table: () =>

@@ -18,15 +18,11 @@ export class RestartCommand extends FollowCommand {
   pull = Option.Boolean('--pull', false, { description: "Pull the image's tag again and run that version" });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const client = this.client();
     const service = await client.restart(this.name, { pull: this.pull });
-    const name = objectName('service', this.name);
-    await this.show(format, service, {
-      table: ({ status }) => `${name} restarts as revision ${status.revision}\n`,
-      names: () => [name],
-    });
+    const outcome = `restarts as revision ${service.status.revision}`;
+    await this.showOutcome(service, [objectName('service', this.name)], outcome);
     await this.sayTraces(client, [this.name]);
     if (this.follows) await this.follow(client, [this.name]);
   }

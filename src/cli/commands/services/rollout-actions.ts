@@ -15,13 +15,8 @@ abstract class RolloutActionCommand extends OutputCommand {
   protected abstract outcomeOf(service: Service): string;
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const service = await this.client().rollout(this.name, this.action);
-    const name = objectName('service', this.name);
-    await this.show(format, service, {
-      table: (one) => `${name} ${this.outcomeOf(one)}\n`,
-      names: () => [name],
-    });
+    await this.showOutcome(service, [objectName('service', this.name)], this.outcomeOf(service));
   }
 }
 

@@ -8,6 +8,7 @@
 //     replicas. Its rollout counts as complete once they listen, so that the next line of a script can reach
 //     it.
 
+import { groupBy } from '../../../lib/group-by.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import {
   type FailedReplica,
@@ -114,13 +115,7 @@ export async function rolloutsNow(
 }
 
 function rolloutsIn(objects: Objects, names: readonly string[]): ReadonlyMap<string, Rollout | undefined> {
-  const replicas = new Map<string, Assignment[]>();
-  for (const one of objects.of('Assignment')) {
-    const { service } = one.spec;
-    const others = replicas.get(service);
-    if (others === undefined) replicas.set(service, [one]);
-    else others.push(one);
-  }
+  const replicas = groupBy(objects.of('Assignment'), ({ spec }) => spec.service);
   return new Map(
     names.map((name) => {
       const service = objects.get('Service', name);

@@ -23,9 +23,8 @@ export class RolloutHistoryCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const history = await this.client().revisions(this.name);
-    await this.show(format, history, {
+    await this.show(history, {
       table: ({ items }, style) => renderTable(columns(items, Date.now()), items, style),
       names: ({ items }) => items.map(({ revision }) => String(revision)),
     });

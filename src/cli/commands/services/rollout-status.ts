@@ -25,7 +25,6 @@ export class RolloutStatusCommand extends FollowCommand {
   names = Option.Rest({ name: 'NAME', required: 1 });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const names = [...new Set(this.names)];
     for (const [name, rollout] of await rolloutsNow(client, names)) {
@@ -36,7 +35,7 @@ export class RolloutStatusCommand extends FollowCommand {
     const seen = waits ? (await this.follow(client, names)).rollouts : await rolloutsNow(client, names);
     const rollouts = [...seen.values()].filter((one) => one !== undefined);
     if (!waits && rollouts.some(({ state }) => state === 'failed')) this.exitCode = exitFailed;
-    await this.show(format, rollouts, {
+    await this.show(rollouts, {
       table: renderRollouts,
       names: (all) => all.map(({ service }) => objectName('service', service)),
     });

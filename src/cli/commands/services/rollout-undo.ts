@@ -24,18 +24,15 @@ export class RolloutUndoCommand extends FollowCommand {
   });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const revision =
       this.toRevision === undefined ? undefined : parseCount(this.toRevision, '--to-revision', 1);
     const client = this.client();
     const service = await client.undo(this.name, { revision });
-    const name = objectName('service', this.name);
+
     const goal = revision === undefined ? 'the revision before' : `revision ${revision}`;
-    await this.show(format, service, {
-      table: ({ status }) => `${name} rolls back to ${goal}, as revision ${status.revision}\n`,
-      names: () => [name],
-    });
+    const outcome = `rolls back to ${goal}, as revision ${service.status.revision}`;
+    await this.showOutcome(service, [objectName('service', this.name)], outcome);
     await this.sayTraces(client, [this.name]);
     if (this.follows) await this.follow(client, [this.name]);
   }

@@ -17,19 +17,13 @@ export class ScaleCommand extends FollowCommand {
   replicas = Option.String({ name: 'N' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const replicas = parseCount(this.replicas, 'N');
     const client = this.client();
     const service = await client.scale(this.name, replicas);
-    const name = objectName('service', this.name);
-    await this.show(format, service, {
-      table: ({ spec }) => {
-        const stopped = spec.stopped === true ? `; it stays stopped until orion start ${this.name}` : '';
-        return `${name} scaled to ${replicas}${stopped}\n`;
-      },
-      names: () => [name],
-    });
-    if (this.follows && service.spec.stopped !== true) await this.follow(client, [this.name]);
+    const isStopped = service.spec.stopped === true;
+    const note = isStopped ? `; it stays stopped until orion start ${this.name}` : '';
+    await this.showOutcome(service, [objectName('service', this.name)], `scaled to ${replicas}${note}`);
+    if (this.follows && !isStopped) await this.follow(client, [this.name]);
   }
 }

@@ -8,7 +8,7 @@ import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Node } from '../../../model/objects.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
-import { itemsOf } from './start-owner.ts';
+import { listIfKnown } from '../../connection/endpoints.ts';
 import { type StoreOptions, storeValues } from './stored-values.ts';
 
 /** Keeps an app on the node that has its files. The value is the name of that node. */
@@ -25,7 +25,7 @@ export async function importFor(
     client.listAll('settings'),
     client.listAll('services'),
     client.listAll('nodes'),
-    itemsOf(client.listAll('volumes')),
+    listIfKnown(client, 'volumes'),
   ]);
   return importCompose(paths, options, {
     isSecure: mode === 'locked',

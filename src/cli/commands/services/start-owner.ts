@@ -3,25 +3,14 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import type { ManifestDraft } from '../../../importing/draft.ts';
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { isImportedFrom, isStartedFrom } from '../../../project/detect/origin.ts';
+import { listIfKnown } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 
-/** The items of `list`. An older cluster, which lacks their kind, has none. */
-export async function itemsOf<Item>(
-  list: Promise<{ readonly items: readonly Item[] }>,
-): Promise<readonly Item[]> {
-  try {
-    return (await list).items;
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND')) return [];
-    throw error;
-  }
-}
-
 export async function programsIn(client: OrionClient): Promise<readonly (Service | Job)[]> {
-  const [services, jobs] = await Promise.all([client.listAll('services'), itemsOf(client.listAll('jobs'))]);
+  const [services, jobs] = await Promise.all([client.listAll('services'), listIfKnown(client, 'jobs')]);
   return [...services.items, ...jobs];
 }
 

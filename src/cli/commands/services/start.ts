@@ -86,7 +86,6 @@ export class StartCommand extends FollowCommand {
   yes = Option.Boolean('--yes', false, { description: 'Start an imported file although it needs edits' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const client = this.client();
     const [first = ''] = this.names;
@@ -118,10 +117,8 @@ export class StartCommand extends FollowCommand {
     const outcome = wasRunning
       ? `was not stopped: orion restart ${names[0] ?? ''} replaces its replicas`
       : 'started';
-    await this.show(format, services, {
-      table: () => names.map((name) => `${objectName('service', name)} ${outcome}\n`).join(''),
-      names: () => names.map((name) => objectName('service', name)),
-    });
+    const objects = names.map((name) => objectName('service', name));
+    await this.showOutcome(services, objects, outcome);
     if (this.follows) await this.follow(client, names);
   }
 
@@ -202,6 +199,7 @@ export class StartCommand extends FollowCommand {
     prepare?: (dryRun: () => Promise<unknown>) => Promise<void>,
   ): Promise<void> {
     const { prune } = this;
+    const { stderr } = this.context;
     const given = this.names.join(' ');
     const names = draft.services.map(({ name }) => name);
     for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
@@ -216,10 +214,8 @@ export class StartCommand extends FollowCommand {
     }
     const response = await ManifestFiles.of(documentOfDraft(draft), this.context)
       .then(async (files) => {
-        await prepare?.(() =>
-          applyFiles(client, files, { dryRun: true, prune, stderr: this.context.stderr }),
-        );
-        return applyFiles(client, files, { dryRun: false, prune, stderr: this.context.stderr });
+        await prepare?.(() => applyFiles(client, files, { dryRun: true, prune, stderr }));
+        return applyFiles(client, files, { prune, stderr });
       })
       .catch((error: unknown) => {
         if (!isOrionError(error) || error.issues.length === 0) throw error;
@@ -234,7 +230,7 @@ export class StartCommand extends FollowCommand {
       } else if (!prune)
         this.say(`note: ${objectName(one.kind, name)} is not in the file, and stays: --prune deletes it`);
     }
-    await this.show(this.outputFormat(), response, applyViews);
+    await this.show(response, applyViews);
     this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
     if (this.wait === false || names.length === 0) return;
@@ -247,8 +243,7 @@ export class StartCommand extends FollowCommand {
     names: readonly string[],
     { orReplica }: { readonly orReplica: boolean },
   ): Promise<void> {
-    const format = this.outputFormat();
-    if (this.exitCode !== 0 || (format !== 'table' && format !== 'wide')) return;
+    if (this.exitCode !== 0 || !this.showsTable) return;
     const objects = await objectsNow(client, ['Service', 'Assignment', 'Node']);
     const endpoints = await readEndpoints(client);
     for (const name of names) {
@@ -282,14 +277,9 @@ export class StartCommand extends FollowCommand {
     this.say(`${objectName('service', name)} runs ${program.description}`);
     for (const note of notes) this.say(`note: ${note}`);
     const files = await ManifestFiles.of(manifest, this.context);
-    const response = await applyFiles(client, files, {
-      dryRun: false,
-      prune: false,
-      stderr: this.context.stderr,
-    });
+    const response = await applyFiles(client, files, { stderr: this.context.stderr });
     if (existing?.spec.stopped === true) await client.start(name);
-    const format = this.outputFormat();
-    await this.show(format, response, applyViews);
+    await this.show(response, applyViews);
     this.warn(warningsOf(response, files).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
     if (this.wait === false) return;
@@ -316,12 +306,8 @@ export class StartCommand extends FollowCommand {
     );
     for (const note of program.notes) this.say(`note: ${note}`);
     const files = await ManifestFiles.of(manifest, this.context);
-    const response = await applyFiles(client, files, {
-      dryRun: false,
-      prune: false,
-      stderr: this.context.stderr,
-    });
-    await this.show(this.outputFormat(), response, applyViews);
+    const response = await applyFiles(client, files, { stderr: this.context.stderr });
+    await this.show(response, applyViews);
     this.warn(warningsOf(response, files));
     this.say(`to try it now: orion run ${name} -f`);
   }

@@ -22,12 +22,11 @@ export class StopCommand extends FollowCommand {
   names = Option.Rest({ name: 'NAME', required: 1 });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     this.timeoutMs();
     const client = this.client();
     const services = await writeServices(client, this.names, async (name) => client.stop(name));
     const names = services.map(({ metadata }) => metadata.name);
-    await this.show(format, services, {
+    await this.show(services, {
       table: () =>
         services
           .map(({ metadata: { name }, spec }) => {

@@ -16,9 +16,10 @@ import { secretsOf } from '../../../model/security/secret-references.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import { makeDirectories } from '../../../platform/fs/directories.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
+import { listIfKnown } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { findObject } from '../inspect/observe.ts';
-import { itemsOf, ownerOf, programsIn } from './start-owner.ts';
+import { ownerOf, programsIn } from './start-owner.ts';
 
 export interface Reporting {
   readonly env: Environment;
@@ -57,7 +58,7 @@ export async function storeValues(
 
 /** The values of `draft` that exist. Throws `CONFLICT` for one that is not this project's to replace. */
 async function replaceableValues(client: OrionClient, draft: Imported): Promise<readonly StoredValue[]> {
-  const [programs, routes] = await Promise.all([programsIn(client), itemsOf(client.listAll('routes'))]);
+  const [programs, routes] = await Promise.all([programsIn(client), listIfKnown(client, 'routes')]);
   const others = [...programs, ...routes].filter((one) => ownerOf(one) !== draft.name);
   const existing: StoredValue[] = [];
   for (const value of draft.stored) {

@@ -26,7 +26,6 @@ export class UnbindCommand extends OutputCommand {
   replica = Option.String('--replica', { description: 'Only the replica with this index' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const options = { node: this.to, index: indexOf(this.replica) };
     const job = nameOfKind('Job', this.name);
     const client = this.client();
@@ -50,7 +49,7 @@ export class UnbindCommand extends OutputCommand {
         ({ name: volume, node }) => `volume/${volume} is still on ${node}: move it next, or fail it over\n`,
       ),
     ];
-    await this.show(format, object, {
+    await this.show(object, {
       table: () => lines.join(''),
       names: () => [name],
     });

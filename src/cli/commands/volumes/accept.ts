@@ -20,7 +20,6 @@ export class VolumeAcceptCommand extends VolumeCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const client = this.client();
     const volume = await client.get('volumes', this.name);
     if (volume.status.heldBack !== true)

@@ -33,7 +33,6 @@ export class VolumeFailoverCommand extends VolumeCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const client = this.client();
     const volume = await client.get('volumes', this.name);
     const objects = await objectsNow(client, ['Node']);

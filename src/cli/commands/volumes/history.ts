@@ -63,9 +63,8 @@ export class VolumeHistoryCommand extends VolumeCommand {
   };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const history = await this.client().volume(this.name).history();
-    await this.show(format, history, {
+    await this.show(history, {
       table: ({ entries, asOf }, style) =>
         renderTable(columnsFor(style, presentMs(asOf, Date.now())), entries, style),
       names: ({ entries }) => entries.map(({ id }) => id),
@@ -92,7 +91,6 @@ export class VolumeRestoreCommand extends VolumeCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    this.outputFormat();
     const { name, as } = this;
     const wanted = this.at === undefined ? undefined : timeOrId(this.at);
     const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
@@ -155,11 +153,10 @@ export class VolumeForgetCommand extends VolumeCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const { name, id } = this;
     if (!this.yes) await confirm(this.context, `this permanently deletes ${id} of the volume ${name}`);
     await this.client().volume(name).forget(id);
     const table = (): string => `${objectName('volume', name)}: ${id} deleted\n`;
-    await this.show(format, { volume: name, id, action: 'deleted' }, { table, names: () => [id] });
+    await this.show({ volume: name, id, action: 'deleted' }, { table, names: () => [id] });
   }
 }

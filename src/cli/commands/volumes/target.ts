@@ -30,7 +30,6 @@ export class TargetAcceptCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const name = objectName('backuptarget', this.name);
     const { spec } = await client.get('backuptargets', this.name);
@@ -51,7 +50,7 @@ export class TargetAcceptCommand extends OutputCommand {
     );
     if (!this.yes) await confirm(this.context, `this gives up the backups that are missing at ${this.name}`);
     const target = await client.acceptTarget(this.name, this.node);
-    await this.show(format, target, { table: () => `${name} accepted\n`, names: () => [name] });
+    await this.showOutcome(target, [name], 'accepted');
   }
 }
 
@@ -68,7 +67,6 @@ export class TargetCheckCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
     const client = this.client();
     const name = objectName('backuptarget', this.name);
     let target = await client.checkTarget(this.name);
@@ -80,7 +78,7 @@ export class TargetCheckCommand extends OutputCommand {
     const checked = target.status.checks?.map(({ repository }) => repository).join(', ') ?? '';
     const passed = checked === '' ? 'has no backups to check' : `is intact: ${checked}`;
     const outcome = failures.length === 0 ? passed : 'has failed its check';
-    await this.show(format, target, { table: () => `${name} ${outcome}\n`, names: () => [name] });
+    await this.showOutcome(target, [name], outcome);
     for (const failure of failures) this.say(printable(failure));
     if (failures.length > 0) this.exitCode = 1;
   }

@@ -22,11 +22,7 @@ export abstract class VolumeCommand extends OutputCommand {
 
   /** `outcome`: the text printed after the volume's name. */
   protected async report(volume: Volume, outcome: string): Promise<void> {
-    const name = objectName('volume', volume.metadata.name);
-    await this.show(this.outputFormat(), volume, {
-      table: () => `${name} ${outcome}\n`,
-      names: () => [name],
-    });
+    await this.showOutcome(volume, [objectName('volume', volume.metadata.name)], outcome);
   }
 
   /** Ctrl-C ends only the wait. */
@@ -34,7 +30,6 @@ export abstract class VolumeCommand extends OutputCommand {
     work: (options: WaitOptions) => Promise<Volume>,
     outcome: (volume: Volume) => string,
   ): Promise<void> {
-    this.outputFormat();
     const { stderr } = this.context;
     const lines = new LiveLines(stderr);
     let followed = this.name;

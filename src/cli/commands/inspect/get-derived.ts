@@ -1,0 +1,52 @@
+// `orion get apps` and `orion get models`. These are not stored objects, so the CLI derives them from the services, as the dashboard does.
+
+import type { OrionClient } from '../../../client/index.ts';
+import type { Collection } from '../../../model/kinds.ts';
+import { type App, appsOf } from '../../../views/apps/apps.ts';
+import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
+import { stateTones } from '../../../views/model/states.ts';
+import { World } from '../../../views/model/world.ts';
+import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
+import { terminalTone } from '../../output/columns.ts';
+import type { Column } from '../../output/table.ts';
+import type { Listing } from './get-all-clusters.ts';
+
+const appColumns: readonly Column<App>[] = [
+  { title: 'NAME', cell: ({ name }) => name },
+  { title: 'STATE', cell: ({ state }) => state, tone: ({ state }) => terminalTone(stateTones[state]) },
+  { title: 'SERVICES', cell: ({ services }) => services.join(','), isCut: true, leaves: 1 },
+  { title: 'URL', cell: ({ urls }) => urls[0] ?? '' },
+  {
+    title: 'DATA',
+    cell: ({ protection }) => protection.text,
+    tone: ({ protection }) => terminalTone(protection.tone),
+  },
+];
+
+/** The output of `-o json`. */
+const appRecord = (app: App): object => ({ ...app, protection: app.protection.text });
+
+export async function readApps(client: OrionClient): Promise<Listing<App>> {
+  const [endpoints, world] = await Promise.all([
+    readEndpoints(client),
+    readWorld(client, ['services', 'assignments', 'nodes', 'volumes']),
+  ]);
+  return { items: appsOf(world, endpoints), columns: appColumns, record: appRecord };
+}
+
+export async function readModels(client: OrionClient): Promise<Listing<ListedModel>> {
+  const world = await readWorld(client, ['services', 'assignments', 'modelusages']);
+  const columns = modelColumns.map(({ title, value, tone }): Column<ListedModel> => ({
+    title,
+    cell: (model) => String(value(model)),
+    tone: (model) => tone && terminalTone(tone(model)),
+  }));
+  return { items: modelsOf(world, Date.now()), columns };
+}
+
+async function readWorld(client: OrionClient, collections: readonly Collection[]): Promise<World> {
+  const lists = await Promise.all(collections.map((one) => listIfKnown(client, one)));
+  const world = new World();
+  world.reset(lists.flat(), 0);
+  return world;
+}
