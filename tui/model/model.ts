@@ -5,7 +5,6 @@
 // M3. A key acts on the result of the keys before it, even if no paint happened between them.
 // M4. Late data, such as lines of a closed log, changes nothing.
 
-import { unreachable } from '../../src/lib/assert.ts';
 import { federatedName } from '../../src/views/federation/name.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
 import { keyText, offersFor } from '../../src/views/model/actions.ts';
