@@ -1,14 +1,42 @@
 // Finds, loads and runs the command for a command line, or reports an unknown one. Nothing else is loaded
 // before the command is known, so `orion --version` costs little more than starting Node.
 
+import { existsSync, readFileSync } from 'node:fs';
 import { messageOf } from '../lib/errors.ts';
 import { version } from '../model/version.ts';
 import { didYouMean } from '../views/nearest.ts';
-import { fullHelp } from './built-help.ts';
 import { commands, commandsOf, type CommandEntry, findCommand } from './commands.ts';
 import type { Context } from './context.ts';
 import { exitOk, exitUsage } from './exit.ts';
-import { firstHelp } from './first-help.ts';
+
+/** Absent where there is no bundle, such as in the sources. */
+const helpFile = new URL('../../bundle/help.txt', import.meta.url);
+
+/** The text of `orion --help`. Rendering it loads every command, so the build does that once (src/tooling/render-help.ts). */
+const fullHelp = async (): Promise<string> =>
+  existsSync(helpFile) ? readFileSync(helpFile, 'utf8') : (await import('./help.ts')).renderHelp();
+
+/** What `orion` prints without arguments. It fits a terminal of 80 by 24, with the prompts around it. */
+const firstHelp = `Get started:
+  orion dev                  Run a cluster on this machine, to try orion
+  orion cluster init         Install the first machine of a real cluster
+  orion start app.js         Deploy a program, an image or a Compose file
+  orion ui                   Open the dashboard
+
+Deploy with a manifest:
+  orion init                 Write orion.yaml for this directory
+  orion apply -f orion.yaml  Deploy it, and later your changes
+  orion rollout undo NAME    Return to the previous revision
+
+See what runs:
+  orion get services         List services with their states and addresses
+  orion why NAME             Explain a failure, and what to do next
+  orion logs NAME -f         Follow the output of a service
+  orion cluster status       Check the cluster itself
+  orion tui                  Watch everything in this terminal
+
+All commands: orion --help. Options and examples: orion COMMAND --help.
+`;
 
 /** Like help, `__complete` reads the table of commands, so it is not in it. */
 const runnable: readonly CommandEntry[] = [

@@ -11,7 +11,7 @@
 // T6. Requests for a member go only to the hub's peers. Addresses that the member reports never get the hub's token.
 // T7. Concurrent requests wait for one probe. A probe for each would slow the peer down until they all time out.
 
-import type { ApiEndpoint } from '../lib/endpoint.ts';
+import type { ApiEndpoint, Security } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
 import { parseJson } from '../lib/json.ts';
@@ -24,7 +24,6 @@ import { pause } from './pause.ts';
 import { PeerList } from './peer-list.ts';
 import { firstResponse } from './race.ts';
 import { randomUuid } from './random-uuid.ts';
-import { securityOf } from './security.ts';
 import { withinMs } from './time-limit.ts';
 
 export interface ConnectionOptions {
@@ -389,4 +388,17 @@ function parsedView(body: string): ClusterView | undefined {
   const value = parseJson(body) as Partial<ClusterView> | null | undefined;
   const isView = typeof value?.appliedIndex === 'number' && Array.isArray(value.peers);
   return isView ? (value as ClusterView) : undefined;
+}
+
+const certificates = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const sha256 = /^[0-9a-f]{64}$/;
+
+/** Parses the option `ca`. Throws USAGE. */
+function securityOf(ca: string | undefined): Security | undefined {
+  if (ca === undefined) return undefined;
+  const pem = ca.match(certificates);
+  if (pem !== null) return { authorities: pem };
+  const hash = ca.trim().replaceAll(':', '').toLowerCase();
+  if (sha256.test(hash)) return { authorities: [hash] };
+  throw new OrionError('USAGE', 'The cluster CA must be a certificate in PEM format, or its SHA-256 in hex.');
 }

@@ -2,7 +2,7 @@
 // locally so that errors and warnings can name file and line.
 
 import { readdirSync, statSync } from 'node:fs';
-import { basename, dirname, extname, join, resolve } from 'node:path';
+import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path';
 import { Readable, type Writable } from 'node:stream';
 import { isOrionError, type Issue, messageOf, OrionError } from '../lib/errors.ts';
 import type { Manifest, ManifestJob, ManifestService } from '../model/command.ts';
@@ -21,7 +21,6 @@ import { parseEnvFile } from './env-file.ts';
 import { textOfFile, textOfInput, unreadable } from './input-text.ts';
 import { jsonFile, manifestsIn, tomlFile } from './manifest-directory.ts';
 import { SourceFiles } from './source-files.ts';
-import { absolutePath } from './working-directory.ts';
 
 /** What `-f` takes for standard input; paths in it are resolved against the working directory. */
 const standardInput = '-';
@@ -266,5 +265,29 @@ function isDirectory(path: string): boolean {
     return statSync(path).isDirectory();
   } catch (error) {
     throw unreadable(path, messageOf(error), error);
+  }
+}
+
+/**
+ * Makes `path` absolute, using `$PWD` if that resolves to the same place. The kernel resolves links, so a service whose path goes
+ * through `current -> releases/7` would otherwise keep that release when the link changes.
+ */
+function absolutePath(path: string, env: Readonly<Record<string, string | undefined>>): string {
+  const resolved = resolve(path);
+  const shown = env['PWD'];
+  if (isAbsolute(path) || shown === undefined || !isAbsolute(shown)) return resolved;
+  if (!isSamePlace(shown, process.cwd())) return resolved; // an environment from elsewhere
+  const asShown = resolve(shown, path);
+  // Behind a link, `..` is another directory for the shell than for the kernel, which opens the files.
+  const leaves = resolve('/a/b', path).startsWith('/a/b') ? false : !isSamePlace(asShown, resolved);
+  return leaves ? resolved : asShown;
+}
+
+function isSamePlace(one: string, other: string): boolean {
+  try {
+    const [a, b] = [statSync(one, { bigint: true }), statSync(other, { bigint: true })];
+    return a.dev === b.dev && a.ino === b.ino;
+  } catch {
+    return false;
   }
 }

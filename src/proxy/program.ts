@@ -1,12 +1,12 @@
 // The proxy process (proxy.ts). Its argument is the path of its socket (src/protocol/agent/proxy-link.ts).
 
 import { json } from 'node:stream/consumers';
+import { assert } from '../lib/assert.ts';
 import { messageOf } from '../lib/errors.ts';
 import { withWatchdog } from '../platform/process/watchdog.ts';
-import { adopterWord } from '../protocol/agent/proxy-link.ts';
-import { adopt } from './adoption.ts';
+import { adopterWord, offerSchema, toProxySchema } from '../protocol/agent/proxy-link.ts';
 import { Proxy } from './proxy.ts';
-import { inheritFrom, successorWord } from './replacement.ts';
+import { type Heir, inheritFrom, successorWord } from './replacement.ts';
 
 const [path, word] = process.argv.slice(2);
 if (path === undefined) process.exit(0); // The agent checks that this program loads.
@@ -30,4 +30,24 @@ try {
 } catch (error) {
   log({ error: messageOf(error) }, 'the proxy cannot start');
   process.exitCode = 1;
+}
+
+/**
+ * A proxy takes over from one that runs as another user (courier-main.ts). That user may also run services, so the new proxy
+ * takes only its sockets. Its state comes from the agent's greeting. `greeting`: the messages that the agent sends first on a
+ * link.
+ */
+function adopt(heir: Heir, greeting: Promise<unknown>): Heir {
+  return {
+    prepare: async (estate) => {
+      const { relayPort, tcp, udp } = offerSchema.parse(estate);
+      const messages = toProxySchema.array().parse(await greeting);
+      const [attachment] = messages;
+      assert(attachment?.type === 'attach', 'a greeting begins with the attachment');
+      const told = messages.map((message) => ({ attachment, message }));
+      await heir.prepare({ version: attachment.version, relayPort, tcp, udp, told });
+    },
+    inherit: (key, socket) => heir.inherit(key, socket),
+    takeOver: () => heir.takeOver(),
+  };
 }

@@ -1,4 +1,4 @@
-// Build step: stores the text of `orion --help` (src/cli/built-help.ts). bundle-programs.ts deletes it whenever the code changes.
+// Build step: stores the text of `orion --help` (src/cli/run.ts). bundle-programs.ts deletes it whenever the code changes.
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { builtPath } from '../platform/helper-programs.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { peersOfThisMachine } from '../../src/cli/connection/this-machine.ts';
+import { peersOfThisMachine } from '../../src/cli/connection/find-peers.ts';
 import { variablesFile, writeMachine } from '../../src/cli/install/machine.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 

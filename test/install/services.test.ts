@@ -5,13 +5,19 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { agentArguments, type InstalledMachine, peerArguments } from '../../src/cli/install/machine.ts';
-import { afterMountsOf } from '../../src/cli/install/mount-units.ts';
 import { forServices } from '../../src/cli/install/program.ts';
 import { assertUsable } from '../../src/cli/install/services.ts';
 import type { System } from '../../src/cli/install/system.ts';
 import { filesOfUnit, unitPath, valuesOf } from '../../src/cli/install/unit-files.ts';
 import { assertConvertible, writeUnit } from '../../src/cli/install/unit-writer.ts';
-import { agentUnit, daemonsOf, installedDaemons, peerUnit, unitsOf } from '../../src/cli/install/units.ts';
+import {
+  afterMountsOf,
+  agentUnit,
+  daemonsOf,
+  installedDaemons,
+  peerUnit,
+  unitsOf,
+} from '../../src/cli/install/units.ts';
 import { mainFile, projectRoot } from '../e2e/program.ts';
 import { fakeSystem, put } from './fake-system.ts';
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KnownRows } from '../../agent/network/known-rows.ts';
-import { examineTrust } from '../../src/cli/install/trust-check.ts';
+import { examineTrust } from '../../src/cli/install/doctor-command.ts';
 import { archivesNeededBy } from '../../src/features/archives/needed.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { mayEntrust } from '../../src/model/security/node-trust.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { pieces } from '../../tui/input-pieces.ts';
+import { pieces } from '../../tui/screen.ts';
 
 test.each([
   ['abc', ['abc']],

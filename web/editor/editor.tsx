@@ -6,9 +6,8 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
 import { printable } from '../../src/views/text.ts';
-import { read } from '../session/session.ts';
+import { read, useSession } from '../session/session.ts';
 import { CodeField } from './code-field.tsx';
-import { useDraft } from './draft.ts';
 import { Plan } from './plan.tsx';
 import { type Step, useReview } from './review.ts';
 
@@ -34,6 +33,40 @@ const headings: Readonly<Record<Step['kind'], string>> = {
   applying: 'Applying…',
   applied: 'Applied',
 };
+
+/**
+ * Edits that were not applied. They outlast a visit to another view and a new login, but stay in memory: manifests may contain
+ * passwords. They are kept by user and by the URL of their editor.
+ */
+const drafts = new Map<string, string>();
+
+addEventListener('beforeunload', (event) => {
+  if (drafts.size > 0) event.preventDefault();
+});
+
+interface Draft {
+  readonly text: string;
+  readonly isEdited: boolean;
+  readonly edit: (text: string) => void;
+  readonly discard: () => void;
+  readonly onApplied: () => void;
+}
+
+function useDraft(initial: string): Draft {
+  const key = `${useSession().name} ${location.search}`;
+  const [saved, setSaved] = useState(initial);
+  const [text, setText] = useState(drafts.get(key) ?? initial);
+  const edit = (next: string): void => {
+    if (next === saved) drafts.delete(key);
+    else drafts.set(key, next);
+    setText(next);
+  };
+  const onApplied = (): void => {
+    drafts.delete(key);
+    setSaved(text);
+  };
+  return { text, isEdited: text !== saved, edit, discard: () => edit(saved), onApplied };
+}
 
 export function Editor({ initial = example }: { readonly initial?: string }): VNode {
   const area = useRef<HTMLTextAreaElement>(null);

@@ -5,17 +5,18 @@
 import { OrionClient } from '../../src/client/client.ts';
 import { Connection } from '../../src/client/connection.ts';
 import { memberPrefix } from '../../src/client/member.ts';
+import { randomUuid } from '../../src/client/random-uuid.ts';
 import type { Cluster } from '../../src/features/federation/schema.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { fetchHttp } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { includes, type Role } from '../../src/model/security/roles.ts';
-import { ticketProtocol } from '../../src/model/security/sessions.ts';
+import { cookieKeyHeader, ticketProtocol } from '../../src/model/security/sessions.ts';
 import { problemError } from '../../src/protocol/api/problem.ts';
 import type { SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { member } from '../federation/member.ts';
 import { Signal, useSignal } from '../signal.ts';
-import { cookieKey } from './cookie-key.ts';
+import { preference } from '../ui/preference.ts';
 import { originOf, stayOnRoute, Transport } from './transport.ts';
 
 type SessionState =
@@ -170,4 +171,14 @@ function leave(problem: string | undefined): void {
 function schedule(step: () => Promise<void>, afterMs: number): void {
   clearTimeout(timer);
   timer = setTimeout(() => void step(), afterMs);
+}
+
+/**
+ * Returns the secret without which the session cookie of this browser is not valid. It reads the storage each time, because all
+ * tabs share one cookie.
+ */
+function cookieKey(): Readonly<Record<string, string>> {
+  const key = preference('cookie-key', '');
+  if (key.value === '') key.set(randomUuid());
+  return { [cookieKeyHeader]: key.value };
 }

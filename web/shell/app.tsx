@@ -1,7 +1,8 @@
 // The frame around every view. It runs the watch, and renders the page again for each frame of the store.
 
-import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ComponentChildren, VNode } from 'preact';
+import { useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { messageOf } from '../../src/lib/errors.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { parsePath } from '../paths.ts';
@@ -15,7 +16,6 @@ import { Empty } from '../ui/parts.tsx';
 import { Tabs } from '../ui/tabs.tsx';
 import { Toast } from '../ui/toast.tsx';
 import { Heading } from '../views/heading.tsx';
-import { Boundary } from './boundary.tsx';
 import { openPalette } from './palette.tsx';
 import { commandsOf, mayOpen, sections, sectionsIn } from './sections.ts';
 import { startShortcuts } from './shortcuts.ts';
@@ -114,5 +114,17 @@ function Page({ section: id, subject, tab }: ReturnType<typeof parsePath>): VNod
       />
       <View />
     </>
+  );
+}
+
+/** Contains an exception in one view, so that the navigation and all other views keep working. */
+function Boundary({ children }: { readonly children: ComponentChildren }): ComponentChildren {
+  const [error, retry] = useErrorBoundary((cause) => reportError(cause));
+  if (error === undefined) return children;
+  return (
+    <p class="notice bad row spread" role="alert">
+      This view failed: {messageOf(error)}. If the cluster was upgraded, reload the page.
+      <button onClick={retry}>Try again</button>
+    </p>
   );
 }

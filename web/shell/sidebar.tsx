@@ -7,11 +7,23 @@ import { store } from '../live/store.ts';
 import logo from '../logo.svg';
 import { logOut, useSession } from '../session/session.ts';
 import { useSignal } from '../signal.ts';
+import type { IconName } from '../ui/icon-paths.ts';
 import { Icon } from '../ui/icon.tsx';
 import { theme } from '../ui/theme.ts';
-import { areas } from './areas.ts';
 import { openHelp } from './help.tsx';
 import { sectionsIn } from './sections.ts';
+
+/** The entries of the sidebar. Each groups the sections of one task, which are its tabs. */
+const areas: readonly { readonly area: Area; readonly icon: IconName }[] = [
+  { area: 'Overview', icon: 'overview' },
+  { area: 'Apps', icon: 'box' },
+  { area: 'Jobs', icon: 'clock' },
+  { area: 'Network', icon: 'route' },
+  { area: 'Data', icon: 'disk' },
+  { area: 'Machines', icon: 'server' },
+  { area: 'Activity', icon: 'pulse' },
+  { area: 'Settings', icon: 'sliders' },
+];
 
 export function Sidebar({
   current,

@@ -1,6 +1,7 @@
 // The kept revisions of a service, each with its differences from the one before.
 
 import type { VNode } from 'preact';
+import { isRaw } from '../../src/model/documents/raw.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { shortCommit } from '../../src/views/commit-text.ts';
 import { undo } from '../../src/views/kinds/service-actions.ts';
@@ -15,7 +16,6 @@ import { client, may } from '../session/session.ts';
 import { Empty } from '../ui/parts.tsx';
 import { Badge, Code, Time } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
-import { specDiff } from './spec-diff.ts';
 
 export function History({ subject: { name } }: About): VNode {
   const service = store.world.services.get(name);
@@ -80,4 +80,25 @@ function Changes({
       ])}
     </pre>
   );
+}
+
+interface Difference {
+  readonly path: string;
+  /** As JSON; undefined where the value is absent. */
+  readonly before: string | undefined;
+  readonly after: string | undefined;
+}
+
+function leaves(value: unknown, path: string): readonly (readonly [string, string])[] {
+  if (!isRaw(value)) return [[path, JSON.stringify(value)]];
+  return Object.entries(value).flatMap(([key, one]) => leaves(one, path === '' ? key : `${path}.${key}`));
+}
+
+/** Lists the values in which two specs differ. A list counts as one value, as in the plan of an apply. */
+function specDiff(older: object, newer: object): readonly Difference[] {
+  const [before, after] = [new Map(leaves(older, '')), new Map(leaves(newer, ''))];
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .sort()
+    .map((path) => ({ path, before: before.get(path), after: after.get(path) }))
+    .filter((one) => one.before !== one.after);
 }

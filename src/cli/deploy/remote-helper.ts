@@ -2,12 +2,18 @@
 // everything for the user goes to standard error.
 
 import { Option } from 'clipanion';
-import { OrionError } from '../../lib/errors.ts';
+import type { OrionClient } from '../../client/index.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
+import type { Service } from '../../model/objects.ts';
+import { isStarted } from '../../project/detect/origin.ts';
 import { planCommit, type PlannedCommit } from '../../project/plan.ts';
+import { SeenLines } from '../../protocol/agent/seen-lines.ts';
+import type { Endpoints } from '../../views/apps/endpoints.ts';
 import { commitText, shortCommit } from '../../views/commit-text.ts';
 import { printable } from '../../views/text.ts';
-import { objectsNow } from '../commands/inspect/observe.ts';
+import { type Objects, objectsNow } from '../commands/inspect/observe.ts';
 import { renderChanges, warningsOf } from '../commands/services/apply.ts';
 import { FollowCommand } from '../commands/services/follow-command.ts';
 import { changedServices } from '../commands/services/trace-ids.ts';
@@ -15,8 +21,8 @@ import { readEndpoints } from '../connection/endpoints.ts';
 import { exitOk } from '../exit.ts';
 import { interruptible } from '../interruptible.ts';
 import { renderDryRun } from '../output/dry-run.ts';
+import { replicaUrl } from '../project/replica-url.ts';
 import { uploadFiles } from '../project/upload.ts';
-import { addressLines } from './addresses.ts';
 import { applyCommit, assertNotFollowed, dryRunCommit, readClusterFacts } from './apply-commit.ts';
 import { type GitOptions, type RefUpdate, serveGit } from './helper-protocol.ts';
 import { LocalRepository } from './local-repository.ts';
@@ -28,7 +34,6 @@ import {
   refusalOf,
 } from './push-arguments.ts';
 import { PushLock, readDeployed } from './push-record.ts';
-import { printOutput } from './revision-output.ts';
 
 interface Push extends PushOptions {
   readonly commit: string;
@@ -176,4 +181,63 @@ export class RemoteHelperCommand extends FollowCommand {
     this.say([`deployed ${shortCommit(commit)} to ${this.#app}`, ...addresses].join('\n'));
     return undefined;
   }
+}
+
+/** One line for each route and published port of `app`. If it has none, the addresses of its replicas. */
+function addressLines(app: string, objects: Objects, endpoints: Endpoints): readonly string[] {
+  const services = objects.of('Service').filter(({ metadata }) => metadata.owner === app);
+  const routes = objects.of('Route').filter(({ metadata }) => metadata.owner === app);
+  const urls = new Set([
+    ...endpoints.of(...services),
+    ...routes.flatMap((one) => endpoints.ofRoute(one) ?? []),
+  ]);
+  if (urls.size > 0) return [...urls];
+  return services.flatMap((service) => {
+    if (isStarted(service) && service.spec.ports.length === 0)
+      return 'note: no port was found. If it listens, add -o port=8080 to the next push';
+    if (service.spec.ports.length === 0) return [];
+    const hint = isStarted(service) ? 'add -o port=8080 to the next push' : 'publish a port, or add a route';
+    if (service.spec.runtime === 'container' && service.spec.container?.network !== 'host')
+      return `note: only the cluster reaches ${service.metadata.name}. To open it, ${hint}`;
+    const url = replicaUrl(service, objects);
+    if (url === undefined) return [];
+    if (service.spec.ports[0]?.port !== undefined) return url;
+    return [url, `note: this port changes with each replica. For a fixed address, ${hint}`];
+  });
+}
+
+/** Each needs a connection. */
+const servicesMax = 16;
+/** How long to wait for the lines that were in flight when the rollout ended. */
+const drainMs = 2_000;
+
+/**
+ * Prints the logs of new revisions during their rollout: the output of their builds, then that of their replicas. Returns a
+ * function that prints the remaining lines and stops.
+ */
+function printOutput(
+  client: OrionClient,
+  services: readonly Service[],
+  print: (line: string) => void,
+): () => Promise<void> {
+  const stop = new AbortController();
+  if (services.length > servicesMax) print(`note: only the output of ${servicesMax} services is shown`);
+  const streams = services.slice(0, servicesMax).map(async ({ metadata: { name }, status: { revision } }) => {
+    const seen = new SeenLines();
+    const read = async (follow: boolean, signal: AbortSignal): Promise<void> => {
+      for await (const line of client.logs(name, { revision, follow, signal, tail: limits.logTailLinesMax }))
+        if (seen.isNew(line)) print(`${name}[${line.index}] | ${line.line}`);
+    };
+    try {
+      await read(true, stop.signal);
+      seen.resume();
+      await read(false, AbortSignal.timeout(drainMs));
+    } catch (error) {
+      if (!stop.signal.aborted) print(`warning: cannot show the output of ${name}: ${messageOf(error)}`);
+    }
+  });
+  return async () => {
+    stop.abort();
+    await Promise.all(streams);
+  };
 }

@@ -1,19 +1,20 @@
 // `orion doctor`: finds the faults of this machine, and prints a hint for each.
 
+import type { Node } from '../../model/objects.ts';
+import { isTrusted } from '../../model/security/node-trust.ts';
 import { findProxies } from '../../platform/process/proxy-processes.ts';
 import { exitFailed } from '../exit.ts';
 import { outputOption, parseOutputFormat, rendered } from '../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../output/table.ts';
 import { examine } from './checks.ts';
 import { askCluster, type ClusterFacts } from './cluster-facts.ts';
-import { type Finding, wrong } from './finding.ts';
+import { type Finding, good, warning, wrong } from './finding.ts';
 import { examineInstallation } from './installed-checks.ts';
 import { MachineCommand } from './machine-command.ts';
 import { isSetUpByHand, readMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { directoryOfServices } from './services.ts';
-import { examineTrust } from './trust-check.ts';
 import { agentUnit, installedDaemons, programOfUnit } from './units.ts';
 
 const columns: readonly Column<Finding>[] = [
@@ -81,4 +82,26 @@ function hintsIn(findings: readonly Finding[]): string {
     remedy === undefined ? [] : [`${check}: ${remedy}\n`],
   );
   return lines.length === 0 ? '' : `\n${lines.join('')}`;
+}
+
+const namesOf = (nodes: readonly Node[]): string => nodes.map(({ metadata }) => metadata.name).join(', ');
+
+/**
+ * Lists the trusted nodes, and warns of those that no admin has decided on. It finds nothing where trust has no meaning, or if
+ * this machine cannot ask.
+ */
+export function examineTrust(nodes: readonly Node[] = []): readonly Finding[] {
+  if (nodes.every(({ status }) => status.defaultTrust === undefined)) return [];
+  const trusted = nodes.filter(isTrusted);
+  const found = trusted.length === 0 ? 'no node is trusted' : `trusted: ${namesOf(trusted)}`;
+  const inherited = trusted.filter(
+    ({ spec, status }) => spec.trusted === undefined && status.defaultTrust === 'inherited',
+  );
+  const name = inherited[0]?.metadata.name;
+  if (name === undefined) return [{ check: 'trust', ...good(found) }];
+  const result = warning(
+    `${found}; only because they are from before the upgrade or the lock: ${namesOf(inherited)}`,
+    `decide for each, with \`orion node trust ${name}\` or \`orion node untrust ${name}\``,
+  );
+  return [{ check: 'trust', ...result }];
 }

@@ -137,7 +137,7 @@ export const proxyNodeFlags = ['--single-threaded-gc'] as const;
  */
 export const linkVersionOf = (build: string): string => `${build}/2`;
 
-/** The last argument of a proxy that takes over from one of another user (proxy/adoption.ts). */
+/** The last argument of a proxy that takes over from one of another user (proxy/program.ts). */
 export const adopterWord = 'adopter';
 
 /** The courier's first message to that proxy: the names of the sockets that will follow. */

@@ -4,6 +4,8 @@
 // N2. Its port may be busy briefly during a handover. If it stays busy or is not permitted, the server uses another port.
 // N3. It also does so while a service publishes its port over TCP on all addresses. Over UDP they do not conflict (udp-ports.ts).
 
+import type { Answer } from 'dns-packet';
+import { isIPv4, isIPv6 } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
@@ -11,10 +13,9 @@ import type { Log } from '../../lib/log.ts';
 import type { Place } from '../ports.ts';
 import type { NetworkTable } from '../table.ts';
 import { Forwarder } from './forwarder.ts';
-import { resolveHost } from './host-names.ts';
 import { nameLimits } from './limits.ts';
 import { type Listeners, type ListeningSockets, openListeners, type Respond } from './listeners.ts';
-import { fitting, readQuery, rcodes, writeReply } from './messages.ts';
+import { fitting, type Question, rcodes, readQuery, type Reply, writeReply } from './messages.ts';
 import { resolveService } from './service-names.ts';
 import { type ServerAddress, SystemServers } from './system-servers.ts';
 import { frameBytesMax } from './tcp-frames.ts';
@@ -202,4 +203,29 @@ export class DnsServer {
       return writeReply(query, { rcode: rcodes.failed });
     }
   }
+}
+
+const types = { a: 1, aaaa: 28 } as const;
+
+/**
+ * Resolves route hosts in zones that the cluster serves (provider `local` of the setting orion-dns). Every node serves them.
+ * Undefined if no route in such a zone has this host; the query is then forwarded.
+ */
+function resolveHost({ name, type }: Question, table: Pick<NetworkTable, 'entries'>): Reply | undefined {
+  const [zone] = table
+    .entries('zone')
+    .filter(([domain]) => name === domain || name.endsWith(`.${domain}`))
+    .toSorted(([a], [b]) => b.length - a.length);
+  if (zone === undefined) return undefined;
+  const anyBelow = `*.${name.slice(name.indexOf('.') + 1)}`;
+  const isServed = table.entries('route').some(([, { host }]) => host === name || host === anyBelow);
+  if (!isServed) return undefined;
+  const nodes = table.entries('node').map(([, { address }]) => address);
+  const addresses = nodes.length === 0 ? ['127.0.0.1'] : nodes; // No node is exposed, so this machine serves the route.
+  const [, { ttl }] = zone;
+  const answers = [...new Set(addresses)].flatMap((data): readonly Answer[] => {
+    if (type === types.a && isIPv4(data)) return [{ type: 'A', name, ttl, data }];
+    return type === types.aaaa && isIPv6(data) ? [{ type: 'AAAA', name, ttl, data }] : [];
+  });
+  return { rcode: rcodes.ok, isAuthoritative: true, answers };
 }

@@ -1,5 +1,5 @@
 // The HTTP server for routes, and for published ports whose clients speak HTTP.
-// Owns: connections of clients until their protocol is known. Does not own: ports (tcp-ports.ts), requests (routing.ts, forwarding.ts).
+// Owns: connections of clients until their protocol is known. Does not own: ports (tcp-ports.ts), requests (router.ts, forwarding.ts).
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -31,8 +31,7 @@ import { ReplicaPool } from './replica-pool.ts';
 import { endHalfClosed, requests1, type RequestsOptions } from './requests-1.ts';
 import { serve2 } from './requests-2.ts';
 import type { Destination } from './route.ts';
-import { Router } from './router.ts';
-import { routeRequest } from './routing.ts';
+import { Router, routeRequest } from './router.ts';
 import { TlsTerminator } from './tls-terminator.ts';
 import { traceContextOf } from './trace-context.ts';
 import { TrustedProxies } from './trusted-proxies.ts';

@@ -4,7 +4,11 @@
 // W1. The filters are those of the scheduler (fit.ts). Two facts are missing, since only the leader knows them: whether a ready node has
 //     a session at this moment, and which commands are planned but not applied yet.
 
+import { isLoopback } from '../../lib/address.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Condition } from '../../model/metadata.ts';
+import { sharesLoopback } from '../../model/network/client-source.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
 import { namesProblemPrefix } from '../../model/network/service-address.ts';
 import type { Assignment, Event, Node, Service, Volume } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
@@ -20,6 +24,7 @@ import { diskProblem, proxyType } from '../../model/scheduling/node.ts';
 import { bindingLines, boundNode, returnHint, splitData, unbindHint } from '../../model/services/binding.ts';
 import {
   holdsSlot,
+  isLive,
   isReady,
   messageOfReplica,
   shownState,
@@ -27,7 +32,6 @@ import {
 } from '../../model/services/replica.ts';
 import { placeProblem } from '../../model/volumes/places.ts';
 import { appLines, type AppObjects, withApp } from './why-app.ts';
-import { sourceWarnings } from './why-source.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
 
 /** The reason of the event that a peer lacks uploaded files. */
@@ -273,4 +277,32 @@ export function missingReplicas(service: Service, assignments: readonly Assignme
       .map((one) => one.spec.index),
   );
   return indexesOf(service).filter((index) => !held.has(index));
+}
+
+/** Warns of replicas to which the clients of a published port still look local. */
+function sourceWarnings(
+  { metadata, spec }: Service,
+  own: readonly Assignment[],
+  nodes: readonly Node[],
+): readonly Condition[] {
+  const isExposed = servicePorts(spec).some(
+    ({ publish, address }) => publish !== undefined && (address === undefined || !isLoopback(address)),
+  );
+  if (!isExposed || spec.runtime === 'static') return [];
+  const replicas = own.filter((one) => isLive(one) && sharesLoopback(one.spec.workload));
+  const outdated = nodes.find(
+    (node) => !agentSupports(node, 'level3') && replicas.some((one) => one.spec.node === node.metadata.name),
+  );
+  if (outdated === undefined && replicas.every((one) => one.spec.workload.level !== undefined)) return [];
+  const hint =
+    outdated === undefined ? `run \`orion restart ${metadata.name}\`` : `upgrade ${outdated.metadata.name}`;
+  return [
+    {
+      type: 'ClientSource',
+      status: 'False',
+      reason: 'LooksLocal',
+      message: `${hint}: clients of other machines come from 127.0.0.1, which may bypass a password`,
+      lastTransitionTime: metadata.createdAt,
+    },
+  ];
 }

@@ -1,10 +1,12 @@
 // `orion cluster status`: shows the peers, the leader and the remaining fault tolerance.
 
 import type { OrionClient } from '../../../client/index.ts';
+import type { Alert } from '../../../features/alerts/schema.ts';
 import { unreachable } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
+import { alertNameOf, currentIncidents, peerAlertText } from '../../../views/explain/alert-text.ts';
 import { absenceOf } from '../../../views/kinds/peer.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
@@ -13,7 +15,6 @@ import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf } from '../../output/columns.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
 import { renderBackups } from './cluster-backup.ts';
-import { renderAlerts } from './status-alerts.ts';
 
 export class ClusterStatusCommand extends OutputCommand {
   static override paths = [['cluster', 'status']];
@@ -132,4 +133,21 @@ function renderSecurity(security: SecurityResponse | undefined, style: TableStyl
     default:
       return unreachable(mode);
   }
+}
+
+/** Problems that peers report replace the stored alerts of the same name, which are outdated without a leader. */
+function renderAlerts({ alarms, leader }: ClusterView, alerts: readonly Alert[], style: TableStyle): string {
+  const reported = new Set(alarms.map(alertNameOf));
+  const note = leader === null ? ' (last known)' : '';
+  const firing = alerts
+    .filter(({ metadata, status }) => status.state === 'firing' && !reported.has(metadata.name))
+    .flatMap((alert) =>
+      currentIncidents(alert).map(({ summary }) => `ALERT ${alert.metadata.name}${note}: ${summary}`),
+    );
+  const lines = [...alarms.map(peerAlertText), ...firing].map((text) => style.paint(printable(text), 'bad'));
+  const silenced = alerts
+    .filter(({ status }) => status.state === 'silenced')
+    .map(({ metadata }) => metadata.name);
+  if (silenced.length > 0) lines.push(`silenced alerts: ${silenced.join(', ')}`);
+  return lines.map((text) => `${text}\n`).join('');
 }

@@ -4,11 +4,12 @@
 //     is left out, and with it every route of the service that could serve the same requests.
 // T2. If the app brings its own proxy, it gets no routes, and its containers keep their labels.
 
-import { hostProblem } from '../../../model/manifest/route-rules.ts';
+import { isLoopback } from '../../../lib/address.ts';
+import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
+import { portAt } from './ports.ts';
 import { addRoute, proxyOf } from './routes.ts';
-import { forwardAuthOf } from './traefik-forward-auth.ts';
 import { type Match, matchesOf } from './traefik-rule.ts';
 
 /** By their names in lower case, which Traefik does not distinguish. */
@@ -265,4 +266,32 @@ function addMiddleware(
     options[field] = Object.assign(options[field] ?? {}, { [header]: value });
   } else if (harmless.test(key)) dropped.push(`${middleware}.${key}`);
   else guards.push(`the middleware ${middleware} (${key.split('.')[0]})`);
+}
+
+/** The setting `orion-proxy` replaces `trustforwardheader`, and responses are streamed. */
+const known = /^forwardauth\.(?:address|authresponseheaders|trustforwardheader|maxresponsebodysize)$/;
+
+/** Translates the `settings` of one middleware `forwardauth`. Undefined unless it has an exact equivalent. */
+function forwardAuthOf({ project, members }: App, settings: ReadonlyMap<string, string>): object | undefined {
+  const address = settings.get('forwardauth.address') ?? '';
+  if (serverUrlProblem(address) !== undefined || [...settings.keys()].some((key) => !known.test(key)))
+    return undefined;
+  const copyHeaders = settings.get('forwardauth.authresponseheaders')?.match(/[^\s,]+/g);
+  const copied = copyHeaders && { copyHeaders };
+  const { protocol, hostname, port, pathname, search } = new URL(address);
+  project.model.spend(costOfSearch(members.size));
+  const member = [...members.values()].find(({ title, service }) =>
+    [title, service.get('container_name')?.text()].includes(hostname),
+  );
+  if (member === undefined) {
+    // A name without a dot is a container of another project, and loopback was Traefik's own.
+    return hostname.includes('.') && !isLoopback(hostname) ? { url: address, ...copied } : undefined;
+  }
+  if (protocol !== 'http:' || member.container['network'] !== undefined) return undefined;
+  return {
+    service: member.draft.name,
+    port: portAt(member, Number(port || 80)),
+    path: pathname + search,
+    ...copied,
+  };
 }

@@ -1,11 +1,14 @@
 // Admits requests to models by their keys: verifies the key, enforces its limits, and records its usage.
 
+import { verify } from 'node:crypto';
 import { firstWhere } from '../../../lib/first-where.ts';
+import { hash128 } from '../../../lib/hash.ts';
+import type { NetworkRowOf } from '../../../model/network/network-rows.ts';
 import type { Access, Admission, AdmittedRequest, Caller, Meter } from '../admission.ts';
 import { ModelError } from '../errors.ts';
 import { type LedgerOptions, UsageLedger } from './ledger.ts';
+import { keyLimits } from './limits.ts';
 import { TokenMeter } from './meter.ts';
-import { type Key, KeyVerifier } from './verifier.ts';
 
 interface KeyAdmissionOptions extends LedgerOptions {
   /** Whether this machine has the credentials of a secure cluster. */
@@ -92,3 +95,44 @@ export class KeyAdmission implements Admission {
 
 const unauthorized = (reason: string): ModelError =>
   new ModelError(401, 'invalid_api_key', `${reason} \`orion token create --role model\` creates one.`);
+
+type KeysRow = NetworkRowOf['keys'];
+type Key = KeysRow['tokens'][string];
+
+interface Signed {
+  readonly uid: string;
+  readonly publicKey: string;
+}
+
+/**
+ * Verifies access tokens (src/server/security/tokens.ts) with the cluster's public keys, so that it works without a peer. The
+ * algorithm is fixed, and a payload is parsed only after its signature is verified. A JWT library would make each request
+ * asynchronous.
+ */
+class KeyVerifier {
+  /** By a digest of the token. */
+  readonly #verified = new Map<string, Signed>();
+
+  /** Undefined if the cluster did not issue `token`, or it was revoked or has expired. */
+  verify(token: string, { publicKeys, tokens }: KeysRow, nowMs: number): Key | undefined {
+    const digest = hash128(token);
+    const signed = this.#verified.get(digest) ?? verifySignature(token, publicKeys);
+    if (signed === undefined || !publicKeys.includes(signed.publicKey)) return undefined;
+    if (this.#verified.size >= keyLimits.verifiedMax) this.#verified.clear();
+    this.#verified.set(digest, signed);
+    const key = tokens[signed.uid];
+    return key?.expiresAt !== undefined && Date.parse(key.expiresAt) <= nowMs ? undefined : key;
+  }
+}
+
+function verifySignature(token: string, publicKeys: readonly string[]): Signed | undefined {
+  const [, header, payload, signature] = /^([\w-]+)\.([\w-]+)\.([\w-]{86})$/.exec(token) ?? [];
+  if (payload === undefined || signature === undefined) return undefined;
+  const data = Buffer.from(`${header}.${payload}`);
+  const publicKey = publicKeys.findLast((pem) =>
+    verify(null, data, pem, Buffer.from(signature, 'base64url')),
+  );
+  if (publicKey === undefined) return undefined;
+  const { jti } = JSON.parse(Buffer.from(payload, 'base64url').toString()) as { readonly jti: string };
+  return { uid: jti, publicKey };
+}
