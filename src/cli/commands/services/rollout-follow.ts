@@ -9,7 +9,6 @@
 //     it.
 
 import { groupBy } from '../../../lib/group-by.ts';
-import type { Assignment } from '../../../model/objects.ts';
 import {
   type FailedReplica,
   isProxyStarting,
