@@ -1,10 +1,10 @@
 // Settings that configure the cluster itself. They are validated before they are written.
 
-import { dnsSetting, parseDnsZones } from '../features/dns-records/schema.ts';
-import { otelSetting, parseOtelOptions } from '../features/otel/schema.ts';
 import { aiSetting, parseAiOptions } from './ai-options.ts';
 import { acmeSetting, parseAcmeOptions } from './network/acme-options.ts';
+import { dnsSetting, parseDnsZones } from './network/dns-zones.ts';
 import { parseProxyOptions } from './network/proxy-options.ts';
+import { otelSetting, parseOtelOptions } from './otel-options.ts';
 import { checkMountsSetting, mountsSetting, proxySetting } from './security/privileges.ts';
 
 const checks: Readonly<Record<string, (text: string) => unknown>> = {

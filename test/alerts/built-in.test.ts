@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { repositoryBodySchema } from '../../src/features/git/schema.ts';
+import { volumeEpoch } from '../../src/features/volumes/control/copies.ts';
 import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
-import { volumeEpoch } from '../../src/server/control/volumes/copies.ts';
 import { BackupWorld, manifest } from '../control/backup-world.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
 import { AlertWorld, channels } from './alert-world.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { dnsSetting } from '../../src/features/dns-records/schema.ts';
+import { dnsSetting } from '../../src/model/network/dns-zones.ts';
 import { peer, problemIn, put, useApi } from './harness.ts';
 
 useApi();

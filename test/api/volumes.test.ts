@@ -1,10 +1,10 @@
 // The routes of copied volumes, asked on a follower that forwards to the leader. Every response is checked against the OpenAPI document.
 
 import { expect, test } from 'vitest';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { volumeMetrics } from '../../src/features/volumes/metrics.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
-import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
 import { CopyWorld } from '../control/copy-world.ts';
 import { followerOf } from './volume-follower.ts';

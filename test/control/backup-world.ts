@@ -3,8 +3,10 @@
 import { expect } from 'vitest';
 import { RepositoryChecks } from '../../src/features/volume-backups/checks.ts';
 import { BackupController } from '../../src/features/volume-backups/controller.ts';
+import { BackupLists } from '../../src/features/volume-backups/lists.ts';
 import { backupOrdersFor } from '../../src/features/volume-backups/orders.ts';
 import { TargetReview } from '../../src/features/volume-backups/target-review.ts';
+import type { BackupTargets } from '../../src/features/volume-backups/targets.ts';
 import { announcedCapabilities, parseCapabilities } from '../../src/model/capabilities.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
@@ -16,8 +18,6 @@ import {
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import type { Controller } from '../../src/server/control/leader-loop.ts';
-import { BackupLists } from '../../src/server/dispatcher/backup-lists.ts';
-import type { BackupTargets } from '../../src/server/dispatcher/backup-targets.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { TargetModel } from './target-model.ts';
 import { drained } from './world.ts';

@@ -1,6 +1,13 @@
 // The real state, orders and controllers of volumes, with a model of the agents' disks.
 
 import { expect } from 'vitest';
+import { VolumeController } from '../../src/features/volumes/control/controller.ts';
+import { chooseManually } from '../../src/features/volumes/control/failover.ts';
+import { groupIn } from '../../src/features/volumes/control/groups.ts';
+import { withLiveStatus } from '../../src/features/volumes/control/live-status.ts';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
+import { VolumeStates } from '../../src/features/volumes/control/states.ts';
+import { mayBeCreated } from '../../src/features/volumes/control/survivors.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
@@ -8,13 +15,6 @@ import type { Volume } from '../../src/model/objects.ts';
 import type { VolumeEpoch } from '../../src/model/services/volume-schema.ts';
 import type { FailoverBody } from '../../src/model/volumes/copy-commands.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { VolumeController } from '../../src/server/control/volumes/controller.ts';
-import { chooseManually } from '../../src/server/control/volumes/failover.ts';
-import { groupIn } from '../../src/server/control/volumes/groups.ts';
-import { withLiveStatus } from '../../src/server/control/volumes/live-status.ts';
-import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
-import { VolumeStates } from '../../src/server/control/volumes/states.ts';
-import { mayBeCreated } from '../../src/server/control/volumes/survivors.ts';
 import { hashOfRows, rowsOf } from '../state/lab.ts';
 import { appText, type Members } from './app-world.ts';
 import { DataWorld, nodes } from './data-world.ts';

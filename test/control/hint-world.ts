@@ -1,13 +1,13 @@
 // A cluster for the real CLI: the real state, controllers and routes, with agents that also move and restore volumes, and have
 // disks that fail.
 
+import { OperationController } from '../../src/features/volumes/control/operation-controller.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody, Origin } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { VolumeFault, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
-import { OperationController } from '../../src/server/control/volumes/operation-controller.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noPlan } from '../api/no-plan.ts';

@@ -1,11 +1,11 @@
 // Whether a machine can be lost: its voter, its volumes and its services together.
 
 import { expect, test } from 'vitest';
+import { planVolumeLoss } from '../../src/features/volumes/control/loss.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
 import { quorumWithout, servicesWithout } from '../../src/server/control/machine-loss.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
-import { planVolumeLoss } from '../../src/server/control/volumes/loss.ts';
 import { verdictOf } from '../../src/views/explain/loss.ts';
 import { node } from '../cli/objects.ts';
 import { applying } from '../state/lab.ts';

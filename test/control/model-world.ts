@@ -1,6 +1,7 @@
 // A world with GPUs and models: the real sleeper and demand trackers, with rows and reports that can be late.
 
 import { expect, onTestFinished, vi } from 'vitest';
+import { FleetDemand } from '../../src/features/autoscaling/demand.ts';
 import { Sleeper } from '../../src/features/autoscaling/scale-to-zero.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
@@ -8,7 +9,6 @@ import { isLive } from '../../src/model/services/replica.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import { DemandTracker } from '../../src/proxy/demand.ts';
 import { NetworkTable } from '../../src/proxy/table.ts';
-import { FleetDemand } from '../../src/server/dispatcher/demand.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';

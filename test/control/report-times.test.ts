@@ -1,9 +1,9 @@
 // The ages of copies under wrong clocks of owners, holders and leaders.
 
 import { expect, test } from 'vitest';
+import { VolumeStates } from '../../src/features/volumes/control/states.ts';
 import { presentMs } from '../../src/model/volumes/ages.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { VolumeStates } from '../../src/server/control/volumes/states.ts';
 import { CopyWorld } from './copy-world.ts';
 
 const yearMs = 365 * 86_400_000;

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { surplusOfRollouts } from '../../agent/volumes/history/retention.ts';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import type { CommandBody } from '../../src/model/command.ts';
-import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 /** Keeps one generation for each rollout, as an agent does, and names it after the step that caused it. */

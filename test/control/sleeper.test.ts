@@ -1,10 +1,10 @@
 // When a service with `scale.min: 0` sleeps and wakes, with the real state, controllers and sum of the proxies' reports.
 
 import { expect, test } from 'vitest';
+import { FleetDemand } from '../../src/features/autoscaling/demand.ts';
 import { Sleeper } from '../../src/features/autoscaling/scale-to-zero.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
-import { FleetDemand } from '../../src/server/dispatcher/demand.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { serviceState } from '../../src/views/model/service-state.ts';
 import { applying } from '../state/lab.ts';

@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { planVolumeLoss } from '../../src/features/volumes/control/loss.ts';
 import { present } from '../../src/lib/assert.ts';
-import { planVolumeLoss } from '../../src/server/control/volumes/loss.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount, nodes } from './data-world.ts';
 

@@ -1,9 +1,9 @@
 // The specs, groups, holders and tasks of volumes.
 
 import { expect, test } from 'vitest';
+import { groupsIn } from '../../src/features/volumes/control/groups.ts';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { diffOf } from '../../src/server/api/resources/diff.ts';
-import { groupsIn } from '../../src/server/control/volumes/groups.ts';
-import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { namesAt } from '../releases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 

@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { findDamage } from '../../src/features/alerts/find-damage.ts';
 import type { Facts } from '../../src/features/alerts/finding.ts';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { VolumeNotice } from '../../src/protocol/agent/volume-orders.ts';
-import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { CopyWorld } from './copy-world.ts';
 
 /** All nodes keep their reports from now on, and n1 adds a notice. */

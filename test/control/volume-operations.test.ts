@@ -1,13 +1,13 @@
 // Moves, restores and imports, with the real state and controllers. The tests play the agents' reports of volumes.
 
 import { expect, test } from 'vitest';
+import { OperationController } from '../../src/features/volumes/control/operation-controller.ts';
+import { VolumeStates } from '../../src/features/volumes/control/states.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { OperationRequest } from '../../src/model/volumes/operation-commands.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { OperationController } from '../../src/server/control/volumes/operation-controller.ts';
-import { VolumeStates } from '../../src/server/control/volumes/states.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 import { drained } from './world.ts';

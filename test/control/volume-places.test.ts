@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest';
 import { planAcceptance } from '../../src/features/places/routes.ts';
+import { volumeEpoch } from '../../src/features/volumes/control/copies.ts';
+import { checksFor } from '../../src/features/volumes/control/faults.ts';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Place } from '../../src/model/volumes/place-schema.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { VolumeFault, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { volumeEpoch } from '../../src/server/control/volumes/copies.ts';
-import { checksFor } from '../../src/server/control/volumes/faults.ts';
-import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 const missing = { kind: 'missing', message: 'it lacks its identity' } as const;

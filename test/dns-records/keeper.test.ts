@@ -6,9 +6,9 @@ import {
 } from '../../src/features/dns-records/controller.ts';
 import { dnsRecordLimits } from '../../src/features/dns-records/limits.ts';
 import { ProviderError } from '../../src/features/dns-records/provider.ts';
-import { dnsSetting } from '../../src/features/dns-records/schema.ts';
 import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import { systemClock } from '../../src/lib/clock.ts';
+import { dnsSetting } from '../../src/model/network/dns-zones.ts';
 import type { Event } from '../../src/model/objects.ts';
 import type { RowChange } from '../../src/server/state/view.ts';
 import { MemoryProvider } from './memory-provider.ts';

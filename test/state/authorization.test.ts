@@ -1,9 +1,9 @@
 // The role `developer` must not lead to root.
 
 import { expect, test } from 'vitest';
-import { otelOptionsOf } from '../../src/features/otel/schema.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
+import { otelOptionsOf } from '../../src/model/otel-options.ts';
 import { renderReason } from '../../src/model/refusals/reason.ts';
 import {
   checkMountsSetting,

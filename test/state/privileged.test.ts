@@ -2,11 +2,11 @@
 
 import { expect, test } from 'vitest';
 import { dnsZonesOf } from '../../src/features/dns-records/feature.ts';
+import { GitCalls } from '../../src/features/git/calls.ts';
 import { type CommandBody, commandLevels } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { localCasSecret } from '../../src/model/security/own-secrets.ts';
 import { certificateUse, repositoryUse, zoneUse } from '../../src/model/security/secret-uses.ts';
-import { GitCalls } from '../../src/server/dispatcher/git-calls.ts';
 import { sealedFor } from '../../src/server/security/own-secret.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { Privileges } from '../../src/server/state/privileged.ts';

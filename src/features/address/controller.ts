@@ -3,11 +3,11 @@
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import type { SharedAddress } from '../../model/objects.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import type { AddressReports } from '../../server/dispatcher/address-reports.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { same } from '../../server/state/same.ts';
 import { addressLimits } from './limits.ts';
 import { type AddressPlan, planAddress } from './plan.ts';
+import type { AddressReports } from './reports.ts';
 
 type Peer = Pick<ControlPlane, 'view' | 'proposeAsLeader'>;
 

@@ -9,9 +9,9 @@ import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion, replacement } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, ifMatch, type Spec } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
-import type { AddressReports } from '../../server/dispatcher/address-reports.ts';
 import type { View } from '../../server/state/view.ts';
 import { addressLimits } from './limits.ts';
+import type { AddressReports } from './reports.ts';
 import { addressModel } from './schema.ts';
 
 export const addressSpec = {

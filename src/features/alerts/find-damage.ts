@@ -1,6 +1,6 @@
 // Finds volumes whose files or copies are damaged.
 
-import { damageOf } from '../../server/control/volumes/notices.ts';
+import { damageOf } from '../volumes/control/notices.ts';
 import type { Facts, Finding } from './finding.ts';
 
 export const findDamage = ({ view, states }: Facts): readonly Finding[] =>

@@ -2,8 +2,8 @@
 
 import type { Node, Volume } from '../../model/objects.ts';
 import { placeHint, placeOf } from '../../model/volumes/places.ts';
-import { isHeldBack } from '../../server/control/volumes/faults.ts';
-import { withLiveStatus } from '../../server/control/volumes/live-status.ts';
+import { isHeldBack } from '../volumes/control/faults.ts';
+import { withLiveStatus } from '../volumes/control/live-status.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 

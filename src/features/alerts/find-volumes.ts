@@ -4,9 +4,9 @@ import type { Volume } from '../../model/objects.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
-import { isCopied } from '../../server/control/volumes/copies.ts';
-import { overdueSecondsOf } from '../../server/control/volumes/live-status.ts';
-import { copyIn } from '../../server/control/volumes/states.ts';
+import { isCopied } from '../volumes/control/copies.ts';
+import { overdueSecondsOf } from '../volumes/control/live-status.ts';
+import { copyIn } from '../volumes/control/states.ts';
 import { type Facts, type Finding, isNodeReady, withoutOutput } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 

@@ -3,9 +3,9 @@
 import { isOpen } from '../../model/alerts/incident.ts';
 import type { Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
-import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
 import type { View } from '../../server/state/view.ts';
 import type { Poll } from '../git/schema.ts';
+import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { Verdict } from './checks.ts';
 import type { Incident } from './schema.ts';
 import type { TrafficWindow } from './traffic-window.ts';

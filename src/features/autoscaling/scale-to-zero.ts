@@ -20,10 +20,10 @@ import { isOnDemand } from '../../model/services/sleep.ts';
 import type { ServiceDemand } from '../../protocol/agent/traffic.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import { stopping } from '../../server/control/plan.ts';
-import type { FleetDemand } from '../../server/dispatcher/demand.ts';
 import type { View } from '../../server/state/view.ts';
+import { planSwaps, turnSecondsOf } from '../llm/swap.ts';
 import { scaling } from './autoscaler.ts';
-import { planSwaps, turnSecondsOf } from './swap.ts';
+import type { FleetDemand } from './demand.ts';
 
 interface SleeperOptions {
   readonly view: View;

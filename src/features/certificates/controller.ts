@@ -10,12 +10,12 @@ import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/err
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { acmeSetting } from '../../model/network/acme-options.ts';
+import { dnsSetting } from '../../model/network/dns-zones.ts';
 import type { Certificate } from '../../model/objects.ts';
 import { certificateSecret } from '../../model/security/own-secrets.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
-import { dnsSetting } from '../dns-records/schema.ts';
 import { factsOfChain } from './certificate-files.ts';
 import { explained, retryInMs } from './failures.ts';
 import { certificateLimits } from './limits.ts';

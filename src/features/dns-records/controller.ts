@@ -12,6 +12,7 @@ import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { eventLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { dnsSetting, type DnsZone, zoneOf } from '../../model/network/dns-zones.ts';
 import type { Event } from '../../model/objects.ts';
 import { clusterPrefixOf } from '../../model/uid.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
@@ -20,7 +21,6 @@ import { dnsRecordLimits } from './limits.ts';
 import { addressesFor } from './node-addresses.ts';
 import { type Change, planZone } from './plan.ts';
 import { type DnsProvider, ProviderError } from './provider.ts';
-import { dnsSetting, type DnsZone, zoneOf } from './schema.ts';
 import type { DnsZones, Leading } from './zones.ts';
 
 type EventSpec = Event['spec'];

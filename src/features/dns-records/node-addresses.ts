@@ -1,8 +1,8 @@
 // Selects the addresses for the hosts of routes: those of the nodes that serve them.
 
 import { BlockList, isIP } from 'node:net';
+import type { DnsZone } from '../../model/network/dns-zones.ts';
 import type { Node } from '../../model/objects.ts';
-import type { DnsZone } from './schema.ts';
 
 export interface Addresses {
   readonly A: readonly string[];

@@ -4,6 +4,7 @@ import type { LookupFunction } from 'node:net';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { dnsSetting, type DnsZone, parseDnsZones, zoneOf } from '../../model/network/dns-zones.ts';
 import type { View } from '../../server/state/view.ts';
 import type { ChallengeRecords } from './challenge-records.ts';
 import { Cloudflare, cloudflareUrl } from './cloudflare.ts';
@@ -12,7 +13,6 @@ import { untilPropagated } from './propagation.ts';
 import { type LinkOptions, ProviderLink } from './provider-link.ts';
 import type { DnsProvider } from './provider.ts';
 import { Route53, route53Url } from './route53.ts';
-import { dnsSetting, type DnsZone, parseDnsZones, zoneOf } from './schema.ts';
 import { Webhook } from './webhook.ts';
 
 export interface DnsZonesOptions {

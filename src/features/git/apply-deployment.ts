@@ -10,7 +10,6 @@ import { putSecret } from '../../server/state/apply/secret.ts';
 import { restartService } from '../../server/state/apply/service.ts';
 import { putSetting } from '../../server/state/apply/setting.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
-import { deploymentOf, reportsStatuses, resultOf, wasTried } from '../../server/state/deployments.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import {
@@ -22,6 +21,7 @@ import {
 import { refusedPreview } from './apply-preview.ts';
 import { gitLimits } from './limits.ts';
 import type { Deployment, Report, Repository } from './schema.ts';
+import { deploymentOf, reportsStatuses, resultOf, wasTried } from './state/deployments.ts';
 
 export function startDeployment(
   overlay: Overlay,

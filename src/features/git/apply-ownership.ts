@@ -15,8 +15,8 @@ import { deleteSecret } from '../../server/state/apply/secret.ts';
 import { removeService } from '../../server/state/apply/service.ts';
 import { deleteSetting } from '../../server/state/apply/setting.ts';
 import { refused } from '../../server/state/apply/validate.ts';
-import { deleteVolume } from '../../server/state/apply/volume-deletion.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { deleteVolume } from '../volumes/state/deletion.ts';
 import type { Repository, Target } from './schema.ts';
 
 type Owned = Service | Job | Route | Volume | Secret | Setting;

@@ -14,11 +14,11 @@ import { programsIn } from '../../model/jobs/jobs.ts';
 import { commitUse } from '../../model/security/secret-uses.ts';
 import { archivesIn } from '../../server/api/resources/apply.ts';
 import { candidatesFor } from '../../server/api/resources/secrets.ts';
-import { boundedMessage } from '../../server/state/deployments.ts';
 import { gitLimits } from './limits.ts';
 import { previewOf } from './preview-plan.ts';
 import type { Target } from './schema.ts';
 import type { GitHost, Scope } from './scope.ts';
+import { boundedMessage } from './state/deployments.ts';
 
 /** A preview inherits nothing from the followed branch. */
 export function factsFor({ host, planned }: Scope, { preview }: Pick<Target, 'preview'>): ClusterFacts {

@@ -4,12 +4,12 @@ import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/err
 import { randomId } from '../../lib/hash.ts';
 import type { DeploymentStart, Origin } from '../../model/command.ts';
 import { accepted } from '../../server/api/context.ts';
-import { boundedMessage, wasTried } from '../../server/state/deployments.ts';
 import { contentOf, factsFor } from './content.ts';
 import { gitLimits } from './limits.ts';
 import { planPreviews } from './preview-branches.ts';
 import type { GitCommand, Target } from './schema.ts';
 import { GitError, type Scope } from './scope.ts';
+import { boundedMessage, wasTried } from './state/deployments.ts';
 
 interface Head {
   readonly branch: string;

@@ -2,9 +2,9 @@
 
 import { isProxyStarting } from '../../model/services/rollout.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import { resultOf } from '../../server/state/deployments.ts';
 import type { Deployment } from './schema.ts';
 import type { Scope } from './scope.ts';
+import { resultOf } from './state/deployments.ts';
 
 export class RolloutWatcher extends LeaderLoop {
   readonly #scope: Scope;

@@ -8,9 +8,9 @@ import type { GitFailure } from '../../protocol/agent/git.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
 import { accepted } from '../../server/api/context.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
-import { type GitCalls, type GitWork, needsTrust } from '../../server/dispatcher/git-calls.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import { type GitCalls, type GitWork, needsTrust } from './calls.ts';
 import { gitLimits } from './limits.ts';
 import type { GitCommand, PlannedFor, Repository } from './schema.ts';
 

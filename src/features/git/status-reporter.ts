@@ -4,11 +4,11 @@
 import { backoffMs } from '../../lib/backoff.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import { reportsStatuses } from '../../server/state/deployments.ts';
 import { Endpoints } from '../../views/apps/endpoints.ts';
 import { gitLimits } from './limits.ts';
 import type { Report, Repository } from './schema.ts';
 import type { Scope } from './scope.ts';
+import { reportsStatuses } from './state/deployments.ts';
 
 type Update = Report | (Omit<Report, 'result'> & { readonly result: 'deploying' });
 

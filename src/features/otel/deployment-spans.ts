@@ -1,9 +1,9 @@
 // The spans of a deployment that has ended. All ids derive from the service's uid and revision.
 
 import { hash128 } from '../../lib/hash.ts';
+import { deploymentTraceId } from '../../model/otel-options.ts';
 import type { Span } from '../../platform/otlp/encoding.ts';
 import type { Deployment, ReplicaTimes } from './deployments.ts';
-import { deploymentTraceId } from './schema.ts';
 
 interface Step extends Omit<Span, 'traceId' | 'spanId'> {
   /** Distinguishes it from siblings with the same name. */

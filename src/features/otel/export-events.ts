@@ -2,7 +2,7 @@
 // A busy leader drops events, so a warning that is missing from the state is repeated.
 
 import type { Event } from '../../model/objects.ts';
-import type { ExportReport } from '../../server/dispatcher/otel-feed.ts';
+import type { ExportReport } from './feed.ts';
 import { otelLimits } from './limits.ts';
 
 type ExportEvent = Pick<Event['spec'], 'type' | 'reason' | 'message'>;

@@ -2,10 +2,10 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Setting } from '../../model/objects.ts';
+import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
 import type { LeaderExport } from './leader-export.ts';
-import { otelOptionsOf, otelSetting } from './schema.ts';
 
 export const otelFeature = {
   start: (host) => ({ controllers: [new OtelController(host)] }),

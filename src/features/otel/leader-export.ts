@@ -5,6 +5,7 @@
 
 import { eventLimits } from '../../lib/limits.ts';
 import type { Event, Setting } from '../../model/objects.ts';
+import { deploymentTraceId, type OtelOptions } from '../../model/otel-options.ts';
 import { otelUse } from '../../model/security/secret-uses.ts';
 import { encodeResource, encodeSpan } from '../../platform/otlp/encoding.ts';
 import { Exporter, type ExporterOptions } from '../../platform/otlp/exporter.ts';
@@ -18,7 +19,6 @@ import { ExportEvents } from './export-events.ts';
 import { otelLimits } from './limits.ts';
 import { MetricEncoder } from './metric-encoder.ts';
 import { ownReceivers } from './own-receivers.ts';
-import { deploymentTraceId, type OtelOptions } from './schema.ts';
 
 interface ParsedSetting {
   readonly setting: Setting;

@@ -1,7 +1,7 @@
 // The metrics about the exporters themselves.
 
-import type { ExportReport } from '../../server/dispatcher/otel-feed.ts';
 import { familiesOver, type MetricFamily } from '../metrics/family.ts';
+import type { ExportReport } from './feed.ts';
 
 export function exportMetrics(reports: readonly ExportReport[]): readonly MetricFamily[] {
   const perQueue = familiesOver(reports, ({ exporter, signal }) => ({ exporter, signal }));

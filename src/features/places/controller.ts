@@ -2,8 +2,8 @@
 
 import { recordsAfter } from '../../model/volumes/places.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
 import { same } from '../../server/state/same.ts';
+import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { PlaceCommand } from './schema.ts';
 
 interface PlaceControllerOptions extends VolumeFacts {

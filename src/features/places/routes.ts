@@ -10,10 +10,10 @@ import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import { objectResponse, type Spec } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
-import { volumeEpoch, type VolumeFacts } from '../../server/control/volumes/copies.ts';
-import { isHeldBack } from '../../server/control/volumes/faults.ts';
-import { groupIn } from '../../server/control/volumes/groups.ts';
-import { directoryIn, type VolumeStates } from '../../server/control/volumes/states.ts';
+import { volumeEpoch, type VolumeFacts } from '../volumes/control/copies.ts';
+import { isHeldBack } from '../volumes/control/faults.ts';
+import { groupIn } from '../volumes/control/groups.ts';
+import { directoryIn, type VolumeStates } from '../volumes/control/states.ts';
 
 type Acceptance = Extract<CommandBody, { kind: 'volume.accept' }>;
 

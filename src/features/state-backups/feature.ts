@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { messageOf } from '../../lib/errors.ts';
 import { youngBackups } from '../../model/state-backups.ts';
-import { openBackupFile } from '../../server/api/resources/backup.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
+import { openBackupFile } from './download.ts';
 import { BackupFiles } from './files.ts';
 import { stateBackupLimits } from './limits.ts';
 import { stateBackupRoutes, stateBackupSpec } from './routes.ts';

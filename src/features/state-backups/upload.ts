@@ -5,8 +5,8 @@ import type { Backup } from '../../model/objects.ts';
 import type { BackupCopy } from '../../model/state-backups.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import { sealBackup, stateRepository } from '../../platform/pki/sealed-backup.ts';
-import { sealedRepository, verifiesTargets } from '../../server/dispatcher/repositories.ts';
 import type { FeatureHost } from '../../server/feature.ts';
+import { sealedRepository, verifiesTargets } from '../volume-backups/repositories.ts';
 import { stateBackupLimits } from './limits.ts';
 
 interface Upload {

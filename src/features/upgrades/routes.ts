@@ -9,8 +9,8 @@ import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
-import type { UpgradeCalls } from '../../server/dispatcher/upgrade-calls.ts';
 import type { View } from '../../server/state/view.ts';
+import type { UpgradeCalls } from './calls.ts';
 import { type RequestFacts, specOf } from './request.ts';
 import { type UpgradeRequest, upgradeModel } from './schema.ts';
 

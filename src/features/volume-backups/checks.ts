@@ -10,13 +10,9 @@ import type { BackupTarget } from '../../model/objects.ts';
 import { newestFirst } from '../../model/state-backups.ts';
 import { hasBackupAt, type RepositoryCheck, targetLevel } from '../../model/volumes/targets.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import type { BackupTargets } from '../../server/dispatcher/backup-targets.ts';
-import {
-  type RepositoryFacts,
-  sealedRepository,
-  verifiesTargets,
-} from '../../server/dispatcher/repositories.ts';
 import { backupLimits } from './limits.ts';
+import { type RepositoryFacts, sealedRepository, verifiesTargets } from './repositories.ts';
+import type { BackupTargets } from './targets.ts';
 
 export interface ChecksOptions extends RepositoryFacts {
   readonly targets: Pick<BackupTargets, 'connected' | 'reach' | 'check' | 'report'>;

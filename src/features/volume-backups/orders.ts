@@ -13,12 +13,12 @@ import { targetLevel } from '../../model/volumes/targets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { BackupOrder, BackupOrders, TestOrder } from '../../protocol/agent/backup-orders.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
-import type { BackupTargets } from '../../server/dispatcher/backup-targets.ts';
-import { sealedRepository, verifiesTargets } from '../../server/dispatcher/repositories.ts';
 import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
 import { builtImageName, withBuiltImage } from '../../server/state/apply/built-images.ts';
 import type { View } from '../../server/state/view.ts';
 import { backupLimits } from './limits.ts';
+import { sealedRepository, verifiesTargets } from './repositories.ts';
+import type { BackupTargets } from './targets.ts';
 
 export interface BackupFacts {
   readonly view: View;

@@ -4,7 +4,7 @@
 // B2. Only `admin` changes a target or its secrets, or controls a service that uses them: restic runs as root, starts programs for
 //     `sftp:` and `rclone:`, and writes to local paths. The secrets also open the backups of privileged services.
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
-// B4. From level 4, a target has an identity (src/server/dispatcher/target-survey.ts). Only a user or a new location replaces it.
+// B4. From level 4, a target has an identity (src/features/volume-backups/target-survey.ts). Only a user or a new location replaces it.
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';

@@ -3,9 +3,9 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import type { BackupTargets } from '../../server/dispatcher/backup-targets.ts';
 import type { View } from '../../server/state/view.ts';
 import { backupLimits } from './limits.ts';
+import type { BackupTargets } from './targets.ts';
 
 interface ReviewOptions {
   readonly view: View;

@@ -6,8 +6,8 @@ import { renewDeadline } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import { objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
-import type { BackupLists } from '../../server/dispatcher/backup-lists.ts';
 import { backupLimits } from './limits.ts';
+import type { BackupLists } from './lists.ts';
 
 export const targetSpec = {
   accept: action('BackupTarget', 'accept', {

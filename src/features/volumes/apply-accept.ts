@@ -1,4 +1,4 @@
-// Releases volumes that their owner holds back (src/server/control/volumes/faults.ts).
+// Releases volumes that their owner holds back (src/features/volumes/control/faults.ts).
 
 import type { ApplyResult } from '../../model/command.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';

@@ -3,7 +3,6 @@
 import type { ApplyResult } from '../../model/command.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
-import { deleteVolume, putDeletions } from '../../server/state/apply/volume-deletion.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { acceptVolumes } from './apply-accept.ts';
@@ -16,6 +15,7 @@ import { placeVolumes } from './apply-placement.ts';
 import { volumeRoles } from './apply-roles.ts';
 import { endTask, startTask } from './apply-tasks.ts';
 import type { VolumeCommand } from './schema.ts';
+import { deleteVolume, putDeletions } from './state/deletion.ts';
 
 export const volumeState = {
   appliers: {

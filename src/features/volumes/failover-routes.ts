@@ -9,11 +9,11 @@ import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import { objectResponse, type Spec } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
-import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
-import { chooseManually } from '../../server/control/volumes/failover.ts';
-import { groupIn } from '../../server/control/volumes/groups.ts';
-import type { VolumeStates } from '../../server/control/volumes/states.ts';
-import { laterData } from '../../server/control/volumes/survivors.ts';
+import type { VolumeFacts } from './control/copies.ts';
+import { chooseManually } from './control/failover.ts';
+import { groupIn } from './control/groups.ts';
+import type { VolumeStates } from './control/states.ts';
+import { laterData } from './control/survivors.ts';
 import { operationBegun } from './operation-routes.ts';
 
 export const failoverSpec = {

@@ -1,13 +1,13 @@
-// Volumes: directories that orion owns. The dispatcher talks to their agents (src/server/dispatcher/volumes.ts).
+// Volumes: directories that orion owns. The dispatcher talks to their agents (src/features/volumes/reports.ts).
 
 import { messageOf } from '../../lib/errors.ts';
-import { VolumeController } from '../../server/control/volumes/controller.ts';
-import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
-import { withLiveStatus } from '../../server/control/volumes/live-status.ts';
-import { planVolumeLoss } from '../../server/control/volumes/loss.ts';
-import { OperationController } from '../../server/control/volumes/operation-controller.ts';
 import type { Feature } from '../../server/feature.ts';
 import type { Ports } from '../../server/ports.ts';
+import { VolumeController } from './control/controller.ts';
+import type { VolumeFacts } from './control/copies.ts';
+import { withLiveStatus } from './control/live-status.ts';
+import { planVolumeLoss } from './control/loss.ts';
+import { OperationController } from './control/operation-controller.ts';
 import { volumeMetrics } from './metrics.ts';
 import { volumeRoutes, volumeSpec } from './routes.ts';
 

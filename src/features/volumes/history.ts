@@ -5,8 +5,8 @@ import type { Volume } from '../../model/objects.ts';
 import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
-import { copyIn, type VolumeStates } from '../../server/control/volumes/states.ts';
-import type { BackupLists } from '../../server/dispatcher/backup-lists.ts';
+import type { BackupLists } from '../volume-backups/lists.ts';
+import { copyIn, type VolumeStates } from './control/states.ts';
 
 /** An entry, with how a node stages it, and the uid of the volume that had this data. */
 export type Restorable = HistoryEntry & { readonly source: DataSource; readonly uid: string };

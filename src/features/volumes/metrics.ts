@@ -3,10 +3,10 @@
 import type { Volume } from '../../model/objects.ts';
 import { secondsSince } from '../../model/volumes/ages.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
-import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
-import { copiesOf } from '../../server/control/volumes/live-status.ts';
-import { directoryIn } from '../../server/control/volumes/states.ts';
 import type { Metric } from '../../server/telemetry/registry.ts';
+import type { VolumeFacts } from './control/copies.ts';
+import { copiesOf } from './control/live-status.ts';
+import { directoryIn } from './control/states.ts';
 
 export function volumeMetrics(facts: VolumeFacts, isLeading: () => boolean): readonly Metric[] {
   const { view, states } = facts;

@@ -8,12 +8,12 @@ import type { CopyMethod } from '../../model/volumes/status-schema.ts';
 import { activityText } from '../../views/explain/volume-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
 import type { Fact, KindColumn, KindView, Trouble } from '../../views/kinds/kind-view.ts';
-import { volumeActions } from '../../views/kinds/volume-actions.ts';
 import { span, type Tone } from '../../views/model/cells.ts';
 import { ageSeconds, duration } from '../../views/model/wording.ts';
 import type { World } from '../../views/model/world.ts';
 import { ageOf, formatBytes } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
+import { volumeActions } from './view-actions.ts';
 
 const methods: Readonly<Record<CopyMethod, string>> = {
   snapshot: 'btrfs snapshot',

@@ -94,7 +94,7 @@ export const networkRowSchemas = {
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**
-   * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, src/features/dns-records/schema.ts).
+   * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, src/model/network/dns-zones.ts).
    */
   zone: z.strictObject({ ttl: z.int() }),
   /** Its private key is in the secret `certificateSecret` of own-secrets.ts. */

@@ -5,10 +5,10 @@
 // P3. An object from before these rules keeps the mounts that it had then, and stays open to developers.
 
 import { z } from 'zod';
-import { dnsSetting } from '../../features/dns-records/schema.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
+import { dnsSetting } from '../network/dns-zones.ts';
 import type { Job, Service, Setting, Workload } from '../objects.ts';
 import type { Reason } from '../refusals/reason.ts';
 import type { ContainerOptions, Mount, MountRules } from '../services/container-schema.ts';

@@ -15,7 +15,7 @@ export interface VolumeGroup {
   readonly users: readonly Service[];
 }
 
-/** An overlay is one. For a view, use `groupsIn` of src/server/control/volumes/groups.ts. */
+/** An overlay is one. For a view, use `groupsIn` of src/features/volumes/control/groups.ts. */
 export interface GroupSource {
   volumes(): Iterable<Volume>;
   services(): Iterable<Service>;

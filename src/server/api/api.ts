@@ -9,6 +9,7 @@
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import { WebSocketServer } from 'ws';
+import { backupRoutes } from '../../features/state-backups/download.ts';
 import { present } from '../../lib/assert.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -36,7 +37,6 @@ import { admitLinked, isLinked, createLinkedListener, type ServeLinked } from '.
 import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
-import { backupRoutes } from './resources/backup.ts';
 import { clusterRoutes } from './resources/cluster.ts';
 import { documentRoutes } from './resources/documents.ts';
 import { jobRoutes } from './resources/jobs.ts';

@@ -6,11 +6,11 @@
 //     detects reuse of the key for a different request.
 
 import type { FastifyRequest } from 'fastify';
-import { otelSetting } from '../../features/otel/schema.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { hash128, randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
+import { otelSetting } from '../../model/otel-options.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import { callerOf, restrictedRoleOf } from './callers.ts';
 import { clientAddressOf } from './client-address.ts';

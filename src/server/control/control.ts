@@ -20,6 +20,8 @@
 //      while its commands are in flight.
 // K12. A service or app is not planned while an operation of its volume suspends it, and is planned when that changes.
 
+import { rowsOf } from '../../features/volumes/control/operation-rows.ts';
+import { planOfSuspended } from '../../features/volumes/control/suspension.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -43,8 +45,6 @@ import { type Reservation, SchedulingPass, type SchedulingView } from './schedul
 import { type Claim, Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
 import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
-import { rowsOf } from './volumes/operation-rows.ts';
-import { planOfSuspended } from './volumes/suspension.ts';
 
 export interface ControlOptions {
   readonly view: View;

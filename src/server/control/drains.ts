@@ -7,6 +7,12 @@
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 // D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only programs that run once have yet to end.
 
+import {
+  copiesToHandOver,
+  groupsOn,
+  obstacleToEvacuation,
+} from '../../features/volumes/control/evacuation.ts';
+import { rowsOf } from '../../features/volumes/control/operation-rows.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { hasYetToLeave, sharedAddressIn } from '../../model/network/shared-address.ts';
 import type { Assignment, Node, Service } from '../../model/objects.ts';
@@ -21,8 +27,6 @@ import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import { waitText } from './scheduler/app-placement.ts';
 import type { SchedulingPass } from './scheduler/scheduler.ts';
-import { copiesToHandOver, groupsOn, obstacleToEvacuation } from './volumes/evacuation.ts';
-import { rowsOf } from './volumes/operation-rows.ts';
 
 /** Obstacles that a node's condition lists; the rest are only counted. */
 const obstaclesShownMax = 5;

@@ -16,6 +16,16 @@
 
 import type { LookupFunction } from 'node:net';
 import { WebSocketServer, type WebSocket } from 'ws';
+import { AddressReports } from '../../features/address/reports.ts';
+import { FleetDemand } from '../../features/autoscaling/demand.ts';
+import { GitCalls } from '../../features/git/calls.ts';
+import { FleetFiles } from '../../features/llm/named-files.ts';
+import { OtelFeed } from '../../features/otel/feed.ts';
+import { StateUploads } from '../../features/state-backups/state-uploads.ts';
+import { UpgradeCalls } from '../../features/upgrades/calls.ts';
+import { BackupLists } from '../../features/volume-backups/lists.ts';
+import { VolumeFeed } from '../../features/volumes/feed.ts';
+import { nodesWithDeletions } from '../../features/volumes/reports.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -38,33 +48,23 @@ import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.t
 import type { NodeStats } from '../../protocol/api/watch.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
-import { AddressReports } from './address-reports.ts';
 import { changesByNode } from './assigned.ts';
-import { BackupLists } from './backup-lists.ts';
 import { type CheckCalls, checkCalls } from './check-calls.ts';
-import { FleetDemand } from './demand.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
-import { GitCalls } from './git-calls.ts';
 import { newHooks } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
 import { type MaskedLogCall, maskedLogCall } from './masked-logs.ts';
-import { FleetFiles } from './named-files.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
-import { OtelFeed } from './otel-feed.ts';
 import { Relay, type Upgrade } from './relay.ts';
 import { removedAttempts } from './run-logs.ts';
 import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { ServiceLogs } from './service-logs.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
 import { nodeOf } from './speaking-for.ts';
-import { StateUploads } from './state-uploads.ts';
 import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
-import { UpgradeCalls } from './upgrade-calls.ts';
 import { FleetUsage } from './usage.ts';
-import { VolumeFeed } from './volume-feed.ts';
-import { nodesWithDeletions } from './volumes.ts';
 
 export interface DispatcherOptions {
   readonly controlPlane: ControlPlane;

@@ -1,7 +1,8 @@
 // Pure functions from the state to the rows that proxies need (src/model/network/network-rows.ts).
 
-import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
+import { keysRow, usageRow } from '../../features/llm/key-rows.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
+import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import { namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
@@ -16,7 +17,6 @@ import { isReady } from '../../model/services/replica.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { RowChange, View } from '../state/view.ts';
-import { keysRow, usageRow } from './key-rows.ts';
 import { memberKeys, memberRow } from './member-rows.ts';
 import { apiRow, routeRow, trustRow } from './route-rows.ts';
 

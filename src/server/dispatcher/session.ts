@@ -14,7 +14,11 @@
 //     leader.
 
 import type { WebSocket } from 'ws';
-import { otelOptionsOf, otelSetting } from '../../features/otel/schema.ts';
+import type { AddressReports } from '../../features/address/reports.ts';
+import type { FleetDemand } from '../../features/autoscaling/demand.ts';
+import type { FleetFiles } from '../../features/llm/named-files.ts';
+import type { VolumeFeed } from '../../features/volumes/feed.ts';
+import { VolumeReports } from '../../features/volumes/reports.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -23,6 +27,7 @@ import type { Log } from '../../lib/log.ts';
 import type { Pacer } from '../../lib/pacer.ts';
 import { type Capability, listNames, parseTolerant } from '../../model/capabilities.ts';
 import type { Event, Resources } from '../../model/objects.ts';
+import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import { devicesMatter } from '../../model/scheduling/devices.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
@@ -40,14 +45,11 @@ import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.t
 import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
-import type { AddressReports } from './address-reports.ts';
 import { AgentCalls } from './agent-calls.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
-import type { FleetDemand } from './demand.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
 import { LogStreams } from './log-streams.ts';
-import type { FleetFiles } from './named-files.ts';
 import { withUrls } from './network.ts';
 import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
@@ -55,8 +57,6 @@ import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
 import type { FleetTraffic } from './traffic.ts';
 import { unusedImages } from './unused-images.ts';
-import type { VolumeFeed } from './volume-feed.ts';
-import { VolumeReports } from './volumes.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 

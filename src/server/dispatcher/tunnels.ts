@@ -11,6 +11,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
+import type { FleetFiles } from '../../features/llm/named-files.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -26,7 +27,6 @@ import type { FileUpload } from '../../protocol/agent/named-files.ts';
 import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
 import { type TunnelRequest, tunnelRequestSchema, type TunnelTarget } from '../../protocol/agent/tunnel.ts';
 import type { View } from '../state/view.ts';
-import type { FleetFiles } from './named-files.ts';
 import type { Upgrade } from './relay.ts';
 
 interface AgentSession {

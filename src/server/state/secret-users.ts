@@ -1,10 +1,10 @@
 // The objects that refer to each secret (src/model/security/secret-uses.ts), and the secrets that these reserve for admins.
 
-import { dnsSetting, validZones } from '../../features/dns-records/schema.ts';
-import { otelOptionsOf, otelSetting } from '../../features/otel/schema.ts';
 import { aiOptionsOf, aiSetting } from '../../model/ai-options.ts';
 import { kinds, type ObjectKind, objectKinds } from '../../model/kinds.ts';
+import { dnsSetting, validZones } from '../../model/network/dns-zones.ts';
 import type { ObjectOf, Setting } from '../../model/objects.ts';
+import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { isOwnName } from '../../model/security/own-secrets.ts';
 import {

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { NamedFiles } from '../../../agent/llm/named-files.ts';
+import { FleetFiles } from '../../../src/features/llm/named-files.ts';
 import type { Credentials } from '../../../src/platform/pki/credentials.ts';
 import type { AgentDown } from '../../../src/protocol/agent/agent.ts';
-import { FleetFiles } from '../../../src/server/dispatcher/named-files.ts';
 import { Lab, ownCapabilities } from '../../state/lab.ts';
 
 export class Fleet {

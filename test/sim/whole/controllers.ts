@@ -1,14 +1,14 @@
 // The controllers of one process, tied to its peer as the composition root ties them: at work while it may control.
 
 import { PlaceController } from '../../../src/features/places/controller.ts';
+import { VolumeController } from '../../../src/features/volumes/control/controller.ts';
+import { OperationController } from '../../../src/features/volumes/control/operation-controller.ts';
+import type { VolumeStates } from '../../../src/features/volumes/control/states.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { CommandBody } from '../../../src/model/command.ts';
 import { Control } from '../../../src/server/control/control.ts';
 import { type Controller, runWhileLeading } from '../../../src/server/control/leader-loop.ts';
 import { LevelRaise } from '../../../src/server/control/level-raise.ts';
-import { VolumeController } from '../../../src/server/control/volumes/controller.ts';
-import { OperationController } from '../../../src/server/control/volumes/operation-controller.ts';
-import type { VolumeStates } from '../../../src/server/control/volumes/states.ts';
 import type { Peer } from '../../../src/server/peer/peer.ts';
 import { Decisions } from './decisions.ts';
 import type { SimProcess } from './process.ts';

@@ -1,7 +1,7 @@
 // Finds the trace ids of the rollouts that a command has started.
 
 import type { OrionClient } from '../../../client/index.ts';
-import type { otelSetting } from '../../../features/otel/schema.ts';
+import type { otelSetting } from '../../../model/otel-options.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { objectName } from '../../kinds.ts';
 
@@ -17,7 +17,7 @@ export async function traceLines(client: OrionClient, names: readonly string[]):
     if (names.length === 0) return lines;
     const setting = await client.get('settings', 'orion-otel' satisfies typeof otelSetting);
     // The parser would slow the start of every command that deploys.
-    const { deploymentTraceId, otelOptionsOf } = await import('../../../features/otel/schema.ts');
+    const { deploymentTraceId, otelOptionsOf } = await import('../../../model/otel-options.ts');
     if ((otelOptionsOf(setting)?.traces ?? false) === false) return lines;
     for (const name of names) {
       const { metadata, status } = await client.get('services', name);

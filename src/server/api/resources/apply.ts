@@ -1,6 +1,7 @@
 // `POST /api/apply`: applies manifests atomically. `POST /api/deploy` does so together with secrets and settings.
 
 import type { FastifyReply } from 'fastify';
+import { rowsOf } from '../../../features/volumes/control/operation-rows.ts';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -12,7 +13,6 @@ import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/writers.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
-import { rowsOf } from '../../control/volumes/operation-rows.ts';
 import type { Applied } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';

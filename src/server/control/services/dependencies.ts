@@ -7,6 +7,7 @@
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 // W5. Nothing starts while an operation of its volume suspends it.
 
+import { rowsOf } from '../../../features/volumes/control/operation-rows.ts';
 import type { Service } from '../../../model/objects.ts';
 import { isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
@@ -21,7 +22,6 @@ import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import type { View } from '../../state/view.ts';
-import { rowsOf } from '../volumes/operation-rows.ts';
 import { currentOf, slotsOf } from './slots.ts';
 
 export interface Wait {

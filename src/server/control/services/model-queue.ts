@@ -1,5 +1,5 @@
 // The queue of models that need a replica. It follows from the state, so a new leader keeps its order.
-// Does not own: which models give way to the first in line (src/features/autoscaling/swap.ts).
+// Does not own: which models give way to the first in line (src/features/llm/swap.ts).
 //
 // Q1. Models that need the same resource on the same node are placed in the order in which they woke. So a model that was swapped out
 //     cannot take back its capacity, and small models cannot starve a large one.

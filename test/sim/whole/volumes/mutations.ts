@@ -11,14 +11,14 @@ export const volumeMutations: readonly Mutation[] = [
   },
   {
     name: 'a move takes its first copy for the last one',
-    source: 'S2 of src/server/control/volumes/operation-steps.ts',
-    file: 'src/server/control/volumes/operation-steps.ts',
+    source: 'S2 of src/features/volumes/control/operation-steps.ts',
+    file: 'src/features/volumes/control/operation-steps.ts',
     edits: [{ find: ' && step === running.step', replace: '' }],
   },
   {
     name: 'the copies of an earlier epoch are discarded as soon as the new owner has the data',
-    source: 'D1 of src/server/control/volumes/orders.ts',
-    file: 'src/server/control/volumes/orders.ts',
+    source: 'D1 of src/features/volumes/control/orders.ts',
+    file: 'src/features/volumes/control/orders.ts',
     edits: [
       { find: '(holders.includes(node) && isCopied(volume)) || ', replace: '' },
       { find: '(isReplaced || !isCopied(volume))', replace: 'copy.epoch < status.epoch' },
@@ -26,7 +26,7 @@ export const volumeMutations: readonly Mutation[] = [
   },
   {
     name: 'the lease of a node outlasts the time after which its volumes fail over',
-    source: 'A3 of src/server/control/volumes/failover.ts',
+    source: 'A3 of src/features/volumes/control/failover.ts',
     file: 'agent/limits.ts',
     edits: [
       { find: 'leaseMs: 5_500', replace: 'leaseMs: 15_500' },
@@ -36,8 +36,8 @@ export const volumeMutations: readonly Mutation[] = [
   },
   {
     name: 'a failover takes the oldest copy',
-    source: 'A5 of src/server/control/volumes/failover.ts',
-    file: 'src/server/control/volumes/candidates.ts',
+    source: 'A5 of src/features/volumes/control/failover.ts',
+    file: 'src/features/volumes/control/candidates.ts',
     edits: [{ find: 'sum + Math.sign(', replace: 'sum - Math.sign(' }],
   },
   {
@@ -54,8 +54,8 @@ export const volumeMutations: readonly Mutation[] = [
   },
   {
     name: 'the age of a copy is computed from the date of its owner',
-    source: 'T1 of src/server/control/volumes/report-times.ts',
-    file: 'src/server/control/volumes/report-times.ts',
+    source: 'T1 of src/features/volumes/control/report-times.ts',
+    file: 'src/features/volumes/control/report-times.ts',
     edits: [{ find: 'timeOf(moment.atMs + this.#baseMs)', replace: 'time' }],
   },
 ];

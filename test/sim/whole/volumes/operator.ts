@@ -2,17 +2,17 @@
 // Commands are planned by the code of their routes.
 
 import { planAcceptance } from '../../../../src/features/places/routes.ts';
+import { isMissing, type VolumeFacts } from '../../../../src/features/volumes/control/copies.ts';
+import { restoreOf } from '../../../../src/features/volumes/control/failover-plan.ts';
+import { chooseManually } from '../../../../src/features/volumes/control/failover.ts';
+import { isHeldBack } from '../../../../src/features/volumes/control/faults.ts';
+import { groupIn } from '../../../../src/features/volumes/control/groups.ts';
 import { entriesOnNodes } from '../../../../src/features/volumes/history.ts';
 import type { Prng } from '../../../../src/lib/prng.ts';
 import type { CommandBody } from '../../../../src/model/command.ts';
 import { parseManifests } from '../../../../src/model/manifest/manifest.ts';
 import type { Volume } from '../../../../src/model/objects.ts';
 import { defaultPlace, placeOf } from '../../../../src/model/volumes/places.ts';
-import { isMissing, type VolumeFacts } from '../../../../src/server/control/volumes/copies.ts';
-import { restoreOf } from '../../../../src/server/control/volumes/failover-plan.ts';
-import { chooseManually } from '../../../../src/server/control/volumes/failover.ts';
-import { isHeldBack } from '../../../../src/server/control/volumes/faults.ts';
-import { groupIn } from '../../../../src/server/control/volumes/groups.ts';
 import type { VolumeLedger } from './ledger.ts';
 
 export const volumeNames = ['data', 'files'];

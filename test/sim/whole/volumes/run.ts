@@ -3,6 +3,7 @@
 // random faults of peers and nodes follow, in half of the runs with random commands of a user.
 
 import '../bounds.ts';
+import type { VolumeFacts } from '../../../../src/features/volumes/control/copies.ts';
 import { present } from '../../../../src/lib/assert.ts';
 import { isOrionError, messageOf, passingCodes } from '../../../../src/lib/errors.ts';
 import { limits } from '../../../../src/lib/limits.ts';
@@ -11,7 +12,6 @@ import type { CommandBody } from '../../../../src/model/command.ts';
 import { supportedLevel } from '../../../../src/model/level.ts';
 import type { Volume } from '../../../../src/model/objects.ts';
 import { compareGenerations } from '../../../../src/model/volumes/generations.ts';
-import type { VolumeFacts } from '../../../../src/server/control/volumes/copies.ts';
 import { drawFrom } from '../../faults.ts';
 import { Violation } from '../../observation.ts';
 import { Trace } from '../../trace.ts';

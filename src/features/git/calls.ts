@@ -1,0 +1,122 @@
+// Asks agents to run git for followed repositories. Calls never reject: every problem is a result of the kind `failed`.
+
+import type { GitRemote } from '../../model/git-remote.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
+import { repositoryUse } from '../../model/security/secret-uses.ts';
+import type { SealedSecret } from '../../model/security/security.ts';
+import {
+  type CommitStatus,
+  type GitCall,
+  type GitFailure,
+  listGitBranches,
+  type ListResult,
+  type Preparation,
+  prepareGitCommit,
+  type PrepareResult,
+  reportGitStatus,
+  type ReportResult,
+} from '../../protocol/agent/git.ts';
+import { type AgentCalls, noResponse } from '../../server/dispatcher/agent-calls.ts';
+import type { Deliver } from '../../server/dispatcher/secrets.ts';
+import type { Session } from '../../server/dispatcher/session.ts';
+import { rowsOf } from '../../server/state/rows.ts';
+import { reservationsIn } from '../../server/state/secret-users.ts';
+import type { View } from '../../server/state/view.ts';
+
+export interface GitWork {
+  readonly credentials?: string | undefined;
+  /** With which its plans are applied. */
+  readonly role?: 'developer' | 'admin' | undefined;
+}
+
+export const needsTrust = ({ credentials, role }: GitWork): boolean =>
+  credentials !== undefined || role === 'admin';
+
+type Remote = GitRemote &
+  GitWork & {
+    /** The secret of `credentials`, if the cluster does not have it. */
+    readonly unstored?: SealedSecret;
+    /** A developer chose the server. The secret may have been reserved since. */
+    readonly byDeveloper?: true | undefined;
+  };
+
+interface GitCallsOptions {
+  readonly view: View;
+  readonly sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
+  readonly deliver: Deliver | undefined;
+}
+
+const untrusted: GitFailure = { kind: 'failed', message: 'the node is not trusted' };
+
+export class GitCalls {
+  readonly #options: GitCallsOptions;
+
+  constructor(options: GitCallsOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the node is connected, and has git. */
+  canUse(node: string): boolean {
+    const { view, sessionOf } = this.#options;
+    return sessionOf(node)?.capabilities.has('level3') === true && view.nodes.get(node)?.status.git !== false;
+  }
+
+  list(node: string, remote: Remote, signal: AbortSignal): Promise<ListResult> {
+    return this.#call(node, remote, (calls, access) => calls.ask(listGitBranches, access, { signal }));
+  }
+
+  prepare(
+    node: string,
+    remote: Remote,
+    preparation: Preparation,
+    signal: AbortSignal,
+  ): Promise<PrepareResult> {
+    return this.#call(node, remote, (calls, access) =>
+      calls.ask(prepareGitCommit, { ...access, preparation }, { signal }),
+    );
+  }
+
+  async report(
+    node: string,
+    remote: Remote,
+    status: CommitStatus,
+    signal: AbortSignal,
+  ): Promise<ReportResult> {
+    if (remote.credentials === undefined || remote.forge === 'none') return { kind: 'skipped' };
+    return this.#call(node, remote, (calls, access) =>
+      calls.ask(reportGitStatus, { ...access, status }, { signal }),
+    );
+  }
+
+  async #call<Result>(
+    node: string,
+    { url, credentials, knownHosts, ca, forge, forgeUrl, unstored, role, byDeveloper }: Remote,
+    ask: (
+      calls: AgentCalls,
+      access: Pick<GitCall, 'remote' | 'secret'>,
+    ) => Promise<{ readonly result: Result } | undefined>,
+  ): Promise<Result | GitFailure> {
+    const { view, sessionOf, deliver } = this.#options;
+    const isBarred = (): boolean => needsTrust({ credentials, role }) && !mayEntrust(view, node);
+    if (isBarred()) return untrusted;
+    const session = sessionOf(node);
+    if (session?.capabilities.has('level3') !== true) return { kind: 'failed', message: noResponse };
+    const use = repositoryUse({ credentials });
+    const user = byDeveloper && use && reservationsIn(rowsOf(view))(use.secret);
+    if (user !== undefined) {
+      const message = `the secret "${credentials}" belongs to ${user}, and a developer chose this URL: use another secret, or follow the repository again as admin`;
+      return { kind: 'failed', message };
+    }
+    const secret = use && deliver?.(node, use, unstored);
+    if (credentials !== undefined && secret === undefined) {
+      const message = `the secret "${credentials}" is not available: set it with \`orion secret set ${credentials}\``;
+      return { kind: 'failed', message };
+    }
+    const response = await ask(session.calls, {
+      remote: { url, credentials, knownHosts, ca, forge, forgeUrl },
+      secret,
+    });
+    if (isBarred()) return untrusted; // An admin may have decided that meanwhile.
+    return response?.result ?? { kind: 'failed', message: noResponse };
+  }
+}

@@ -1,0 +1,78 @@
+// Lists the backups of a volume through an agent: peers need neither restic nor access to the target.
+// Owns: the pending requests, at most one for each volume.
+
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import type { Volume } from '../../model/objects.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
+import { isPath } from '../../model/volumes/targets.ts';
+import { listBackups, type Snapshot } from '../../protocol/agent/backup-orders.ts';
+import { noResponse } from '../../server/dispatcher/agent-calls.ts';
+import { identityOf, sealedRepository } from './repositories.ts';
+import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
+
+export type Backup = Snapshot & { readonly target: string };
+
+/** Nodes that are asked about a path without an identity. */
+const nodesMax = 8;
+
+export class BackupLists {
+  readonly targets: BackupTargets;
+  readonly #options: BackupTargetsOptions;
+  /** By the name of a volume. */
+  readonly #lists = new Map<string, Promise<readonly Backup[]>>();
+
+  constructor(options: BackupTargetsOptions) {
+    this.#options = options;
+    this.targets = new BackupTargets(options);
+  }
+
+  /** Newest first, with those of earlier volumes of its name. Empty without `spec.backup`. Rejects with CONFLICT and the reason. */
+  list(volume: Volume): Promise<readonly Backup[]> {
+    const { name } = volume.metadata;
+    const target = volume.spec.backup?.to;
+    if (target === undefined) return Promise.resolve([]);
+    const list =
+      this.#lists.get(name) ??
+      this.#list(volume, target)
+        .catch((error: unknown) => {
+          throw new OrionError(
+            'CONFLICT',
+            `Cannot list the backups of "${name}" at "${target}": ${messageOf(error)}.`,
+          );
+        })
+        .finally(() => this.#lists.delete(name));
+    this.#lists.set(name, list);
+    return list;
+  }
+
+  async #list({ metadata: { name }, status }: Volume, target: string): Promise<readonly Backup[]> {
+    const { view } = this.#options;
+    const connected = this.targets.connected();
+    const preferred = [status.node ?? [], status.holders ?? []].flat();
+    const nodes = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
+    const row = view.table('backupTarget').get(target);
+    if (nodes[0] === undefined) throw new Error('no node is connected');
+    if (row === undefined || !isPath(row.spec.repository)) return this.#listOn(nodes[0], target, name);
+    if (identityOf(row, view) !== undefined)
+      return this.#listOn(await this.targets.reach(target, nodes), target, name);
+    // A reader creates no identity, so any node that finds backups will do. Each gets the password.
+    const readers = nodes.filter(
+      (node, at) => at === 0 || preferred.includes(node) || mayEntrust(view, node),
+    );
+    const lists = await Promise.allSettled(
+      readers.slice(0, nodesMax).map((node) => this.#listOn(node, target, name)),
+    );
+    const found = lists.find((one) => one.status === 'fulfilled' && one.value.length > 0) ?? lists[0];
+    if (found?.status === 'fulfilled') return found.value;
+    throw found?.reason;
+  }
+
+  async #listOn(node: string, target: string, volume: string): Promise<readonly Backup[]> {
+    const repository = sealedRepository(this.#options, { node, target, volume });
+    if (repository === undefined) throw new Error(`its secrets cannot be sent to ${node}`);
+    const listed = await this.#options.sessionOf(node)?.calls.ask(listBackups, { repository });
+    if (listed === undefined || listed.error !== undefined)
+      throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
+    return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target }));
+  }
+}

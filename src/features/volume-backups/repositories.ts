@@ -1,0 +1,72 @@
+// Describes the repositories of a backup target to an agent, with secrets that only that agent can open.
+
+import { agentSupports } from '../../model/capabilities.ts';
+import type { BackupTarget } from '../../model/objects.ts';
+import { backupUse } from '../../model/security/secret-uses.ts';
+import { repositoryOf } from '../../model/volumes/backups.ts';
+import { hasBackupAt, identityRepository, targetLevel } from '../../model/volumes/targets.ts';
+import { stateRepository } from '../../platform/pki/sealed-backup.ts';
+import { sealSecretFor } from '../../platform/pki/secrets.ts';
+import type { Repository } from '../../protocol/agent/backup-orders.ts';
+import type { Deliver } from '../../server/dispatcher/secrets.ts';
+import type { View } from '../../server/state/view.ts';
+
+export interface RepositoryFacts {
+  readonly view: View;
+  readonly deliver: Deliver | undefined;
+}
+
+/** Whether the agent of `node` verifies targets, and keeps young backups. */
+export const verifiesTargets = (view: View, node: string): boolean =>
+  view.level >= targetLevel && agentSupports(view.nodes.get(node), 'level4');
+
+/** A restored cluster has none until it has adopted one. */
+export const identityOf = ({ status: { identity } }: BackupTarget, view: View): string | undefined =>
+  identity?.clusterId === view.clusterId ? identity.id : undefined;
+
+/** Undefined in an insecure cluster. */
+export function stateRepositoryName(view: View): string | undefined {
+  const key = view.security.cluster?.recoveryKey;
+  return key === undefined ? undefined : stateRepository(key).name;
+}
+
+/** The repository of a volume name, or that of the state. Undefined if the target or a secret is not available. */
+export function sealedRepository(
+  { view, deliver }: RepositoryFacts,
+  { node, target: name, volume }: { readonly node: string; readonly target: string; readonly volume: string },
+): Repository | undefined {
+  const target = view.table('backupTarget').get(name);
+  if (target === undefined) return undefined;
+  const sealed = (secret: string): Repository['credentials'] => {
+    const delivered = deliver?.(node, backupUse(secret));
+    return delivered && { ...delivered, name: secret };
+  };
+  const { spec, status } = target;
+  const password = volume.startsWith('_') ? statePassword(view, node) : sealed(spec.password);
+  const credentials = spec.credentials === undefined ? undefined : sealed(spec.credentials);
+  if (password === undefined || credentials?.name !== spec.credentials) return undefined;
+  const repository = {
+    target: name,
+    location: repositoryOf(target, volume),
+    password,
+    ...(credentials && { credentials }),
+  };
+  if (!verifiesTargets(view, node)) return repository;
+  const id = identityOf(target, view);
+  const row = view.table('volume').get(volume);
+  const isKnown = row === undefined ? status.stateRepository === volume : hasBackupAt(row, name);
+  return {
+    ...repository,
+    ...(id !== undefined && { identity: { id, location: repositoryOf(target, identityRepository) } }),
+    ...(isKnown && { isKnown }),
+  };
+}
+
+function statePassword(view: View, node: string): Repository['password'] | undefined {
+  const recoveryKey = view.security.cluster?.recoveryKey;
+  const publicKey = view.security.credential('agent', node)?.box;
+  if (recoveryKey === undefined || publicKey === undefined) return undefined;
+  const { name, password } = stateRepository(recoveryKey);
+  const { version, data, key } = sealSecretFor({ generation: 0, publicKey }, name, Buffer.from(password));
+  return { name, version, data, key };
+}

@@ -1,0 +1,295 @@
+// Finds a node that sees a backup target, and records in the target's status which nodes do not. Agents verify the identity again
+// at each use (agent/volume-backups/identity.ts).
+// Owns: the order of the surveys of each target, and which repositories are being checked.
+
+import { OrionError } from '../../lib/errors.ts';
+import type { CommandBody } from '../../model/command.ts';
+import type { BackupTarget } from '../../model/objects.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
+import { backupUse } from '../../model/security/secret-uses.ts';
+import { newestFirst, storedCopies } from '../../model/state-backups.ts';
+import { repositoryOf } from '../../model/volumes/backups.ts';
+import { hasBackupAt, identityRepository, isPath, targetProblem } from '../../model/volumes/targets.ts';
+import {
+  checkBackups,
+  listBackups,
+  type Repository,
+  sightBackupTarget,
+  type Sighting,
+} from '../../protocol/agent/backup-orders.ts';
+import { noResponse } from '../../server/dispatcher/agent-calls.ts';
+import type { Session } from '../../server/dispatcher/session.ts';
+import { same } from '../../server/state/same.ts';
+import {
+  identityOf,
+  type RepositoryFacts,
+  sealedRepository,
+  stateRepositoryName,
+  verifiesTargets,
+} from './repositories.ts';
+import type { TargetReport } from './schema.ts';
+import { type Found, survey, type Survey } from './target-survey.ts';
+
+export interface BackupTargetsOptions extends RepositoryFacts {
+  readonly sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
+  readonly propose: (command: CommandBody) => Promise<unknown>;
+}
+
+/** Nodes that are asked for one use. Only paths differ much between nodes. */
+const nodesMax = { path: 8, remote: 3 };
+/** Repositories that are searched for the backups of 0.3.0. */
+const evidenceMax = 3;
+
+export class BackupTargets {
+  readonly #options: BackupTargetsOptions;
+  /** By target. Two surveys at once could create two identities. */
+  readonly #surveys = new Map<string, Promise<unknown>>();
+  /** Locations. */
+  readonly #checked = new Set<string>();
+
+  constructor(options: BackupTargetsOptions) {
+    this.#options = options;
+  }
+
+  /** The nodes that can run restic, by name. Trusted ones come first, since the chosen node gets the secrets of the target. */
+  connected(): readonly string[] {
+    const { view, sessionOf } = this.#options;
+    return namesOfNodes(view)
+      .filter((node) => sessionOf(node)?.capabilities.has('level3') === true)
+      .toSorted()
+      .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
+  }
+
+  /**
+   * The first of `nodes` that sees the target, which gets its identity if it has none. Agents of 0.3.0 cannot tell, so one is chosen
+   * only if there are no others. Rejects with the reason.
+   */
+  async reach(name: string, nodes: readonly string[]): Promise<string> {
+    const { view } = this.#options;
+    const capable = nodes.filter((node) => verifiesTargets(view, node));
+    if (nodes[0] === undefined) throw new Error('no node is connected to run restic');
+    if (capable.length === 0) return nodes[0];
+    await this.#inTurn(name, () => this.#identify(this.#target(name), capable));
+    const target = this.#target(name);
+    const { node: only } = target.status.identity ?? {};
+    if (only !== undefined && !capable.includes(only))
+      throw new Error(
+        `only ${only} sees the backup target "${name}", and that node is not connected or lacks the data`,
+      );
+    const reasons = new Map<string, string | undefined>();
+    for (const node of only === undefined ? this.#toAsk(target, capable) : [only]) {
+      reasons.set(node, await this.#whyMissing(target, node));
+      if (reasons.get(node) === undefined) break;
+    }
+    await this.#recordMissing(target, reasons, true);
+    const [node, reason] = [...reasons].at(-1) ?? [];
+    if (node !== undefined && reason === undefined) return node;
+    throw new Error(targetProblem(this.#target(name)) ?? `on ${node}, ${reason}`);
+  }
+
+  /** Looks again at a target that has a problem. */
+  async review(name: string): Promise<void> {
+    const { view } = this.#options;
+    const connected = this.connected().filter((node) => verifiesTargets(view, node));
+    if (connected.length === 0) return;
+    await this.#inTurn(name, () => this.#identify(this.#target(name), connected)).catch(() => {}); // Its status has the reason.
+    const target = this.#target(name);
+    const reasons = new Map<string, string | undefined>();
+    for (const { node } of target.status.missingOn ?? []) {
+      if (view.nodes.get(node) === undefined) reasons.set(node, undefined);
+      else if (connected.includes(node)) reasons.set(node, await this.#whyMissing(target, node));
+    }
+    await this.#recordMissing(target, reasons, false);
+  }
+
+  /** The identity of what is at the target's location now, for `orion target accept`. Rejects with CONFLICT. */
+  async replacementOf(
+    target: BackupTarget,
+    only: string | undefined,
+  ): Promise<NonNullable<TargetReport['identity']>> {
+    const { name } = target.metadata;
+    const usual = this.#surveyOf(target, only === undefined ? [] : [only]);
+    if (only !== undefined && !usual.nodes.includes(only))
+      throw new OrionError(
+        'CONFLICT',
+        `The node "${only}" is not connected, or its agent is too old: see \`orion get nodes\`.`,
+      );
+    const fresh = { ...usual, inherited: undefined, evidence: [] };
+    const found = await this.#inTurn(name, () =>
+      survey(only === undefined ? fresh : { ...fresh, nodes: [only], witnesses: 1 }),
+    );
+    if (typeof found === 'string')
+      throw new OrionError('CONFLICT', `The backup target "${name}" cannot be used: ${found}.`);
+    return { ...this.#identityOf(found), ...(only !== undefined && { node: only }) };
+  }
+
+  /** While this is true, no backup may be removed there. */
+  isChecked(location: string): boolean {
+    return this.#checked.has(location);
+  }
+
+  /** Runs `restic check`. Undefined if the agent has not responded. */
+  async check(
+    node: string,
+    repository: Repository,
+    subset: { readonly part: number; readonly parts: number } | undefined,
+  ): Promise<{ readonly error?: string | undefined } | undefined> {
+    this.#checked.add(repository.location);
+    try {
+      return await this.#options
+        .sessionOf(node)
+        ?.calls.ask(checkBackups, { repository, ...(subset && { subset }) });
+    } finally {
+      this.#checked.delete(repository.location);
+    }
+  }
+
+  /** Writes nothing if the status has it already. */
+  async report(target: BackupTarget, report: TargetReport): Promise<void> {
+    const { name } = target.metadata;
+    const { status } = this.#target(name);
+    if (same({ ...status, ...report }, status)) return;
+    await this.#options.propose({
+      kind: 'backupTarget.report',
+      name,
+      repository: target.spec.repository,
+      report,
+    });
+  }
+
+  async #identify(target: BackupTarget, preferred: readonly string[]): Promise<void> {
+    if (identityOf(target, this.#options.view) !== undefined) return;
+    const found = await survey(this.#surveyOf(target, preferred));
+    if (typeof found === 'string') {
+      // Reasons may have parts that differ each time, such as a port. So only a new hint is written.
+      const isSame = target.status.problem?.split(/[(:]/, 1)[0] === found.split(/[(:]/, 1)[0];
+      if (!isSame) await this.report(target, { problem: found });
+      throw new Error(`the backup target "${target.metadata.name}" cannot be used: ${found}`);
+    }
+    const { id, node } = target.status.identity ?? {};
+    const reason = `only ${found.seenBy.join(', ')} sees its backups`;
+    await this.report(target, {
+      identity: { ...this.#identityOf(found), ...(id === found.id && node !== undefined && { node }) },
+      missingOn: found.doubters.map((one) => ({ node: one, reason })),
+    });
+  }
+
+  #identityOf({ id, seenBy }: Found): NonNullable<TargetReport['identity']> {
+    return { id, seenBy: [...seenBy], clusterId: this.#options.view.clusterId };
+  }
+
+  #surveyOf(target: BackupTarget, preferred: readonly string[]): Survey {
+    const { view } = this.#options;
+    const connected = this.connected();
+    const nodes = [...new Set([...preferred, ...connected])].filter(
+      (node) => connected.includes(node) && verifiesTargets(view, node),
+    );
+    const capable = namesOfNodes(view).filter((node) => verifiesTargets(view, node));
+    return {
+      target: target.metadata.name,
+      nodes: this.#toAsk(target, nodes),
+      witnesses: isPath(target.spec.repository) && capable.length >= 2 ? 2 : 1,
+      inherited: target.status.identity?.id,
+      evidence: this.#earlierBackups(target).map((one) => (node) => this.#finds(node, target, one)),
+      sight: (node, create) => this.#sight(target, node, create),
+    };
+  }
+
+  /** A look at a remote target needs its credentials, so beyond the first node, only trusted ones and those with its volumes get one. */
+  #toAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
+    if (isPath(spec.repository)) return nodes.slice(0, nodesMax.path);
+    const { view } = this.#options;
+    const volumes = [...view.table('volume').values()].filter((one) => one.spec.backup?.to === metadata.name);
+    const hasVolume = (node: string): boolean =>
+      volumes.some(({ status }) => status.node === node || status.holders?.includes(node) === true);
+    return nodes
+      .filter((node, at) => at === 0 || mayEntrust(view, node) || hasVolume(node))
+      .slice(0, nodesMax.remote);
+  }
+
+  /** By the names of their repositories. */
+  #earlierBackups(
+    target: BackupTarget,
+  ): readonly { readonly volume: string; readonly snapshot?: string | undefined }[] {
+    const { view } = this.#options;
+    const ofVolumes = [...view.table('volume').values()]
+      .filter((volume) => hasBackupAt(volume, target.metadata.name))
+      .map(({ metadata, status }) => ({ volume: metadata.name, snapshot: status.backup?.snapshot }));
+    const state = stateRepositoryName(view) ?? '';
+    const hasState = newestFirst(view.table('backup').values())
+      .flatMap(storedCopies)
+      .some(({ location }) => location?.startsWith(`${repositoryOf(target, state)},`) === true);
+    return [...ofVolumes.slice(0, evidenceMax), ...(hasState ? [{ volume: state }] : [])];
+  }
+
+  async #finds(
+    node: string,
+    target: BackupTarget,
+    { volume, snapshot }: { readonly volume: string; readonly snapshot?: string | undefined },
+  ): Promise<boolean> {
+    const repository = sealedRepository(this.#options, { node, target: target.metadata.name, volume });
+    if (repository === undefined) return false;
+    const listed = await this.#options.sessionOf(node)?.calls.ask(listBackups, { repository });
+    return listed?.snapshots.some((one) => one.snapshot === (snapshot ?? one.snapshot)) === true;
+  }
+
+  async #sight(target: BackupTarget, node: string, create: boolean): Promise<Sighting> {
+    const { sessionOf, deliver } = this.#options;
+    const name = target.spec.credentials;
+    const secret = name === undefined ? undefined : deliver?.(node, backupUse(name));
+    if (name !== undefined && secret === undefined)
+      return { error: `the secret "${name}" cannot be sent`, mountDepth: 0 };
+    const place = {
+      location: repositoryOf(target, identityRepository),
+      ...(secret && name !== undefined && { credentials: { ...secret, name } }),
+    };
+    const response = await sessionOf(node)?.calls.ask(sightBackupTarget, { place, create });
+    return response?.sighting ?? { error: noResponse, mountDepth: 0 };
+  }
+
+  async #whyMissing(target: BackupTarget, node: string): Promise<string | undefined> {
+    const { id, error } = await this.#sight(target, node, false);
+    if (id === undefined) return error ?? noResponse;
+    return id === target.status.identity?.id
+      ? undefined
+      : `${target.spec.repository} has the identity of another target`;
+  }
+
+  /** `reasons`: by node; undefined for one that sees the target. A node keeps its first reason, so that retries write nothing. */
+  async #recordMissing(
+    seen: BackupTarget,
+    reasons: ReadonlyMap<string, string | undefined>,
+    isSearch: boolean,
+  ): Promise<void> {
+    const target = this.#target(seen.metadata.name);
+    const { identity, missingOn: before = [] } = target.status;
+    if (identity === undefined || identity.id !== seen.status.identity?.id) return;
+    const staying = before.filter(({ node }) => !reasons.has(node) || reasons.get(node) !== undefined);
+    const added = [...reasons].flatMap(([node, reason]) =>
+      reason === undefined || reason === noResponse || before.some((one) => one.node === node)
+        ? []
+        : { node, reason },
+    );
+    const missingOn = [...staying, ...added];
+    if (missingOn.length + before.length === 0) return;
+    // The hint names a node of `seenBy`, so an earlier sighting must not outlast a search that has failed.
+    const seers = [...reasons].flatMap(([node, reason]) => (reason === undefined ? node : []));
+    const seenBy = isSearch && missingOn.length > 0 ? seers : identity.seenBy;
+    await this.report(target, { missingOn, identity: { ...identity, seenBy } });
+  }
+
+  #target(name: string): BackupTarget {
+    const target = this.#options.view.table('backupTarget').get(name);
+    if (target === undefined) throw new Error(`the backup target "${name}" was deleted`);
+    return target;
+  }
+
+  #inTurn<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+    const turn = (this.#surveys.get(name) ?? Promise.resolve()).then(work, work);
+    this.#surveys.set(name, turn);
+    return turn.finally(() => this.#surveys.get(name) === turn && this.#surveys.delete(name));
+  }
+}
+
+const namesOfNodes = (view: RepositoryFacts['view']): readonly string[] =>
+  Array.from(view.nodes.values(), ({ metadata }) => metadata.name);

@@ -1,0 +1,97 @@
+// The leader's controller for copied volumes: recovery, automatic failover, fences, holders, and the end of requested copies.
+// It does no I/O, and proposes nothing while nothing has to change.
+
+import { OrionError } from '../../../lib/errors.ts';
+import type { CommandBody, CommandResult } from '../../../model/command.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { LeaderLoop } from '../../../server/control/leader-loop.ts';
+import type { RowChange } from '../../../server/state/view.ts';
+import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { chooseAutomatically, isFailoverDue, lastWriteOf } from './failover.ts';
+import { groupsIn, unreadyIn } from './groups.ts';
+import { type SpareBytesOf, HolderPass } from './holders.ts';
+import { copyLimits } from './limits.ts';
+import { noticeSteps } from './notices.ts';
+import { recoverySteps } from './recovery.ts';
+
+interface VolumeControllerOptions extends VolumeFacts {
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly spareBytesOf: SpareBytesOf;
+  /** Monotonic milliseconds. */
+  readonly nowMs: () => number;
+  readonly onError: (error: unknown) => void;
+}
+
+export class VolumeController extends LeaderLoop {
+  readonly #options: VolumeControllerOptions;
+  #dueMs = -Infinity;
+
+  constructor(options: VolumeControllerOptions) {
+    super(options.onError);
+    this.#options = options;
+    options.states.onChange(() => (this.#dueMs = -Infinity));
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    if (changes.some(({ after }) => after?.kind === 'Volume')) this.#dueMs = -Infinity;
+  }
+
+  protected override next(term: number): (() => Promise<unknown>) | undefined {
+    const { view, nowMs, propose, spareBytesOf } = this.#options;
+    if (view.table('volume').size === 0 || nowMs() < this.#dueMs) return undefined;
+    this.#dueMs = nowMs() + copyLimits.passMs;
+    const steps = planVolumes(this.#options, spareBytesOf).slice(0, copyLimits.stepsMax);
+    const take = async (step: VolumeStep): Promise<void> => {
+      const { result } = await propose(term, { ...step, fence: { term } });
+      if (result.kind === 'refused' && result.code !== 'STALE')
+        throw new OrionError(result.code, result.message);
+    };
+    return steps.length === 0
+      ? undefined
+      : () => Promise.all(steps.map((step) => this.attempt(() => take(step))));
+  }
+}
+
+function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly VolumeStep[] {
+  const groups = groupsIn(facts.view);
+  const holders = new HolderPass(groups, facts, spareBytesOf);
+  const steps = unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts));
+  for (const group of groups) {
+    const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];
+    if (urgent.length > 0) steps.push(...urgent);
+    else steps.push(...fenceSteps(group, facts), ...taskSteps(group, facts), ...holders.stepsOf(group));
+    steps.push(...noticeSteps(group, facts));
+  }
+  return steps;
+}
+
+function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeStep[] {
+  // A restore onto another node is the user's own answer to the failure.
+  const isReplaced = group.volumes.some(({ status }) => status.operation !== undefined);
+  if (isReplaced || !isFailoverDue(group, facts)) return [];
+  const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
+  if (choice.kind !== 'chosen') return [];
+  return [{ kind: 'volume.autoFailover', ...choice.failover, lostSeconds: choice.lostSeconds }];
+}
+
+function fenceSteps({ node, volumes }: VolumeGroup, { states }: VolumeFacts): readonly VolumeStep[] {
+  const fence = volumes[0]?.status.fence;
+  const isNews =
+    fence?.acknowledged === false && states.current.get(node)?.fences.includes(fence.id) === true;
+  return isNews ? [{ kind: 'volume.acknowledge', node, id: fence.id }] : [];
+}
+
+/** Ends requested copies and verifications. Backups and tests have a controller of their own. */
+function taskSteps({ volumes }: VolumeGroup, { view, states }: VolumeFacts): readonly VolumeStep[] {
+  const tasks = volumes
+    .flatMap(({ status }) => status.tasks ?? [])
+    .filter(({ kind }) => kind === 'copy' || kind === 'verify');
+  return [...new Map(tasks.map(({ id, node }) => [id, node]))].flatMap(([id, node]): VolumeStep[] => {
+    if (isDown(node, view)) return [{ kind: 'volume.endTask', id, error: `the node ${node} is down` }];
+    const results = states.current.get(node)?.results.filter((one) => one.id === id) ?? [];
+    const error = results.find((one) => one.error !== undefined)?.error;
+    return results.length === 0
+      ? []
+      : [{ kind: 'volume.endTask', id, ...(error !== undefined && { error }) }];
+  });
+}

@@ -1,0 +1,74 @@
+// Facts about groups and their copies that several decisions share.
+
+import { agentSupports } from '../../../model/capabilities.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
+import type { Fenced } from '../../../model/preconditions.ts';
+import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
+import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
+import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { policyOf } from '../../../model/volumes/policy.ts';
+import type { View } from '../../../server/state/view.ts';
+import { copyIn, directoryIn, type VolumeStates } from './states.ts';
+
+/** All that decisions about volumes depend on. */
+export interface VolumeFacts {
+  readonly view: View;
+  readonly states: VolumeStates;
+}
+
+type Unfenced<Command> = Command extends Fenced ? Omit<Command, 'fence'> : never;
+
+/** A command of the controller. */
+export type VolumeStep = Unfenced<CopyCommand>;
+
+export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volume): VolumeEpoch => ({
+  name,
+  uid,
+  epoch,
+});
+
+export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0;
+
+export const copiesWanted = ({ volumes }: VolumeGroup): number =>
+  Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));
+
+export const canCopy = (node: Node): boolean => agentSupports(node, 'level3');
+
+/** Also true for a node that was deleted. */
+export const isDown = (node: string, view: View): boolean =>
+  (view.nodes.get(node)?.status.state ?? 'down') === 'down';
+
+/** Whether the node meets the requirements of each user. Its state, a cordon and what runs there do not count, because they change. */
+export function canRun({ users }: VolumeGroup, name: string, view: View): boolean {
+  const node = view.nodes.get(name);
+  if (node === undefined) return false;
+  const free = freeCapacityOf(node, []);
+  return users.every((user) => misfit(user, node, free, lastingFilters) === undefined);
+}
+
+/** Whether the owner is connected, and can use each volume in its current epoch. */
+export function isServed({ node, volumes }: VolumeGroup, states: VolumeStates): boolean {
+  const state = states.current.get(node);
+  return volumes.every(
+    (volume) =>
+      directoryIn(state, volume.metadata)?.epoch === volume.status.epoch && !isMissing(volume, states),
+  );
+}
+
+/** Whether the owner reports that it has no directory for the volume, and cannot make one. */
+export function isMissing({ metadata, status }: Volume, states: VolumeStates): boolean {
+  const missing = states.current.get(status.node ?? '')?.missing ?? [];
+  return (
+    status.phase === 'ready' &&
+    missing.some(({ uid, epoch }) => uid === metadata.uid && epoch === status.epoch)
+  );
+}
+
+/** Whether `node` is connected, and has a copy from the current epoch of each volume that is copied. */
+export function hasCurrentCopy({ volumes }: VolumeGroup, node: string, states: VolumeStates): boolean {
+  const state = states.current.get(node);
+  return volumes
+    .filter(isCopied)
+    .every(({ metadata, status }) => copyIn(state, metadata)?.epoch === status.epoch);
+}

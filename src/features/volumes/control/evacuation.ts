@@ -1,0 +1,101 @@
+// Where the volumes of a draining node can go, or why they stay. Pure.
+//
+// E1. A holder comes first, because it needs only the latest changes; then a node of the same architecture; then the least used one.
+// E2. Like the drain itself, a move waits for attempts of jobs to end.
+// E3. Only a move of running users checks that the target can run them. After that check has failed, the volumes do not leave
+//     without it, such as when the deadline has stopped the users.
+
+import type { Assignment, Node, Volume } from '../../../model/objects.ts';
+import { runsOnce } from '../../../model/scheduling/app.ts';
+import { holdsSlot, isEnded } from '../../../model/services/replica.ts';
+import { holdersOf } from '../../../model/volumes/groups.ts';
+import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
+import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
+import type { View } from '../../../server/state/view.ts';
+import { canCopy, copiesWanted } from './copies.ts';
+import { groupsIn } from './groups.ts';
+import { rowsOf } from './operation-rows.ts';
+import { notPrepared } from './operation-steps.ts';
+
+/** Volumes that move together. */
+export type Moving = readonly [Volume, ...Volume[]];
+
+type Outlook =
+  /** The best first. */
+  | { readonly kind: 'movable'; readonly targets: readonly string[] }
+  | { readonly kind: 'blocked'; readonly obstacle: string };
+
+/** Reasons of other nodes that an obstacle lists. */
+const reasonsShownMax = 3;
+
+export const groupsOn = ({ metadata }: Node, view: View): readonly Moving[] =>
+  groupsIn(view).flatMap(({ node, volumes: [first, ...others] }): Moving[] =>
+    node === metadata.name && first !== undefined ? [[first, ...others]] : [],
+  );
+
+/** The volumes that a draining node still holds, although enough other nodes are up to take its place (H2 of holders.ts). */
+export function copiesToHandOver({ metadata }: Node, view: View): readonly string[] {
+  const ready = [...view.nodes.values()].filter((node) => node.status.state === 'ready' && canCopy(node));
+  return groupsIn(view)
+    .filter((group) => {
+      if (!holdersOf(group).includes(metadata.name)) return false;
+      const others = ready.filter((node) => node.metadata.name !== group.node);
+      const successors = others.filter(({ spec }) => spec.drain === undefined);
+      return others.length < ready.length && successors.length >= copiesWanted(group);
+    })
+    .flatMap(({ volumes }) => volumes.map((volume) => volume.metadata.name));
+}
+
+export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
+  const rows = rowsOf(view);
+  const { replicas } = usersAsApp(volumes, rows);
+  const once = replicas.find(runsOnce); // E2
+  const obstacle =
+    obstacleAtSource(volumes, rows) ??
+    (once && `it waits for the end of ${once.spec.service}`) ??
+    uncheckedMove(volumes, source, replicas);
+  if (obstacle !== undefined) return { kind: 'blocked', obstacle };
+  const others = [...view.nodes.values()]
+    .filter((node) => node !== source)
+    .sort(byPreference(volumes[0], source))
+    .map(({ metadata: { name: to } }) => ({
+      to,
+      reason: obstacleToBegin({ kind: 'move', to, volumes }, rows),
+    }));
+  const targets = others.flatMap(({ to, reason }) => (reason === undefined ? to : []));
+  if (targets.length > 0) return { kind: 'movable', targets };
+  const reasons = [...new Set(others.map(({ reason }) => reason))].slice(0, reasonsShownMax);
+  return { kind: 'blocked', obstacle: reasons.join(', ') || 'there is no other node' };
+}
+
+/** E3. */
+function uncheckedMove(volumes: Moving, source: Node, replicas: readonly Assignment[]): string | undefined {
+  const [error = ''] = failedMoveOf(volumes, source)?.error?.split('\n') ?? [];
+  if (!error.includes(notPrepared) || replicas.some((one) => holdsSlot(one) && !isEnded(one)))
+    return undefined;
+  return `only \`orion volume move\` moves it while its services are stopped, because ${error}`;
+}
+
+const useOf = ({ status }: Node): number => status.allocated.memory / Math.max(1, status.capacity.memory);
+
+/** E1. */
+function byPreference({ status: { holders = [] } }: Volume, source: Node): (a: Node, b: Node) => number {
+  const rank = ({ metadata, status }: Node): number =>
+    (holders.includes(metadata.name) ? 0 : 2) + (status.arch === source.status.arch ? 0 : 1);
+  return (a, b) => rank(a) - rank(b) || useOf(a) - useOf(b);
+}
+
+/** The last move of the volumes, if it failed during the drain of `source`. */
+export const failedMoveOf = ([{ status }]: Moving, { spec }: Node): VolumeResult | undefined =>
+  status.results?.find(
+    ({ kind, error, time }) => kind === 'move' && error !== undefined && time >= (spec.drain?.since ?? ''),
+  );
+
+/** What keeps the volumes on a draining node; undefined while they move, or wait for their turn. */
+export function obstacleToEvacuation(volumes: Moving, source: Node, view: View): string | undefined {
+  if (volumes.some(({ status }) => status.operation !== undefined)) return undefined;
+  const outlook = outlookOf(volumes, source, view);
+  if (outlook.kind === 'blocked') return outlook.obstacle;
+  const failed = failedMoveOf(volumes, source);
+  return failed && `its move failed, and is tried again: ${failed.error?.split('\n')[0]}`;
+}

@@ -1,0 +1,119 @@
+// Chooses the nodes that keep the copies of each group.
+// H1. A holder stays while it is fit: a better node is no reason to copy everything again.
+// H2. One that is drained, long down or full, or cannot run the users although another node can, stays until each of its successors
+//     has a current copy.
+// H3. Nothing changes while the owner is not up, because no new copy can be made then.
+
+import type { Node } from '../../../model/objects.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { same } from '../../../server/state/same.ts';
+import {
+  canCopy,
+  canRun,
+  copiesWanted,
+  volumeEpoch,
+  hasCurrentCopy,
+  type VolumeFacts,
+  type VolumeStep,
+} from './copies.ts';
+import { copyLimits } from './limits.ts';
+import { copyIn, directoryIn } from './states.ts';
+
+/** What copies may still take on a node; negative if it refuses them. Undefined if it has not reported that. */
+export type SpareBytesOf = (node: string) => number | undefined;
+
+/** One pass over all groups. It counts its own choices, so that they spread. */
+export class HolderPass {
+  readonly #facts: VolumeFacts;
+  readonly #spareBytesOf: SpareBytesOf;
+  /** By node: the groups that it holds, and the size of those whose copy has yet to arrive. */
+  readonly #loads = new Map<string, { groups: number; comingBytes: number }>();
+
+  constructor(groups: readonly VolumeGroup[], facts: VolumeFacts, spareBytesOf: SpareBytesOf) {
+    this.#facts = facts;
+    this.#spareBytesOf = spareBytesOf;
+    for (const group of groups) for (const node of holdersOf(group)) this.#count(group, node);
+  }
+
+  stepsOf(group: VolumeGroup): readonly VolumeStep[] {
+    const { view } = this.#facts;
+    const owner = view.nodes.get(group.node);
+    if (owner?.status.state !== 'ready' || !canCopy(owner)) return []; // H3
+    const { volumes } = group;
+    if (volumes.some((one) => one.status.operation !== undefined || isUnconfirmed(one, view.clusterId)))
+      return [];
+    const holders = this.#choose(group, owner).toSorted();
+    if (volumes.every(({ status }) => same(status.holders?.toSorted() ?? [], holders))) return [];
+    return [{ kind: 'volume.holders', volumes: volumes.map(volumeEpoch), holders }];
+  }
+
+  #choose(group: VolumeGroup, owner: Node): readonly string[] {
+    const { view, states } = this.#facts;
+    const wanted = copiesWanted(group);
+    const hasCopy = (node: string): boolean => hasCurrentCopy(group, node, states);
+    const present = holdersOf(group).filter(
+      (node) => node !== group.node && view.nodes.get(node) !== undefined,
+    );
+    const fits = (node: string): boolean => canRun(group, node, view);
+    const isOutranked = (node: string): boolean => !fits(node) && this.#ranked(group, owner, []).some(fits);
+    const staying = present
+      .filter((node) => this.#mayStay(group, node) && !isOutranked(node)) // H1
+      .toSorted((a, b) => Number(hasCopy(b)) - Number(hasCopy(a)))
+      .slice(0, wanted);
+    const added =
+      staying.length < wanted ? this.#ranked(group, owner, present).slice(0, wanted - staying.length) : [];
+    for (const node of added) this.#count(group, node);
+    const chosen = [...staying, ...added];
+    const isComplete = chosen.length === wanted && chosen.every(hasCopy);
+    return isComplete ? chosen : [...new Set([...chosen, ...present])]; // H2
+  }
+
+  #mayStay(group: VolumeGroup, name: string): boolean {
+    const { view, states } = this.#facts;
+    const node = view.nodes.get(name);
+    if (node === undefined || !canCopy(node) || node.spec.drain !== undefined) return false;
+    if (node.status.state === 'down' && states.downMs(name) > copyLimits.holderDownMs) return false;
+    const sentBytes = (states.current.get(group.node)?.progress ?? [])
+      .filter(({ uid }) => group.volumes.some(({ metadata }) => metadata.uid === uid))
+      .reduce((sum, { doneBytes = 0 }) => sum + doneBytes, 0);
+    const dueBytes = Math.max(0, this.#bytesToSend(group, name) - sentBytes);
+    return (this.#spareBytesOf(name) ?? Infinity) >= dueBytes;
+  }
+
+  /** The nodes that may become holders, the best first. */
+  #ranked(group: VolumeGroup, owner: Node, holders: readonly string[]): readonly string[] {
+    const { view, states } = this.#facts;
+    return [...view.nodes.values()]
+      .filter(
+        ({ spec, status }) => status.state === 'ready' && status.leaving !== true && spec.drain === undefined,
+      )
+      .filter((node) => node !== owner && canCopy(node) && !holders.includes(node.metadata.name))
+      .flatMap(({ metadata: { name }, status }) => {
+        const { groups = 0, comingBytes = 0 } = this.#loads.get(name) ?? {};
+        const spareBytes = (this.#spareBytesOf(name) ?? Infinity) - comingBytes;
+        if (spareBytes < this.#bytesToSend(group, name)) return [];
+        const merits = [
+          canRun(group, name, view),
+          status.arch === owner.status.arch,
+          hasCurrentCopy(group, name, states),
+        ];
+        return { name, groups, merit: merits.reduce((sum, one) => sum * 2 + Number(one), 0) };
+      })
+      .sort((a, b) => b.merit - a.merit || a.groups - b.groups)
+      .map(({ name }) => name);
+  }
+
+  #count(group: VolumeGroup, node: string): void {
+    const { groups = 0, comingBytes = 0 } = this.#loads.get(node) ?? {};
+    this.#loads.set(node, { groups: groups + 1, comingBytes: comingBytes + this.#bytesToSend(group, node) });
+  }
+
+  /** The size of the volumes of which `node` has no copy. */
+  #bytesToSend({ node: owner, volumes }: VolumeGroup, node: string): number {
+    const { last } = this.#facts.states;
+    return volumes
+      .filter(({ metadata }) => copyIn(last.get(node), metadata) === undefined)
+      .reduce((sum, { metadata }) => sum + (directoryIn(last.get(owner), metadata)?.sizeBytes ?? 0), 0);
+  }
+}

@@ -1,0 +1,166 @@
+// The next step of a move, a restore or an import (src/model/volumes/operations.ts), from the state and the agents' reports. Pure.
+//
+// S1. Users stop only after the data is on the target and the held replicas are prepared.
+// S2. A move is committed only after the owner has reported the final generation, and the target has reported that it has it.
+// S3. While users run, a node may lose contact for a while. Once they are stopped, that ends the operation.
+// S4. Each step has a time limit, so users are never stopped for longer than their grace period and the limits of the last two steps.
+
+import { unreachable } from '../../../lib/assert.ts';
+import type { Assignment, Volume } from '../../../model/objects.ts';
+import { isLive, messageOfReplica } from '../../../model/services/replica.ts';
+import { rolloutDefaults } from '../../../model/services/rollout-policy.ts';
+import { compareGenerations } from '../../../model/volumes/generations.ts';
+import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
+import {
+  type OperationRows,
+  preparesTarget,
+  replicasToEnd,
+  usersAsApp,
+} from '../../../model/volumes/operations.ts';
+import type { Generation, VolumeOperation } from '../../../model/volumes/status-schema.ts';
+import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
+import { controlLimits } from '../../../server/control/limits.ts';
+import { copyIn } from './states.ts';
+
+/** An operation in the state. */
+export interface Running extends VolumeOperation {
+  readonly volumes: readonly [Volume, ...Volume[]];
+}
+
+export interface Observed {
+  readonly rows: OperationRows;
+  /** The last report of a connected agent. */
+  readonly stateOf: (node: string) => VolumeState | undefined;
+}
+
+export interface Elapsed {
+  readonly inStepMs: number;
+  readonly sinceProgressMs: number;
+}
+
+/** In the error of a move whose target cannot run a user. */
+export const notPrepared = 'could not be prepared';
+
+type Result = VolumeState['results'][number];
+
+export function stepOfOperation(
+  running: Running,
+  observed: Observed,
+  elapsed: Elapsed,
+): OperationStep | undefined {
+  const about = { name: running.volumes[0].metadata.name, id: running.id };
+  const failure = failureOf(running, observed);
+  if (failure !== undefined) return { kind: 'volume.abort', ...about, error: failure };
+  if (running.step === 'preparing' && isPrepared(running, observed)) return { kind: 'volume.stop', ...about };
+  if (running.step === 'stopping' && replicasToEnd(running, observed.rows).length === 0) {
+    return running.kind === 'move'
+      ? { kind: 'volume.finish', ...about }
+      : { kind: 'volume.commit', ...about, generations: {} };
+  }
+  const generations = running.step === 'finishing' ? finalGenerations(running, observed) : undefined;
+  if (generations !== undefined) return { kind: 'volume.commit', ...about, generations };
+  const error = delayOf(running, observed, elapsed);
+  return error === undefined ? undefined : { kind: 'volume.abort', ...about, error };
+}
+
+/** The node that reports the results of the steps. */
+const workerOf = ({ kind, to, volumes }: Running): string =>
+  kind === 'move' ? (volumes[0].status.node ?? '') : to;
+
+const nodesOf = (running: Running): readonly string[] => [...new Set([workerOf(running), running.to])];
+
+function heldReplicas({ kind, to, volumes }: Running, rows: OperationRows): readonly Assignment[] {
+  if (kind !== 'move') return [];
+  return usersAsApp(volumes, rows).replicas.filter((one) => preparesTarget(one, to) && isLive(one));
+}
+
+/** Differs from an earlier value if the operation has advanced since. */
+export function progressOf(running: Running, { rows, stateOf }: Observed): string {
+  const reported = nodesOf(running).map((node) =>
+    stateOf(node)?.progress.filter(({ id }) => id === running.id),
+  );
+  return JSON.stringify([reported, heldReplicas(running, rows).map(({ status }) => status.progressAt)]);
+}
+
+function failureOf(running: Running, { rows, stateOf }: Observed): string | undefined {
+  const { id, step, to } = running;
+  for (const name of nodesOf(running)) {
+    const { state = 'gone', leaving } = rows.get('node', name)?.status ?? {};
+    if (leaving === true) return `${name} shuts down`;
+    if (state === 'gone' || state === 'down') return `${name} is ${state}`;
+    if (state === 'unknown' && step !== 'preparing') return `${name} has lost contact`; // S3
+    const error = stateOf(name)?.results.find((one) => one.id === id && one.error !== undefined)?.error;
+    if (error !== undefined) return error;
+  }
+  if (running.isForDrain === true && rows.get('node', workerOf(running))?.spec.drain === undefined)
+    return 'the drain was cancelled';
+  const failed = heldReplicas(running, rows).find(({ status }) => status.state === 'failed');
+  return failed && `${failed.spec.service} ${notPrepared} on ${to}: ${messageOfReplica(failed)}`;
+}
+
+function resultOf({ metadata }: Volume, running: Running, { stateOf }: Observed): Result | undefined {
+  const results = stateOf(workerOf(running))?.results ?? [];
+  return results.find(
+    ({ uid, id, step }) => uid === metadata.uid && id === running.id && step === running.step,
+  );
+}
+
+/** S1. */
+const isPrepared = (running: Running, observed: Observed): boolean =>
+  nodesOf(running).every(
+    (node) =>
+      observed.rows.get('node', node)?.status.state === 'ready' && observed.stateOf(node) !== undefined,
+  ) &&
+  running.volumes.every((volume) => resultOf(volume, running, observed) !== undefined) &&
+  heldReplicas(running, observed.rows).every(({ status }) => status.preparation === 'done');
+
+/** S2. */
+function finalGenerations(
+  running: Running,
+  observed: Observed,
+): Record<string, Omit<Generation, 'time'>> | undefined {
+  const generations: Record<string, Omit<Generation, 'time'>> = {};
+  for (const volume of running.volumes) {
+    const final = resultOf(volume, running, observed)?.generation;
+    const copy = copyIn(observed.stateOf(running.to), volume.metadata);
+    if (final === undefined || copy === undefined || compareGenerations(copy, final) < 0) return undefined;
+    generations[volume.metadata.name] = { epoch: final.epoch, number: final.number };
+  }
+  return generations;
+}
+
+/** S4. */
+function delayOf(
+  running: Running,
+  { rows }: Observed,
+  { inStepMs, sinceProgressMs }: Elapsed,
+): string | undefined {
+  const { preparingSilenceMs, stoppingSlackMs, finishingSilenceMs, finishingMs } = controlLimits.operations;
+  switch (running.step) {
+    case 'preparing': {
+      const isBuilding = heldReplicas(running, rows).some(
+        ({ status }) => status.preparation === 'progressing',
+      );
+      const isLate = sinceProgressMs > preparingSilenceMs && !isBuilding;
+      return isLate ? `it made no progress for ${preparingSilenceMs / 1_000} s` : undefined;
+    }
+    case 'stopping': {
+      const late = replicasToEnd(running, rows).find(({ spec }) => {
+        const { drainSeconds = rolloutDefaults.drainSeconds } =
+          rows.get('service', spec.service)?.spec.rollout ?? {};
+        const { ports, stop } = spec.workload;
+        return (
+          inStepMs > ((ports.length > 0 ? drainSeconds : 0) + stop.graceSeconds) * 1_000 + stoppingSlackMs
+        );
+      });
+      return late && `${late.spec.service} did not end on ${late.spec.node}`;
+    }
+    case 'finishing':
+      if (inStepMs > finishingMs) return `the last copy took more than ${finishingMs / 1_000} s`;
+      return sinceProgressMs > finishingSilenceMs
+        ? `the last copy made no progress for ${finishingSilenceMs / 1_000} s`
+        : undefined;
+    default:
+      return unreachable(running.step);
+  }
+}

@@ -1,0 +1,100 @@
+// The actions on volumes. A row shows the progress of their work, and a message its result.
+
+import type { Node, Volume } from '../../model/objects.ts';
+import { confirmedFailover, failoverTarget, failoverWarning } from '../../views/explain/volume-text.ts';
+import type { KindAction, Names } from '../../views/kinds/kind-view.ts';
+import type { Write } from '../../views/model/messages.ts';
+import { type Outcome, say } from '../../views/model/outcome.ts';
+import { ask, deleteAction, line, send, write } from '../../views/model/questions.ts';
+import type { World } from '../../views/model/world.ts';
+
+const isStranded = ({ status }: Volume): boolean => status.outage !== undefined;
+
+const isUp = (volume: Volume, world: World): boolean =>
+  !isStranded(volume) && world.nodes.get(volume.status.node ?? '')?.status.state === 'ready';
+
+const done = (): string => 'done';
+
+const tasks = (kind: 'copy' | 'backup', names: Names): readonly Write[] =>
+  names.map((name) => write(`${kind} volume/${name}`, (client) => client.volume(name)[kind](), done));
+
+const onOne =
+  (act: (volume: Volume, world: World) => Outcome): KindAction<Volume>['run'] =>
+  ([name, ...others], world) => {
+    const volume = world.objects.Volume.get(name);
+    return others.length > 0 ? say('mark only one volume') : volume && act(volume, world);
+  };
+
+export const volumeActions: readonly KindAction<Volume>[] = [
+  {
+    key: 'c',
+    hint: 'copy',
+    description: 'copy it to its other nodes now',
+    role: 'developer',
+    label: (one, world) => (isUp(one, world) && one.status.holders?.length ? 'Copy' : undefined),
+    run: (names) => send(tasks('copy', names)),
+  },
+  {
+    key: 'b',
+    hint: 'backup',
+    description: 'back it up now',
+    role: 'developer',
+    label: ({ spec }) => spec.backup && 'Back up',
+    run: (names) => send(tasks('backup', names)),
+  },
+  {
+    key: 'M',
+    hint: 'move',
+    description: 'move it and its services to another node',
+    role: 'developer',
+    label: (one, world) => (isUp(one, world) ? 'Move' : undefined),
+    run: onOne(move),
+  },
+  {
+    key: 'F',
+    hint: 'failover',
+    description: 'continue from its newest copy when its node or disk is lost',
+    role: 'developer',
+    label: (one) => (isStranded(one) ? 'Fail over' : undefined),
+    urgentHint: (one) => (isStranded(one) ? 'failover' : undefined),
+    run: onOne(failover),
+  },
+  deleteAction('Volume', () => 'its data and its copies are lost permanently'),
+];
+
+function move({ metadata: { name }, status }: Volume, world: World): Outcome {
+  const onText = (text: string): Outcome => {
+    const to = text.trim();
+    if (!world.nodes.has(to)) return say(`there is no node "${to}"`);
+    if (to === status.node) return say(`volume/${name} is on ${to} already`);
+    const users = status.usedBy.join(', ');
+    return ask(
+      `Move volume/${name}`,
+      [
+        line(`volume/${name} moves from ${status.node} to ${to}. No write is lost.`),
+        ...(users === '' ? [] : [line(`These restart there, with all their volumes: ${users}`, 'warn')]),
+      ],
+      [write(`move volume/${name} to ${to}`, (client) => client.volume(name).move(to), done)],
+    );
+  };
+  return { kind: 'prompt', title: `Move ${name} to node`, text: status.holders?.[0] ?? '', onText };
+}
+
+function failover(volume: Volume, world: World): Outcome {
+  const { name } = volume.metadata;
+  const nodeOf = (node: string): Node | undefined => world.nodes.get(node);
+  const target = failoverTarget(volume, nodeOf);
+  if (typeof target === 'string') return say(target);
+  const options = confirmedFailover(target);
+  return ask(
+    `Fail over volume/${name}`,
+    failoverWarning(volume, target, { nodeOf, nowMs: world.volumesReadMs }).map((text) => line(text)),
+    [
+      write(
+        `fail over volume/${name}${options.to === undefined ? '' : ` to ${options.to}`}`,
+        (client) => client.volume(name).failover(options),
+        done,
+      ),
+    ],
+  );
+}
