@@ -2,6 +2,7 @@
 // real state, and their commands are applied at once instead of through a log. Planning and applying are timed apart; a turn is what the
 // event loop does between two looks at its clock.
 
+import { volumePlanner } from '../src/features/volumes/control/planner.ts';
 import { present } from '../src/lib/assert.ts';
 import type { CommandBody, CommandResult, ManifestService } from '../src/model/command.ts';
 import { supportedLevel } from '../src/model/level.ts';
@@ -81,6 +82,7 @@ class Cluster {
 
   constructor(nodes: number) {
     this.#control = new Control({
+      volumes: () => volumePlanner,
       view: this.#state,
       propose: (_term, body) =>
         new Promise((resolve) => {

@@ -26,6 +26,21 @@ const exceptions = [
   { from: /^src\/server\/features\.ts/, to: /^src\/features\/[^/]+\/feature\.ts/ }, // the registry
 ];
 
+/** The core imports features only in these files. */
+const importersOfFeatures = new Set([
+  'src/model/features.ts',
+  'src/server/features.ts',
+  'src/server/state/features.ts',
+  // These build on the schema or the limits of one feature, for programs that do not load the feature.
+  'src/model/alerts/incident.ts',
+  'src/model/alerts/rule-schema.ts',
+  'src/model/command.ts',
+  'src/model/services/usage-counts.ts',
+  'src/protocol/agent/masked-logs.ts',
+  'src/protocol/agent/network.ts',
+  'src/protocol/agent/proxy-link.ts',
+]);
+
 /** Narrower rules for code that must run in a simulator or a browser. */
 const restrictions = [
   {
@@ -57,19 +72,21 @@ const pure = [
   { from: /^(raft|src\/(client|views|server\/(state|control|peer))|tui\/model)\//, packages: [] },
 ];
 
-/** These files of a feature follow the rules of another directory. `apply-*.ts` are parts of `apply.ts`. */
+/** These parts of a feature follow the rules of another directory. `apply-*.ts` and `view-*.ts` count as `apply.ts` and `view.ts`. */
 const featureFiles: Readonly<Record<string, string>> = {
   'schema.ts': 'src/model/',
   'limits.ts': 'src/model/',
   'apply.ts': 'src/server/state/',
+  'state/': 'src/server/state/',
+  'control/': 'src/server/control/',
   'view.ts': 'src/views/',
   'cli.ts': 'src/cli/',
 };
 
 /** The path by which rules apply to `file`. */
 export function ruledAs(file: string): string {
-  const name = /^src\/features\/[^/]+\/([^/]+)$/.exec(file)?.[1] ?? '';
-  const home = featureFiles[name.replace(/^apply-.*/, 'apply.ts')];
+  const name = /^src\/features\/[^/]+\/([^/]+\/?)/.exec(file)?.[1] ?? '';
+  const home = featureFiles[name.replace(/^(apply|view)-.*/, '$1.ts')];
   return home === undefined ? file : file.replace('src/', home);
 }
 
@@ -93,8 +110,12 @@ export function importProblem(path: string, specifier: string): string | undefin
     const packages: readonly string[] | undefined = pure.find(({ from }) => from.test(file))?.packages;
     return packages?.includes(specifier) === false ? 'This code does no I/O: pass it a port' : undefined;
   }
-  const target = ruledAs(join(dirname(path), specifier));
-  const isApply = /\/state\/features\//.test(target);
+  const imported = join(dirname(path), specifier);
+  const isCore = /^src\/(model|protocol|server)\//.test(path);
+  if (isCore && imported.startsWith('src/features/') && !importersOfFeatures.has(path))
+    return 'The core imports no feature: declare a port (src/server/ports.ts), or move the concept to src/model';
+  const target = ruledAs(imported);
+  const isApply = /\/state\/features\/[^/]+\/apply/.test(target);
   if (isApply && file !== 'src/server/state/features.ts' && dirname(file) !== dirname(target))
     return 'Only the registry imports apply.ts';
   if (exceptions.some(({ from, to }) => from.test(file) && to.test(target))) return undefined;

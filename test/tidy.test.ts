@@ -61,7 +61,15 @@ test.each([
   ['src/features/queues/view.ts', './apply.ts', /registry/],
   ['src/features/queues/view.ts', 'node:fs', /no I\/O/],
   ['src/features/queues/cli.ts', '../../server/main.ts', /layers/],
-  ['src/server/metrics.ts', '../features/queues/timers.ts', /layers/],
+  ['src/features/volumes/control/orders.ts', '../feed.ts', /simulator/],
+  ['src/features/volumes/control/orders.ts', 'node:fs', /no I\/O/],
+  ['src/features/volumes/state/deletion.ts', '../control/groups.ts', /deterministic/],
+  ['src/features/volumes/view-actions.ts', './control/groups.ts', /browser/],
+  ['src/server/metrics.ts', '../features/queues/timers.ts', /no feature/],
+  ['src/server/control/drains.ts', '../../features/volumes/control/groups.ts', /no feature/],
+  ['src/server/state/queues.ts', '../../features/queues/limits.ts', /no feature/],
+  ['src/model/reserved-settings.ts', '../features/git/schema.ts', /no feature/],
+  ['src/proxy/proxy.ts', '../features/queues/timers.ts', /layers/],
   ['src/new/file.ts', '../lib/assert.ts', /no layer/],
 ])('%s may not import %s', (file, specifier, reason) => {
   expect(importProblem(file, specifier)).toMatch(reason);
@@ -91,16 +99,8 @@ const graph: ImportGraph = new Map(
     ]),
 );
 
-/** One file of each cycle that is still to be removed. */
-const knownCycles = ['src/server/dispatcher/session.ts'];
-
 test('no files import each other in a cycle', () => {
-  const known = new Set(
-    knownCycles.flatMap((one) =>
-      [...findImported(graph, one).keys()].filter((file) => findImported(graph, file).has(one)),
-    ),
-  );
-  const cycle = findShortestCycle(new Map([...graph].filter(([file]) => !known.has(file))));
+  const cycle = findShortestCycle(graph);
   expect(cycle, `${cycle}. Move a type to its owner, declare a port, or pass the value in`).toBeUndefined();
 });
 
@@ -216,7 +216,7 @@ const bans: readonly Ban[] = [
     instead: 'replace a file with src/platform/fs/durable-file.ts, or add a real rename to `renamers`',
   },
   {
-    where: (file) => replicated(file) || /^src\/server\/(control|peer)\//.test(file),
+    where: (file) => replicated(file) || /^src\/server\/(control|peer)\//.test(ruledAs(file)),
     pattern: /\bDate\.now\(|\bMath\.random\(|\bperformance\.|\bsetTimeout\(|\bsetInterval\(|\bsetImmediate\(/,
     instead: 'time and chance are passed in (src/lib/clock.ts, src/lib/prng.ts)',
   },

@@ -1,7 +1,6 @@
 // The setting `orion-otel`: where the cluster exports logs, metrics and traces.
 
 import { z } from 'zod';
-import { otelLimits } from '../features/otel/limits.ts';
 import { isOrionError } from '../lib/errors.ts';
 import { hash128 } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
@@ -13,13 +12,16 @@ import { inheritedAnnotation } from './security/privileges.ts';
 
 export const otelSetting = 'orion-otel';
 
+const endpointCharsMax = 2_000;
+const excludedMax = 256;
+
 const endpointSchema = z
   .url({
     protocol: /^https?$/,
     abort: true,
     error: 'write the URL of an OTLP/HTTP receiver, such as http://collector.lan:4318',
   })
-  .max(otelLimits.endpointCharsMax)
+  .max(endpointCharsMax)
   .transform((text) => new URL(text))
   .refine(
     (url) => url.username + url.password + url.search + url.hash === '',
@@ -54,7 +56,7 @@ const optionsSchema = z.strictObject(
       )
       .default({ percent: 0 }),
     /** Services and jobs whose logs and requests are not exported. */
-    exclude: z.array(nameSchema).max(otelLimits.excludedMax).default([]),
+    exclude: z.array(nameSchema).max(excludedMax).default([]),
   },
   { error: 'write options, such as endpoint: http://collector.lan:4318' },
 );

@@ -14,8 +14,10 @@ import type { Registrar } from './api/context.ts';
 import type { Handler } from './api/handle.ts';
 import type { ServeLinked } from './api/linked.ts';
 import type { Spec } from './api/spec/route.ts';
-import type { Controller } from './control/leader-loop.ts';
+import type { Controller, Propose } from './control/leader-loop.ts';
+import type { Agents } from './dispatcher/agents.ts';
 import type { Dispatcher } from './dispatcher/dispatcher.ts';
+import type { Deliver } from './dispatcher/secrets.ts';
 import type { Peer } from './peer/peer.ts';
 import type { Ports } from './ports.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
@@ -52,6 +54,7 @@ export interface PeerHost {
   readonly configFile: string;
   readonly dataDir: string;
   readonly security: ClusterSecurity;
+  readonly propose: Propose;
   /** The TLS settings for requests to other peers. */
   readonly securityToPeers: () => Security | undefined;
   /** The text of a secret; undefined if this peer cannot decrypt it. */
@@ -70,12 +73,26 @@ export interface PeerHost {
   /** A number in `[0, 1)`. */
   readonly random: () => number;
   readonly log: Log;
+  /** Returns a function that logs an error with this message. */
+  readonly logError: (message: string) => (error: unknown) => void;
 }
 
-export interface FeatureHost extends PeerHost {
-  readonly dispatcher: Dispatcher;
+export interface FeatureHost extends PeerHost, Pick<Dispatcher, 'usage' | 'traffic' | 'tunnels'> {
+  /** Agents connect to the leader, so a follower has none. */
+  readonly agents: Agents;
+  readonly deliver: Deliver;
   /** Parses untrusted manifests, large ones in a worker thread. */
   readonly bodies: Bodies;
   readonly registrar: Pick<Registrar, 'sealSecret'>;
   readonly onEvent: (event: Event['spec']) => void;
+}
+
+/** Declares a part that several features use. The first that asks for it creates it, once for each peer. */
+export function sharedPart<Part>(create: (host: FeatureHost) => Part): (host: FeatureHost) => Part {
+  const parts = new WeakMap<Peer, Part>();
+  return (host) => {
+    const part = parts.get(host.peer) ?? create(host);
+    parts.set(host.peer, part);
+    return part;
+  };
 }

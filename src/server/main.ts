@@ -9,6 +9,7 @@
 // would have to be enabled under load. V8 shrinks the heap by itself within two minutes of a start.
 
 import { pathToFileURL } from 'node:url';
+import { assert } from '../lib/assert.ts';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { findOwnPlace } from '../platform/discovery/own-place.ts';
@@ -17,7 +18,7 @@ import { securityToPeers } from '../platform/pki/tls-listener.ts';
 import { keepInReach } from './address-changes.ts';
 import { listenAt } from './api-listener.ts';
 import { createBodies } from './api/bodies.ts';
-import { createDispatcher } from './dispatcher/dispatcher.ts';
+import { Dispatcher } from './dispatcher/dispatcher.ts';
 import { deliverer } from './dispatcher/secrets.ts';
 import type { FeatureHost, PeerHost } from './feature.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
@@ -109,6 +110,7 @@ async function startParts(
     configFile,
     dataDir,
     security,
+    propose: (term, body) => peer.proposeAsLeader(term, body),
     securityToPeers: () => securityToPeers(ports),
     openSecret: (use) => openSealed(sealedFor(peer.view, use), security),
     serve: (plugin, request) => api.plugins.serve(plugin, request),
@@ -119,39 +121,54 @@ async function startParts(
     clock: systemClock,
     random: () => site.random.fraction(),
     log,
+    logError: (message) => (error) => log({ error: messageOf(error) }, message),
   };
 
   const early = startEarlyFeatures(peerHost);
   const { control, recorder, levelRaise } = createControl(peerHost);
   const detector = createFailureDetector(peerHost, {
     heardMs: (node) => control.heardMs(node),
-    callsOf: (node) => dispatcher.callsOf(node),
+    callsOf: (node) => agents.sessionOf(node)?.calls,
   });
   runControllers(peerHost, [control, detector, recorder, levelRaise, ...peerSecurity.controllers]);
   const onEvent: FeatureHost['onEvent'] = (event) => recorder.record(event);
-  const dispatcher = createDispatcher({
+  const deliver = deliverer({ view: peer.view, security, log });
+  const dispatcher = new Dispatcher({
     controlPlane: peer,
     liveness: control,
     onEvent,
     lookup: resolver.lookup,
     security: ports,
     locking,
-    deliver: deliverer({ view: peer.view, security, log }),
-    tokenKeys: () => security.tokenKeys,
+    deliver,
+    gatewayRow: (kind) => features.ports.gatewayRow(kind),
     clock: systemClock,
     log,
   });
   onStop(() => dispatcher.close());
   const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
   onStop(() => bodies.close());
-  const host: FeatureHost = { ...peerHost, dispatcher, bodies, registrar, onEvent };
+  const { agents, usage, traffic, tunnels } = dispatcher;
+  const host: FeatureHost = {
+    ...peerHost,
+    agents,
+    usage,
+    traffic,
+    tunnels,
+    deliver,
+    bodies,
+    registrar,
+    onEvent,
+  };
   const features = await startFeatures(host, early);
+  assert(agents.unheardReports.length === 0, `a feature listens to ${agents.unheardReports.join(', ')}`);
 
   const api = createApi(site, host, {
     storage,
     transport,
     security: peerSecurity,
     control,
+    dispatcher,
     features,
     ownApi: () => place.api,
   });

@@ -26,6 +26,8 @@ const gauge = (name: string, help: string, read: () => Reading): Metric => ({
   read,
 });
 
+const counter: typeof gauge = (...metric) => ({ ...gauge(...metric), kind: 'counter' });
+
 function raftMetrics({ peer }: MetricSources): readonly Metric[] {
   const members = (value: (member: ReturnType<Peer['cluster']>['peers'][number]) => number | null): Reading =>
     peer.cluster().peers.flatMap((member) => {
@@ -66,62 +68,38 @@ function raftMetrics({ peer }: MetricSources): readonly Metric[] {
       ),
       labels: ['peer'],
     },
-    {
-      ...gauge(
-        'raft_leader_changes_total',
-        'Leader changes that this peer observed.',
-        () => peer.measures().leaderChanges,
-      ),
-      kind: 'counter',
-    },
+    counter(
+      'raft_leader_changes_total',
+      'Leader changes that this peer observed.',
+      () => peer.measures().leaderChanges,
+    ),
   ];
 }
 
 function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
   return [
-    {
-      name: 'log_size_bytes',
-      help: 'Size of the log on disk.',
-      kind: 'gauge',
-      read: () => log.stats().bytes,
-    },
-    {
-      name: 'log_segments',
-      help: 'Segment files of the log.',
-      kind: 'gauge',
-      read: () => log.stats().segments,
-    },
-    {
-      name: 'log_written_bytes_total',
-      help: 'Bytes written to the log; divide by orion_applied_command_bytes_total for the write amplification.',
-      kind: 'counter',
-      read: () => log.stats().bytesWritten,
-    },
-    { name: 'log_syncs_total', help: 'Syncs of the log.', kind: 'counter', read: () => log.stats().syncs },
-    {
-      name: 'log_sync_p99_seconds',
-      help: '99th percentile of the last 1,000 syncs of entries.',
-      kind: 'gauge',
-      read: () => seconds(log.stats().syncP99Ms),
-    },
-    {
-      name: 'disk_free_bytes',
-      help: 'Free space on the disk of the log.',
-      kind: 'gauge',
-      read: () => log.stats().free,
-    },
-    {
-      name: 'applied_command_bytes_total',
-      help: 'Bytes of the commands that were applied.',
-      kind: 'counter',
-      read: () => peer.measures().appliedBytes,
-    },
-    {
-      name: 'state_unflushed_rows',
-      help: 'Changed rows that are not on disk yet; the log has them.',
-      kind: 'gauge',
-      read: () => peer.measures().unflushedRows,
-    },
+    gauge('log_size_bytes', 'Size of the log on disk.', () => log.stats().bytes),
+    gauge('log_segments', 'Segment files of the log.', () => log.stats().segments),
+    counter(
+      'log_written_bytes_total',
+      'Bytes written to the log; divide by orion_applied_command_bytes_total for the write amplification.',
+      () => log.stats().bytesWritten,
+    ),
+    counter('log_syncs_total', 'Syncs of the log.', () => log.stats().syncs),
+    gauge('log_sync_p99_seconds', '99th percentile of the last 1,000 syncs of entries.', () =>
+      seconds(log.stats().syncP99Ms),
+    ),
+    gauge('disk_free_bytes', 'Free space on the disk of the log.', () => log.stats().free),
+    counter(
+      'applied_command_bytes_total',
+      'Bytes of the commands that were applied.',
+      () => peer.measures().appliedBytes,
+    ),
+    gauge(
+      'state_unflushed_rows',
+      'Changed rows that are not on disk yet; the log has them.',
+      () => peer.measures().unflushedRows,
+    ),
     {
       name: 'state_rows',
       help: 'Objects by kind.',
@@ -133,40 +111,21 @@ function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
           value: peer.view[kind].size,
         })),
     },
-    {
-      name: 'state_operations',
-      help: 'Writes of users that the audit retains.',
-      kind: 'gauge',
-      read: () => peer.view.operationCountBefore(Number.POSITIVE_INFINITY),
-    },
+    gauge('state_operations', 'Writes of users that the audit retains.', () =>
+      peer.view.operationCountBefore(Number.POSITIVE_INFINITY),
+    ),
   ];
 }
 
 function otherMetrics({ peer, transport, dispatcher }: MetricSources): readonly Metric[] {
   return [
-    {
-      name: 'agent_sessions',
-      help: 'Agents connected to this peer.',
-      kind: 'gauge',
-      read: () => dispatcher.sessions,
-    },
-    {
-      name: 'peer_links',
-      help: 'Peers connected to this one.',
-      kind: 'gauge',
-      read: () => peer.measures().links,
-    },
-    {
-      name: 'peer_refusals_total',
-      help: 'Links refused by either side.',
-      kind: 'counter',
-      read: () => transport.stats().refusals,
-    },
-    {
-      name: 'peer_dropped_messages_total',
-      help: 'Messages to peers dropped because the link was down or its queue full; Raft resends its messages.',
-      kind: 'counter',
-      read: () => transport.stats().drops,
-    },
+    gauge('agent_sessions', 'Agents connected to this peer.', () => dispatcher.sessions),
+    gauge('peer_links', 'Peers connected to this one.', () => peer.measures().links),
+    counter('peer_refusals_total', 'Links refused by either side.', () => transport.stats().refusals),
+    counter(
+      'peer_dropped_messages_total',
+      'Messages to peers dropped because the link was down or its queue full; Raft resends its messages.',
+      () => transport.stats().drops,
+    ),
   ];
 }

@@ -5,10 +5,14 @@ import type { Repository, Volume } from '../model/objects.ts';
 import type { Archives } from '../protocol/api/archives.ts';
 import type { PlannedVolume } from '../protocol/api/dry-run.ts';
 import type { NodeScores, ScoreQuestion } from '../protocol/plugin-messages.ts';
+import type { VolumePlanner } from './control/control.ts';
+import type { GatewayRow } from './dispatcher/network.ts';
 import type { View } from './state/view.ts';
 
 export interface Ports {
   readonly archives: Archives;
+  readonly gatewayRow: GatewayRow;
+  readonly volumePlanner: VolumePlanner;
   /** Returns the certificates of the CAs for local names, as PEM. */
   readonly localCas: () => readonly string[];
   /** Asks a plugin to score nodes for the scheduler. */

@@ -5,7 +5,7 @@ import { secretSpec } from './api/resources/secrets.ts';
 import { securitySpec } from './api/resources/security.ts';
 import { tokenSpec } from './api/resources/tokens.ts';
 import { usageSpec } from './api/resources/usage.ts';
-import { backupRoute, documentSpec, healthSpec, memberSpec } from './api/spec/cluster.ts';
+import { documentSpec, healthSpec, memberSpec } from './api/spec/cluster.ts';
 import { jobSpec } from './api/spec/jobs.ts';
 import { objectSpecs } from './api/spec/objects.ts';
 import type { Route, Spec } from './api/spec/route.ts';
@@ -23,7 +23,6 @@ const specs: readonly Spec[] = [
   sessionSpec,
   { watchRoute },
   memberSpec,
-  { backupRoute },
   healthSpec,
   documentSpec,
   securitySpec,

@@ -2,7 +2,9 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { type CheckRule, OutsideChecks } from '../../src/features/alerts/checks.ts';
 import { outsideCheckLimits } from '../../src/model/outside-check.ts';
+import { runChecks } from '../../src/protocol/agent/checks.ts';
 import type { View } from '../../src/server/state/view.ts';
+import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { namesAt } from '../releases.ts';
 
@@ -25,12 +27,15 @@ function rig(behaviours: Behaviour[]) {
   const checks = new OutsideChecks({
     clock,
     view: { nodes: { values } } as unknown as View,
-    async ask(node, targets) {
-      calls.push(targets.length);
-      const behaviour = behaviours[Number(node.slice(1))];
-      if (behaviour === 'silent') return undefined;
-      return targets.map(() => ({ passed: behaviour === 'passes', reason: 'connection refused' }));
-    },
+    agents: fakeAgents((node) => ({
+      calls: serving(runChecks, ({ targets }) => {
+        calls.push(targets.length);
+        const behaviour = behaviours[Number(node.slice(1))];
+        if (behaviour === 'silent') return undefined;
+        const result = { passed: behaviour === 'passes', reason: 'connection refused' };
+        return { results: targets.map(() => result) };
+      }),
+    })),
   });
   const runAfter = async (seconds: number, rules = [nas]): Promise<string> => {
     clock.advance(seconds * 1000);

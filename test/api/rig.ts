@@ -9,6 +9,7 @@ import { channelRoutes } from '../../src/features/channels/routes.ts';
 import { type FederationParts, federationRoutes } from '../../src/features/federation/routes.ts';
 import { gitRoutes } from '../../src/features/git/routes.ts';
 import { imageRoutes } from '../../src/features/images/routes.ts';
+import { llmRoutes } from '../../src/features/llm/routes.ts';
 import { metricsRoutes } from '../../src/features/metrics/routes.ts';
 import { placeRoutes } from '../../src/features/places/routes.ts';
 import { pluginRoutes } from '../../src/features/plugins/routes.ts';
@@ -29,6 +30,7 @@ import { type Api, type ApiOptions, buildApi } from '../../src/server/api/api.ts
 import { createBodies } from '../../src/server/api/bodies.ts';
 import type { CallerFacts } from '../../src/server/api/callers.ts';
 import { routeTable } from '../../src/server/route-table.ts';
+import { noAgents } from '../dispatcher/fake-agents.ts';
 import { noArchives } from './no-archives.ts';
 import { noPlan } from './no-plan.ts';
 import { noUsage } from './no-usage.ts';
@@ -59,16 +61,10 @@ export function buildTestApi(options: TestApiOptions): Api {
     archives = noArchives,
     states = new VolumeStates(clock),
   } = options;
-  const { backups = { list: async () => [] }, sendToAgent = () => false } = options;
+  const { backups = { list: async () => [] }, agents = noAgents } = options;
   const { federation = { memberLinks: unused, secret: () => undefined } } = options;
   const ports = { archives, lastPoll: () => undefined, ...volumePorts({ view: controlPlane.view, states }) };
-  const tunnels = {
-    find: unused,
-    open: unused,
-    admitUpload: unused,
-    assertReachable: unused,
-    openExport: unused,
-  };
+  const tunnels = { find: unused, open: unused, assertReachable: unused, attach: unused };
   return buildApi({
     routeTable,
     access: everyone,
@@ -96,15 +92,16 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...federationRoutes({ ...federation, clock }),
       ...gitRoutes({ polls: { wake: unused, sync: unused }, planner: { plan: unused } }),
       ...imageRoutes(() => ports),
+      ...llmRoutes({ chooseReceiver: unused }, tunnels),
       ...metricsRoutes({ clusterMetrics: () => '', openPort: unused }, clock),
       ...placeRoutes(states),
       ...pluginRoutes,
       ...queueRoutes(controlPlane, clock),
       ...releaseRoutes(() => ports),
       ...installRoutes(() => ports),
-      ...stateBackupRoutes,
-      ...upgradeRoutes({ ask: async () => undefined }),
-      ...volumeRoutes({ states, backups, sendToAgent, tunnels, clock }),
+      ...stateBackupRoutes(),
+      ...upgradeRoutes(noAgents),
+      ...volumeRoutes({ states, backups, agents, tunnels, onEvent: unused, clock }),
       ...webhookRoutes({ openSecret: () => undefined, clock }),
       ...(options.handlers ?? []),
     ],

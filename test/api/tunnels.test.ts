@@ -28,7 +28,7 @@ beforeEach(async () => {
   controlPlane.leader = `http:${urlOf(leader)}`;
   api = buildTestApi({
     controlPlane,
-    tunnels: { find: notHere, open: notHere, admitUpload: notHere },
+    tunnels: { find: notHere, open: notHere },
     bounds: { ...servingLimits, streamsPerClientMax: 1 },
   });
   await api.app.listen({ host: '127.0.0.1', port: 0 });

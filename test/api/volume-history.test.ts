@@ -96,10 +96,12 @@ test('while the backups cannot be listed, only an id is restored', async () => {
 test('only kept data is forgotten, and the response waits for the report of its node', async () => {
   const sent: unknown[] = [];
   const { world, ask } = await started({
-    sendToAgent: (node, message) => {
-      if (sent.push({ node, message }) === 1) return false;
-      setImmediate(() => reportKept(world));
-      return true;
+    agents: {
+      send: (node, message) => {
+        if (sent.push({ node, message }) === 1) return false;
+        setImmediate(() => reportKept(world));
+        return true;
+      },
     },
   });
   for (const id of ['33333333', 'unknown'])

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { factsFor } from '../../src/features/assistant/facts.ts';
+import { factsFor } from '../../src/features/assistant/assistant.ts';
 import { logSections } from '../../src/features/assistant/logs.ts';
 import { promptFor } from '../../src/features/assistant/prompt.ts';
 import { factKindSchema, type FactsBody } from '../../src/features/assistant/schema.ts';
@@ -10,14 +10,17 @@ import { render, tokensIn } from '../../src/features/assistant/sections.ts';
 import type { Sources } from '../../src/features/assistant/status.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { parseAiOptions } from '../../src/model/ai-options.ts';
+import { parseCapabilities } from '../../src/model/capabilities.ts';
 import { kinds } from '../../src/model/kinds.ts';
+import { maskLogs, type MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
-import { maskedLogCall } from '../../src/server/dispatcher/masked-logs.ts';
 import { AlertWorld } from '../alerts/alert-world.ts';
+import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
+import { announced } from '../releases.ts';
 
 /** `web` and `job/dump` have failed, and their agents have reported the word "password" unmasked. */
-async function failedCluster(maskedLogs: Sources['maskedLogs']): Promise<Sources> {
+async function failedCluster(agents: Sources['agents']): Promise<Sources> {
   const program = { args: ['password'], env: { KEY: 'password' } };
   const it = await AlertWorld.with(
     { services: { api: program, web: program }, jobs: { dump: program } },
@@ -33,7 +36,7 @@ async function failedCluster(maskedLogs: Sources['maskedLogs']): Promise<Sources
     world.run(world.lab.reporting(metadata.name, 'failed', { reason: 'CRASH_LOOP', exitCode: 1, message }));
   await it.after(1);
   const cluster = { peers: [] } as unknown as ClusterView;
-  return { ...world.facts, cluster, maskedLogs, nowMs: world.lab.time };
+  return { ...world.facts, cluster, agents, nowMs: world.lab.time };
 }
 
 async function promptText(sources: Sources, question: string, contextTokens = 4_096): Promise<string> {
@@ -45,7 +48,7 @@ test('no text has the output that an older agent reported, or variables and comm
   const send = vi.fn<() => void>();
   const capabilities = new Set(['level2'] as const);
   const calls = new AgentCalls(systemClock, send, capabilities);
-  const sources = await failedCluster(maskedLogCall(() => ({ capabilities, calls })));
+  const sources = await failedCluster(fakeAgents(() => ({ capabilities, calls })));
   const { view } = sources;
   expect(view.assignmentsOfService('web')[0]?.status.message).toContain('password');
   expect(view.runsOf('dump')[0]?.status.lastLines).toEqual(['password']);
@@ -66,7 +69,8 @@ test('no text has the output that an older agent reported, or variables and comm
 
 test('a prompt has the named service, then the failing ones, and the end of their logs within any budget', async () => {
   const text = Array.from({ length: 200 }, (_, at) => `${'noise '.repeat(10)}line ${at}`).join('\n');
-  const sources = await failedCluster(async () => [{ index: 0, revision: 1, text }]);
+  const calls = serving(maskLogs, () => ({ logs: [{ index: 0, revision: 1, text }] }));
+  const sources = await failedCluster(fakeAgents(() => ({ calls })));
   const subjects = (await promptText(sources, 'Is API slow?')).match(/(?<=## orion why ).*/g);
   expect(subjects).toEqual(['api', 'web', 'job/dump']);
   for (const contextTokens of [1_024, 4_096]) {
@@ -79,11 +83,19 @@ test('a prompt has the named service, then the failing ones, and the end of thei
 
 test('no role gets the log of a run whose input may have the secrets of another job', async () => {
   const { world } = await AlertWorld.with({ jobs: { first: {}, second: { after: ['first'] } } });
-  const maskedLogs = vi.fn<Sources['maskedLogs']>(async () => []);
-  const sources = { ...world.facts, cluster: { peers: [] } as unknown as ClusterView, maskedLogs, nowMs: 0 };
+  const maskedLogs = vi.fn<(request: MaskedLogRequest) => { logs: [] }>(() => ({ logs: [] }));
+  const agents = fakeAgents(() => ({ calls: serving(maskLogs, maskedLogs) }));
+  const sources = { ...world.facts, cluster: { peers: [] } as unknown as ClusterView, agents, nowMs: 0 };
   for (const name of ['job/first', 'job/second']) await logSections(sources, name, 'admin');
-  const asked = maskedLogs.mock.calls.map(([, one]) => [one.service, one.withoutSecrets] as const);
+  const asked = maskedLogs.mock.calls.map(([one]) => [one.service, one.withoutSecrets] as const);
   expect(Object.fromEntries(asked)).toStrictEqual({ 'job/first': undefined, 'job/second': true });
+});
+
+test('an older agent is not asked on behalf of a reader who may not see secrets', async () => {
+  const calls = serving(maskLogs, () => expect.unreachable());
+  const agents = fakeAgents(() => ({ capabilities: parseCapabilities(announced[3]), calls }));
+  const sections = await logSections(await failedCluster(agents), 'web', 'readonly');
+  expect(sections.at(-1)?.lines).toContainEqual(expect.stringContaining('too old to mask secrets'));
 });
 
 test('rendered sections never exceed their budget', () => {

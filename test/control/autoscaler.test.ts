@@ -6,6 +6,7 @@ import { scalingLimits } from '../../src/features/autoscaling/limits.ts';
 import type { Load } from '../../src/features/autoscaling/replica-need.ts';
 import { type Scale, scaleIssues } from '../../src/model/services/scaling.ts';
 import { FleetUsage } from '../../src/server/dispatcher/usage.ts';
+import { noAgents } from '../dispatcher/fake-agents.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 
@@ -92,7 +93,7 @@ test('an overloaded replica that fails its ready check is measured, and gets hel
   const usage = new FleetUsage({
     view: world.lab.state,
     nodes: () => [],
-    historyOf: () => undefined,
+    agents: noAgents,
     wallMs: () => 0,
   });
   usage.onReport('n1', { type: 'usage', replicas: [{ assignmentId, cpu: 1, memory: 0 }] });

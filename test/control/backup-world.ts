@@ -7,7 +7,6 @@ import { BackupLists } from '../../src/features/volume-backups/lists.ts';
 import { backupOrdersFor } from '../../src/features/volume-backups/orders.ts';
 import { TargetReview } from '../../src/features/volume-backups/target-review.ts';
 import type { BackupTargets } from '../../src/features/volume-backups/targets.ts';
-import { announcedCapabilities, parseCapabilities } from '../../src/model/capabilities.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import {
@@ -18,6 +17,7 @@ import {
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import type { Controller } from '../../src/server/control/leader-loop.ts';
+import { fakeAgents } from '../dispatcher/fake-agents.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { TargetModel } from './target-model.ts';
 import { drained } from './world.ts';
@@ -66,10 +66,9 @@ export class BackupWorld {
     this.lists = new BackupLists({
       view: world.facts.view,
       deliver,
-      sessionOf: (node) =>
-        world.control.liveNodes.has(node)
-          ? { capabilities: parseCapabilities(announcedCapabilities), calls: this.model.callsOf(node) }
-          : undefined,
+      agents: fakeAgents((node) =>
+        world.control.liveNodes.has(node) ? { calls: this.model.callsOf(node) } : undefined,
+      ),
       propose: async (body) => world.run(body),
     });
     this.targets = this.lists.targets;

@@ -7,7 +7,8 @@ import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
-import type { BuildState } from '../../src/protocol/agent/builds.ts';
+import { type BuildReport, type BuildState, orderBuild } from '../../src/protocol/agent/builds.ts';
+import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
 import { applying as applyingSpecs, Lab, ownCapabilities } from '../state/lab.ts';
 import { lockedLab } from '../state/locked-lab.ts';
 import { asDeveloper, secure } from '../state/roles.ts';
@@ -65,18 +66,20 @@ function cluster(
   const controller = new BuildController(
     {
       view: lab.state,
-      async ask(node, _image, order) {
-        const { kind } = order;
-        if (kind === 'start') bases.push(order.pushed.map(({ reference }) => reference));
-        if (kind === 'start') uncached.push(order.isPrivileged === true);
-        if (kind === 'start') builds.set(node, { kind: 'running' });
-        if (kind === 'drop') builds.delete(node);
-        return {
-          state: builds.get(node) ?? { kind: 'absent', cachedAtMs: Number(node === 'cached'), queued: 0 },
-          output: '',
-        };
-      },
-      send: (_node, { obstacle }) => void obstacles.push(obstacle),
+      agents: fakeAgents((node) => ({
+        calls: serving(orderBuild, ({ order }): BuildReport => {
+          const { kind } = order;
+          if (kind === 'start') bases.push(order.pushed.map(({ reference }) => reference));
+          if (kind === 'start') uncached.push(order.isPrivileged === true);
+          if (kind === 'start') builds.set(node, { kind: 'running' });
+          if (kind === 'drop') builds.delete(node);
+          return {
+            state: builds.get(node) ?? { kind: 'absent', cachedAtMs: Number(node === 'cached'), queued: 0 },
+            output: '',
+          };
+        }),
+        send: (order) => order.type === 'build.progress' && obstacles.push(order.obstacle) > 0,
+      })),
       withSecrets: (_node, assigned) => assigned,
       ensureStored,
       propose: async (command) => lab.run(command),

@@ -1,6 +1,7 @@
 // The real state and controllers with jobs. The test sets the leader's wall clock, apart from the time of entries, and plays the agents.
 
 import { expect } from 'vitest';
+import { volumePlanner } from '../../src/features/volumes/control/planner.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import type { AssignmentReport, CommandBody, CommandResult } from '../../src/model/command.ts';
 import { type Assignment, type Job, objectSchemas, type Run } from '../../src/model/objects.ts';
@@ -20,6 +21,7 @@ export class JobWorld {
   #nowMs = 0;
   readonly #errors: unknown[] = [];
   readonly #control = new Control({
+    volumes: () => volumePlanner,
     view: this.state,
     propose: (_, body) => Promise.resolve().then(() => ({ result: this.#apply(body) })),
     nowMs: () => this.#nowMs,

@@ -1,6 +1,7 @@
 // A cluster in one hand: the real state and the real controllers, with agents and a log that move only when told to.
 // Commands wait in `proposals` until `commit`; agents act on what the state says when `agent` is called for them.
 
+import { volumePlanner } from '../../src/features/volumes/control/planner.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
@@ -46,6 +47,7 @@ export class World {
 
   constructor() {
     this.control = new Control({
+      volumes: () => volumePlanner,
       view: this.lab.state,
       propose: (term, body) => this.propose(term, body),
       nowMs: () => this.now,

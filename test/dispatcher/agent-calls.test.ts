@@ -1,26 +1,22 @@
-// The leader's side of a declared call, over a real session.
+// The leader's side of declared calls, orders and reports, over a real session.
 
 import { expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
+import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { runChecks } from '../../src/protocol/agent/checks.ts';
 import { readUsage } from '../../src/protocol/agent/usage.ts';
-import type { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { headersAt, type Release } from '../releases.ts';
-import { clock, type FakeAgent, gateway, joined, useGateway } from './harness.ts';
+import { clock, type FakeAgent, gateway, joined, until, useGateway } from './harness.ts';
 
 useGateway();
 
 const targets = [{ tcp: 'nas.test:445' }];
 
-async function connect(release: Release = 4): Promise<{ agent: FakeAgent; calls: AgentCalls }> {
-  const agent = await joined('n1', {}, headersAt(release));
-  return { agent, calls: present(gateway.callsOf('n1'), 'the agent has joined') };
-}
+const connect = (release: Release = 4): Promise<FakeAgent> => joined('n1', {}, headersAt(release));
 
 test('a call ends with the response that has its id and its type', async () => {
-  const { agent, calls } = await connect();
-  const asked = calls.ask(runChecks, { targets });
+  const agent = await connect();
+  const asked = gateway.agents.call('n1', runChecks, { targets });
   const { requestId, ...request } = await agent.next('checks.run');
   expect(request).toEqual({ type: 'checks.run', targets });
   agent.say({ type: 'checks.results', requestId: requestId + 1, results: [] });
@@ -30,18 +26,18 @@ test('a call ends with the response that has its id and its type', async () => {
 });
 
 test('an agent that lacks the capability of a call is not asked', async () => {
-  const { agent, calls } = await connect(2);
-  expect(await calls.ask(runChecks, { targets })).toBeUndefined();
-  void calls.ask(readUsage, {});
+  const agent = await connect(2);
+  expect(await gateway.agents.call('n1', runChecks, { targets })).toBeUndefined();
+  void gateway.agents.call('n1', readUsage, {});
   await agent.next('usage.read');
 });
 
 test('a call ends after its declared timeout and its extra time, or with its signal', async () => {
-  const { calls } = await connect();
+  await connect();
   const controller = new AbortController();
-  const plain = calls.ask(readUsage, {});
-  const slow = calls.ask(readUsage, {}, { extraMs: 100 });
-  const aborted = calls.ask(readUsage, {}, { signal: controller.signal });
+  const plain = gateway.agents.call('n1', readUsage, {});
+  const slow = gateway.agents.call('n1', readUsage, {}, { extraMs: 100 });
+  const aborted = gateway.agents.call('n1', readUsage, {}, { signal: controller.signal });
   controller.abort();
   expect(await aborted).toBeUndefined();
   clock.advance(readUsage.timeoutMs);
@@ -52,12 +48,37 @@ test('a call ends after its declared timeout and its extra time, or with its sig
 });
 
 test('each call has its own bound on pending requests, and all end with the session', async () => {
-  const { agent, calls } = await connect();
-  const pending = Array.from({ length: dispatcherLimits.agentCallsMax }, () => calls.ask(readUsage, {}));
-  expect(await calls.ask(readUsage, {})).toBeUndefined();
-  const other = calls.ask(runChecks, { targets });
+  const agent = await connect();
+  const pending = Array.from({ length: dispatcherLimits.agentCallsMax }, () =>
+    gateway.agents.call('n1', readUsage, {}),
+  );
+  expect(await gateway.agents.call('n1', readUsage, {})).toBeUndefined();
+  const other = gateway.agents.call('n1', runChecks, { targets });
   for (const _ of pending) await agent.next('usage.read');
   await agent.next('checks.run');
   agent.socket.terminate();
   expect(new Set(await Promise.all([...pending, other]))).toEqual(new Set([undefined]));
+});
+
+test('an order goes only to a connected agent with its capability', async () => {
+  const agent = await connect(2);
+  const { agents } = gateway;
+  const order = { type: 'logs.remove', assignmentIds: ['a'] } satisfies AgentDown;
+  expect([
+    agents.send('n1', { type: 'otel.config' }),
+    agents.send('n2', order),
+    agents.send('n1', order),
+  ]).toEqual([false, false, true]);
+  await agent.next('logs.remove');
+});
+
+test('a report counts as unheard until it has a listener, which gets it with its node', async () => {
+  const { agents } = gateway;
+  expect(agents.unheardReports).toContain('otel.stats');
+  const nodes: string[] = [];
+  agents.onReport('otel.stats', (node) => nodes.push(node));
+  expect(agents.unheardReports).not.toContain('otel.stats');
+  (await connect()).say({ type: 'otel.stats', stats: [] });
+  await until(() => nodes.length > 0);
+  expect(nodes).toEqual(['n1']);
 });

@@ -5,6 +5,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, beforeEach } from 'vitest';
 import { WebSocket } from 'ws';
+import { VolumeFeed } from '../../src/features/volumes/feed.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { capabilitiesHeader, parseCapabilities } from '../../src/model/capabilities.ts';
 import type { Event } from '../../src/model/objects.ts';
@@ -16,7 +17,7 @@ import {
 } from '../../src/protocol/agent/agent.ts';
 import { hostGuard } from '../../src/protocol/api/hosts.ts';
 import { routeUpgrades } from '../../src/server/api/upgrades.ts';
-import { createDispatcher, type Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
+import { Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
@@ -26,6 +27,7 @@ export let sockets: Set<Socket>;
 export let peer: FakeControlPlane;
 export let clock: FakeClock;
 export let gateway: Dispatcher;
+export let volumes: VolumeFeed;
 export let liveness: string[];
 export let events: Event['spec'][];
 let agents: FakeAgent[];
@@ -138,7 +140,7 @@ export function useGateway(): void {
     liveness = [];
     events = [];
     agents = [];
-    gateway = createDispatcher({
+    gateway = new Dispatcher({
       controlPlane: peer,
       liveness: {
         sessionOpened: (node) => liveness.push(`opened ${node}`),
@@ -150,6 +152,7 @@ export function useGateway(): void {
       clock,
       log: () => {},
     });
+    volumes = new VolumeFeed({ peer, agents: gateway.agents, clock, log: () => {} });
     server = createServer();
     sockets = new Set();
     server.on('connection', (socket) => {

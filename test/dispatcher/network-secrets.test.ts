@@ -55,7 +55,7 @@ function start() {
 
   const told: Record<string, AgentDown[]> = { n1: [], n2: [] };
   for (const [node, messages] of Object.entries(told)) {
-    secrets.begin({ isWritable: true, send: (message) => messages.push(message) }, node);
+    secrets.begin({ isWritable: true, send: (message) => messages.push(message) > 0 }, node);
   }
   const take = (): readonly unknown[] => Object.values(told).flatMap((messages) => messages.splice(0));
   const addSecret = (name: string): void => {

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
-import { createDispatcher, type Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
+import { Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -26,7 +26,7 @@ beforeEach(async () => {
   plane = new FakeControlPlane();
   plane.term = undefined;
   plane.leader = urlOf(leader);
-  before = createDispatcher({
+  before = new Dispatcher({
     controlPlane: plane,
     liveness: { sessionOpened: () => {}, sessionClosed: () => {}, heartbeat: () => {} },
     onEvent: () => {},

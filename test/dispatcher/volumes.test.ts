@@ -1,10 +1,10 @@
 // The orders about volumes that agents get, and the reports that the leader keeps.
 
 import { expect, test } from 'vitest';
-import type { Volume } from '../../src/model/objects.ts';
-import { nodeRow } from '../api/fake-rows.ts';
+import type { Node, Volume } from '../../src/model/objects.ts';
+import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
 import { headersAt } from '../releases.ts';
-import { clock, type FakeAgent, gateway, joined, peer, until, useGateway } from './harness.ts';
+import { clock, FakeAgent, hello, joined, peer, until, useGateway, volumes } from './harness.ts';
 
 useGateway();
 
@@ -22,7 +22,7 @@ const volumeRow = (status: Partial<Volume['status']>): { after: Volume } => ({
 
 async function report(agent: FakeAgent, fields: object): Promise<void> {
   const lists = ['directories', 'missing', 'copies', 'kept', 'fences', 'progress', 'warnings', 'results'];
-  const { states } = gateway.volumes;
+  const { states } = volumes;
   let hasArrived = false;
   const stop = states.onChange(() => (hasArrived = true));
   agent.say({ type: 'volumes.state', ...Object.fromEntries(lists.map((list) => [list, []])), ...fields });
@@ -47,7 +47,7 @@ test('an agent gets its orders when it connects and when they change, and an old
   expect((await owner.next('volumes.orders')).groups[0]?.holders).toMatchObject([{ port: 7_000 }]);
   expect(old.received.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
 
-  const { states } = gateway.volumes;
+  const { states } = volumes;
   holder.socket.terminate();
   await until(() => !states.current.has('n2'));
   expect(states.last.get('n2')?.port).toBe(7_000);
@@ -67,4 +67,29 @@ test('a new directory is not recorded while another node has data of the volume'
   await report(other, {});
   creator.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } });
   await until(() => recorded() === 1);
+});
+
+test('deletions precede the assignments, and orders follow them with their version', async () => {
+  peer.view.level = 3;
+  const node = nodeRow('n1');
+  const deleting = (uid: string): Node => ({
+    ...node,
+    status: { ...node.status, deletedVolumes: [{ ...id, uid }] },
+  });
+  peer.write({ after: deleting('first') });
+  const agent = await new FakeAgent(capable).open();
+  agent.say(hello('n1'));
+  for (const type of ['welcome', 'volumes.remove', 'assignments', 'logs.keep'] as const)
+    await agent.next(type);
+  clock.settle();
+  await agent.next('volumes.orders');
+
+  peer.write({ after: assignmentRow('a', { node: 'n1' }) }, volumeRow({}), {
+    before: deleting('first'),
+    after: deleting('second'),
+  });
+  clock.settle();
+  expect((await agent.next('volumes.remove')).volumes).toEqual([{ ...id, uid: 'second' }]);
+  const { version } = await agent.next('assignments');
+  expect((await agent.next('volumes.orders')).version).toMatchObject({ version });
 });

@@ -5,9 +5,7 @@ import { parseCapabilities } from '../../src/model/capabilities.ts';
 import type { Assignment, Run } from '../../src/model/objects.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { LogRequest } from '../../src/protocol/agent/logs.ts';
-import type { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
 import { LogStreams } from '../../src/server/dispatcher/log-streams.ts';
-import { maskedLogCall } from '../../src/server/dispatcher/masked-logs.ts';
 import { ServiceLogs } from '../../src/server/dispatcher/service-logs.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
@@ -72,9 +70,3 @@ test.each([{ previous: true }, { service: 'run/dump-1' }])(
     expect((await read(3, { ...request, maySeeSecrets: true })).sent).toHaveLength(1);
   },
 );
-
-test('the assistant does not ask an older agent on behalf of such a reader', async () => {
-  const calls = { ask: () => expect.unreachable() } as unknown as AgentCalls;
-  const call = maskedLogCall(() => ({ capabilities: parseCapabilities(announced[3]), calls }));
-  expect(await call('n1', { service: 'hello', lines: 10, withoutSecrets: true })).toBeUndefined();
-});

@@ -14,6 +14,7 @@ import { isStranger } from '../../src/server/security/peer-keys.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noArchives } from '../api/no-archives.ts';
 import { buildTestApi, everyone } from '../api/rig.ts';
+import { fakeAgents } from '../dispatcher/fake-agents.ts';
 import { applying, type Lab } from '../state/lab.ts';
 import { joinMachine, lockedLab } from '../state/locked-lab.ts';
 import { secure } from '../state/roles.ts';
@@ -163,8 +164,8 @@ describe('trust', () => {
       lab.run({ kind: 'node.trust', name: 'a', trusted: false });
       return { result: { kind: 'listed', branches: [] } };
     });
-    const session = { capabilities: new Set(['level3'] as const), calls: { ask } as never };
-    const git = new GitCalls({ view: lab.state, sessionOf: () => session, deliver: undefined });
+    const agents = fakeAgents(() => ({ calls: { ask } as never }));
+    const git = new GitCalls({ view: lab.state, agents, deliver: () => undefined });
     const list = async (): Promise<string> =>
       (await git.list('a', { url: '/srv/shop', role: 'admin' }, new AbortController().signal)).kind;
     expect([await list(), ask.mock.calls.length]).toEqual(['failed', 0]);

@@ -8,7 +8,7 @@ import { checkFit, freeCapacityOf } from '../../src/model/scheduling/fit.ts';
 import { fullImageName } from '../../src/model/services/image-name.ts';
 import { progressOf } from '../../src/server/control/services/rollout-progress.ts';
 import { slotsOf } from '../../src/server/control/services/slots.ts';
-import { unusedImages } from '../../src/server/dispatcher/unused-images.ts';
+import { unusedImages } from '../../src/server/state/used-images.ts';
 import { applying as applyingProcess, Lab, ownCapabilities } from './lab.ts';
 
 function cluster(level: number): Lab {

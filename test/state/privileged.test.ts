@@ -10,6 +10,7 @@ import { certificateUse, repositoryUse, zoneUse } from '../../src/model/security
 import { sealedFor } from '../../src/server/security/own-secret.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { Privileges } from '../../src/server/state/privileged.ts';
+import { fakeAgents } from '../dispatcher/fake-agents.ts';
 import type { Lab } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';
 
@@ -288,7 +289,7 @@ test('a secret that is reserved later is not delivered for the URL of a develope
   const ask = (): Promise<object> => Promise.resolve({ result: { kind: 'listed' } });
   const git = new GitCalls({
     view: lab.state,
-    sessionOf: () => ({ capabilities: new Set(['level3'] as const), calls: { ask } as never }),
+    agents: fakeAgents(() => ({ calls: { ask } as never })),
     deliver: () => ({ version: '1', data: '', key: '' }),
   });
   const poll = async (name: string): Promise<string | undefined> => {

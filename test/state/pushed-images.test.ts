@@ -6,7 +6,7 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { checkFit, freeCapacityOf } from '../../src/model/scheduling/fit.ts';
 import type { ImageVariant } from '../../src/model/services/stored-image.ts';
-import { unusedImages } from '../../src/server/dispatcher/unused-images.ts';
+import { unusedImages } from '../../src/server/state/used-images.ts';
 import type { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
 

@@ -5,43 +5,32 @@ import type { Clock } from '../../lib/clock.ts';
 import type { AddressReport, AddressSpec, ProbeResult } from '../../model/network/address-schema.ts';
 import { probeAddress } from '../../protocol/agent/address.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
-import type { Session } from '../../server/dispatcher/session.ts';
-
-type SessionOf = (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
+import type { Agents } from '../../server/dispatcher/agents.ts';
 
 export class AddressReports {
-  /** Called after each report. */
-  onChange: () => void = () => {};
+  readonly #agents: Agents;
   readonly #clock: Clock;
-  readonly #sessionOf: SessionOf;
   readonly #reports = new Map<string, { readonly report: AddressReport; readonly atMs: number }>();
   readonly #heardMs = new Map<string, number>();
   #beganMs = 0;
 
-  constructor(clock: Clock, sessionOf: SessionOf) {
+  constructor(agents: Agents, clock: Clock) {
+    this.#agents = agents;
     this.#clock = clock;
-    this.#sessionOf = sessionOf;
-  }
-
-  /** Counts every node's silence from now: a term has begun, or this peer was paused. */
-  excuse(): void {
-    this.#beganMs = this.#clock.monotonicMs();
-    this.#heardMs.clear();
-  }
-
-  onContact(node: string): void {
-    this.#heardMs.set(node, this.#clock.monotonicMs());
-  }
-
-  onReport(node: string, report: AddressReport): void {
-    this.onContact(node);
-    this.#reports.set(node, { report, atMs: this.#clock.monotonicMs() });
-    this.onChange();
-  }
-
-  /** Its session has ended. */
-  forget(node: string): void {
-    this.#reports.delete(node);
+    agents.onReport('heartbeat', (node) => this.#heardMs.set(node, clock.monotonicMs()));
+    agents.onReport('address', (node, { report }) => {
+      this.#heardMs.set(node, clock.monotonicMs());
+      this.#reports.set(node, { report, atMs: clock.monotonicMs() });
+    });
+    const resetSilence = (): void => {
+      this.#beganMs = clock.monotonicMs();
+      this.#heardMs.clear();
+    };
+    agents.onSession({
+      onEnd: (node) => this.#reports.delete(node),
+      onTerm: resetSilence,
+      onPause: resetSilence,
+    });
   }
 
   silentMs(node: string): number {
@@ -57,11 +46,11 @@ export class AddressReports {
 
   /** Asks `node` which device replies to ARP for the address within `waitMs`. */
   async probe(node: string, spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
-    const session = this.#sessionOf(node);
-    if (session === undefined) return { problem: 'the agent is not connected' };
-    if (!session.capabilities.has(probeAddress.capability))
+    const agents = this.#agents;
+    if (agents.sessionOf(node) === undefined) return { problem: 'the agent is not connected' };
+    if (!agents.supports(node, probeAddress.capability))
       return { problem: 'the agent is too old: upgrade it' };
-    const response = await session.calls.ask(probeAddress, { spec, waitMs }, { extraMs: waitMs });
+    const response = await agents.call(node, probeAddress, { spec, waitMs }, { extraMs: waitMs });
     return response?.result ?? { problem: noResponse };
   }
 }

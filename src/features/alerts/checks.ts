@@ -4,7 +4,8 @@
 import type { Clock } from '../../lib/clock.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import { type CheckResult, type CheckTarget, outsideCheckLimits } from '../../model/outside-check.ts';
-import type { CheckCalls } from '../../server/dispatcher/check-calls.ts';
+import { runChecks } from '../../protocol/agent/checks.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 
 export interface CheckRule {
@@ -19,7 +20,8 @@ export interface Verdict {
   readonly summary: string;
 }
 
-interface Options extends CheckCalls {
+interface Options {
+  readonly agents: Agents;
   readonly view: Pick<View, 'nodes'>;
   readonly clock: Clock;
 }
@@ -75,12 +77,16 @@ export class OutsideChecks {
   async #poll(checks: readonly Check[], startMs: number): Promise<void> {
     for (const check of checks) check.dueMs = Infinity;
     const targets = checks.map(({ rule }) => rule.target);
+    const { agents } = this.#options;
     const responses = await Promise.all(
-      this.#voters().map(async (node) => ({ node, results: await this.#options.ask(node, targets) })),
+      this.#voters().map(async (node) => ({
+        node,
+        response: await agents.call(node, runChecks, { targets }),
+      })),
     );
     for (const [index, check] of checks.entries()) {
       const { target, everySeconds } = check.rule;
-      const votes = responses.map(({ node, results }) => ({ node, result: results?.[index] }));
+      const votes = responses.map(({ node, response }) => ({ node, result: response?.results[index] }));
       check.verdict = verdictOf('tcp' in target ? target.tcp : target.http, votes);
       const seconds = check.verdict.state === 'unknown' ? Math.min(everySeconds, retrySeconds) : everySeconds;
       check.dueMs = startMs + seconds * 1000;

@@ -1,29 +1,28 @@
 // Alerts and silences. The leader evaluates them; src/features/channels/ delivers their messages.
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature } from '../../server/feature.ts';
+import { volumeFeedOf } from '../volumes/feed.ts';
 import { OutsideChecks } from './checks.ts';
 import { AlertController } from './controller.ts';
 import { alertRoutes, alertSpec } from './routes.ts';
 
 export const alertFeature = {
   spec: alertSpec,
-  start: ({ peer, dispatcher, ports, clock, log }) => ({
-    controllers: [
-      new AlertController({
-        view: peer.view,
-        states: dispatcher.volumes.states,
-        cluster: () => peer.cluster(),
-        peerAheadMs: (id) => peer.aheadMsOf(id),
-        lastPoll: (name) => ports().lastPoll(name),
-        usage: dispatcher.usage,
-        traffic: dispatcher.traffic,
-        checks: new OutsideChecks({ view: peer.view, clock, ask: dispatcher.checks.ask }),
-        clock,
-        propose: (term, command) => peer.proposeAsLeader(term, command),
-        onError: (error) => log({ error: messageOf(error) }, 'failed to evaluate or record alerts'),
-      }),
-    ],
-    routes: alertRoutes,
-  }),
+  start: (host) => {
+    const { peer, propose, agents, usage, traffic, ports, clock, logError } = host;
+    const controller = new AlertController({
+      view: peer.view,
+      states: volumeFeedOf(host).states,
+      cluster: () => peer.cluster(),
+      peerAheadMs: (id) => peer.aheadMsOf(id),
+      lastPoll: (name) => ports().lastPoll(name),
+      usage,
+      traffic,
+      checks: new OutsideChecks({ view: peer.view, clock, agents }),
+      clock,
+      propose,
+      onError: logError('failed to evaluate or record alerts'),
+    });
+    return { controllers: [controller], routes: alertRoutes };
+  },
 } satisfies Feature;

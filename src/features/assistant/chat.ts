@@ -51,7 +51,7 @@ function toUrl({ lookup }: FeatureHost, url: string, key: string | undefined): S
     requestCompletion({ url: `${url}/chat/completions`, lookup }, body, { headers, signal });
 }
 
-function toGateway({ peer: { view }, dispatcher: { tunnels } }: FeatureHost, model: string): Send {
+function toGateway({ peer: { view }, tunnels }: FeatureHost, model: string): Send {
   const names = [...view.services.values()].flatMap(({ spec }) => spec.model?.names ?? []);
   if (!names.includes(model))
     throw new OrionError('NOT_FOUND', `There is no model "${model}": see \`orion get models\`.`);

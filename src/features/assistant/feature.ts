@@ -8,12 +8,12 @@ import { assistantRoutes, assistantSpec } from './routes.ts';
 export const assistantFeature = {
   spec: assistantSpec,
   start: (host) => {
-    const { peer, onEvent, clock } = host;
+    const { peer, propose, onEvent, clock } = host;
     const assistant = async (): Promise<Assistant> => (await import('./assistant.ts')).createAssistant(host);
     const explainer = new Explainer({
       view: peer.view,
       assistant,
-      propose: (term, command) => peer.proposeAsLeader(term, command),
+      propose,
       onEvent,
       clock,
     });

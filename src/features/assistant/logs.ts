@@ -4,6 +4,7 @@
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Role } from '../../model/security/roles.ts';
 import { hasUpstreamInput } from '../../model/security/secret-output.ts';
+import { maskLogs } from '../../protocol/agent/masked-logs.ts';
 import { usesSecretsNow } from '../../server/api/resources/logs.ts';
 import { assistantLimits } from './limits.ts';
 import type { Section } from './sections.ts';
@@ -11,7 +12,7 @@ import type { Sources } from './status.ts';
 
 /** `service` may be `job/NAME`. */
 export async function logSections(
-  { view, maskedLogs }: Sources,
+  { view, agents }: Sources,
   service: string,
   role: Role,
   lines: number = assistantLimits.logLines,
@@ -36,7 +37,9 @@ export async function logSections(
     notes.push('Withheld: the logs of runs that get the output of another job, which may have its secrets.');
   const sections = await Promise.all(
     nodes.slice(0, assistantLimits.logNodesMax).map(async (node) => {
-      const logs = await maskedLogs(node, { service, lines, ...(withoutSecrets && { withoutSecrets }) });
+      const request = { service, lines, ...(withoutSecrets && { withoutSecrets }) };
+      const mayAsk = !withoutSecrets || agents.supports(node, 'level4');
+      const logs = mayAsk ? (await agents.call(node, maskLogs, request))?.logs : undefined;
       if (logs === undefined && hosts.includes(node))
         notes.push(`Withheld: the agent of ${node} does not respond, or is too old to mask secrets.`);
       return (logs ?? []).map(({ index, revision, reportedAt, text }): Section => {

@@ -7,7 +7,7 @@ import { kinds } from '../../model/kinds.ts';
 import type { Event, Job, OrionObject, Service } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import { absent } from '../../server/api/resources/reading.ts';
-import type { MaskedLogCall } from '../../server/dispatcher/masked-logs.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import { diagnosisLines, placementLines } from '../../views/explain/diagnosis-lines.ts';
 import { diagnose, diagnoseJob } from '../../views/explain/diagnosis.ts';
@@ -26,7 +26,7 @@ export interface Sources {
   readonly view: View;
   readonly states: VolumeStates;
   readonly cluster: ClusterView;
-  readonly maskedLogs: MaskedLogCall;
+  readonly agents: Agents;
   readonly nowMs: number;
 }
 

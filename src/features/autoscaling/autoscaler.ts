@@ -9,12 +9,12 @@
 // A5. A replica that fails its ready check after its startup counts with its load: it may be overloaded. No replicas are removed
 //     meanwhile, because it gets no requests, and may look idle.
 
-import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { CommandBody } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { isPastStartup } from '../../model/services/replica.ts';
 import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
 import { autoscalingLimitOf } from '../../model/volumes/writers.ts';
-import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
 import type { View } from '../../server/state/view.ts';
 import { scalingLimits } from './limits.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
@@ -22,7 +22,7 @@ import { type Load, type Need, needOf } from './replica-need.ts';
 export interface AutoscalerOptions {
   readonly view: Pick<View, 'services' | 'level' | 'nodes' | 'assignmentsOfService' | 'table'>;
   readonly loadOf: (service: string, scale: Scale) => Load;
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
   readonly nowMs: () => number;
   readonly onError: (error: unknown) => void;
 }

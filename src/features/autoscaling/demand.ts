@@ -1,4 +1,4 @@
-// Which on-demand services the proxies of all nodes use, for src/features/autoscaling/scale-to-zero.ts.
+// Which on-demand services the proxies of all nodes use, for scale-to-zero.ts.
 // Owns: the newest report of each node with a session. Reports are never written to the log.
 
 import type { Demand, ServiceDemand } from '../../protocol/agent/traffic.ts';

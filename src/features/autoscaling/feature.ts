@@ -1,21 +1,22 @@
 // Autoscaling: scales services by the load that the dispatcher measures.
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
 import { Autoscaler } from './autoscaler.ts';
+import { FleetDemand } from './demand.ts';
 import { Sleeper } from './scale-to-zero.ts';
 
 export const autoscalingFeature = {
   start: (host) => ({ controllers: scalingControllers(host) }),
 } satisfies Feature;
 
-function scalingControllers({ peer, dispatcher, clock, log }: FeatureHost): readonly [Autoscaler, Sleeper] {
-  const { usage, traffic, demand } = dispatcher;
+function scalingControllers(host: FeatureHost): readonly [Autoscaler, Sleeper] {
+  const { peer, propose, agents, usage, traffic, clock, logError } = host;
+  const demand = new FleetDemand(peer.view);
   const common = {
     view: peer.view,
-    propose: peer.proposeAsLeader.bind(peer),
+    propose,
     nowMs: () => clock.monotonicMs(),
-    onError: (error: unknown) => log({ error: messageOf(error) }, 'a service could not be scaled'),
+    onError: logError('a service could not be scaled'),
   };
   const queueLength = (queue: string): number => {
     const { ready, hidden } = peer.view.queues.counts(queue);
@@ -33,5 +34,7 @@ function scalingControllers({ peer, dispatcher, clock, log }: FeatureHost): read
   });
   const sleeper = new Sleeper({ ...common, queueLength, demand, wallMs: () => clock.wallMs() });
   demand.onUsed((service) => sleeper.onUsed(service));
+  agents.onReport('demand', (node, report) => demand.onReport(node, report.demand));
+  agents.onSession({ onEnd: (node) => demand.forget(node) });
   return [autoscaler, sleeper];
 }

@@ -7,18 +7,18 @@
 // Z3. Falling asleep takes two steps. First the number of replicas becomes 0, and proxies hold new requests. The replicas stop only after
 //     every proxy has confirmed that, with nothing in flight. A request that came in between wakes the service, and its replica stays.
 // Z4. A service stays awake while its rollout is under way or has failed: without replicas, every revision would count as complete.
-// Z5. A model that gives way to another (swap.ts) falls asleep in the same two steps, but new requests wake it only after the second.
+// Z5. A model that gives way to another (../llm/swap.ts) falls asleep in the same two steps, but new requests wake it only after the second.
 // Z6. A model whose clients have stopped waiting for a swap sleeps again after one turn, so that the other model can serve again.
 
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
-import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { CommandBody } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { awaitingSwap } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
 import { scaleDefaults } from '../../model/services/scaling.ts';
 import { isOnDemand } from '../../model/services/sleep.ts';
 import type { ServiceDemand } from '../../protocol/agent/traffic.ts';
-import type { Controller } from '../../server/control/leader-loop.ts';
+import type { Controller, Propose } from '../../server/control/leader-loop.ts';
 import { stopping } from '../../server/control/plan.ts';
 import type { View } from '../../server/state/view.ts';
 import { planSwaps, turnSecondsOf } from '../llm/swap.ts';
@@ -30,7 +30,7 @@ interface SleeperOptions {
   readonly demand: FleetDemand;
   /** Messages that wait or are being processed. */
   readonly queueLength: (queue: string) => number;
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
   /** Monotonic. */
   readonly nowMs: () => number;
   readonly wallMs: () => number;

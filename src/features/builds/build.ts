@@ -20,13 +20,14 @@ import { mayUseLayerCache } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import type { StoredImage } from '../../model/services/stored-image.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
-import type {
-  BuildOrder,
-  BuildProgress,
-  BuildReport,
-  BuildStart,
-  BuildState,
+import {
+  type BuildOrder,
+  type BuildReport,
+  type BuildStart,
+  type BuildState,
+  orderBuild,
 } from '../../protocol/agent/builds.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
@@ -34,9 +35,7 @@ import type { BuildCommand } from './schema.ts';
 
 export interface BuildHost {
   readonly view: View;
-  /** Undefined if the agent does not respond. */
-  readonly ask: (node: string, image: string, order: BuildOrder) => Promise<BuildReport | undefined>;
-  readonly send: (node: string, progress: BuildProgress) => void;
+  readonly agents: Agents;
   readonly withSecrets: WithSecrets;
   /** Resolves once a majority has all layers. Throws like `Archives.ensure`. */
   readonly ensureStored: (image: StoredImage) => Promise<void>;
@@ -92,13 +91,12 @@ export class Build {
 
   /** Cancels the build, or lets the builder discard its result. */
   async drop(): Promise<void> {
-    if (this.#builder !== undefined)
-      await this.#host.ask(this.#builder, this.#target.image, { kind: 'drop' });
+    if (this.#builder !== undefined) await this.#order(this.#builder, { kind: 'drop' });
     this.#builder = undefined;
   }
 
   async #choose(waiting: Waiting): Promise<boolean> {
-    const { view, ask, withSecrets } = this.#host;
+    const { view, withSecrets } = this.#host;
     const isPrivileged = this.#isPrivileged(waiting);
     const needsTrust = isPrivileged && restrictsNodes(view);
     const able = [...view.nodes.values()]
@@ -132,7 +130,7 @@ export class Build {
     const assigned = withSecrets(best.node, forBuilder(waiting[0]));
     this.#privilegedOn = isPrivileged ? best.node : undefined;
     const isUnderstood = agentSupports(view.nodes.get(best.node), 'level4');
-    const report = await ask(best.node, this.#target.image, {
+    const report = await this.#order(best.node, {
       kind: 'start',
       assigned,
       pushed: this.#pushedBases(isPrivileged),
@@ -157,7 +155,12 @@ export class Build {
     const output = obstacle === this.#obstacle ? '' : `[orion] the image is not built: ${obstacle}\n`;
     this.#obstacle = obstacle;
     for (const { metadata, spec } of waiting)
-      this.#host.send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output, obstacle });
+      this.#host.agents.send(spec.node, {
+        type: 'build.progress',
+        assignmentId: metadata.name,
+        output,
+        obstacle,
+      });
   }
 
   /** Names the builder in the state, so that peers let it download (B1). */
@@ -196,18 +199,19 @@ export class Build {
     });
   }
 
+  #order(node: string, order: BuildOrder): Promise<BuildReport | undefined> {
+    return this.#host.agents.call(node, orderBuild, { image: this.#target.image, order });
+  }
+
   async #poll(node: string, waiting: Waiting): Promise<BuildState | undefined> {
-    const report = await this.#host.ask(node, this.#target.image, {
-      kind: 'poll',
-      service: waiting[0].spec.service,
-    });
+    const report = await this.#order(node, { kind: 'poll', service: waiting[0].spec.service });
     if (report !== undefined && report.state.kind !== 'absent') this.#relay(waiting, report.output);
     return report?.state;
   }
 
   /** One replica of each service gets the output. Its progress defers the deadline of the rollout. */
   #relay(waiting: Waiting, output: string): void {
-    const { view, send } = this.#host;
+    const { view, agents } = this.#host;
     const reachable = waiting.filter(({ spec }) => view.nodes.get(spec.node)?.status.state === 'ready');
     const newest = reachable.toSorted(
       (a, b) => a.spec.revision - b.spec.revision || b.spec.index - a.spec.index,
@@ -215,10 +219,10 @@ export class Build {
     if (this.#obstacle !== undefined) {
       this.#obstacle = undefined;
       for (const { metadata, spec } of reachable)
-        send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output: '' });
+        agents.send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output: '' });
     }
     for (const { metadata, spec } of new Map(newest.map((one) => [one.spec.service, one])).values())
-      send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output });
+      agents.send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output });
   }
 
   async #complete(node: string, stored: StoredImage, [{ spec }]: Waiting): Promise<true> {

@@ -7,13 +7,13 @@
 // C4. Failed orders are retried with back-off (failures.ts). A change of the options resets it.
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
-import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { CommandBody } from '../../model/command.ts';
 import type { Condition } from '../../model/metadata.ts';
-import { acmeSetting } from '../../model/network/acme-options.ts';
+import { acmeSetting, orderedType } from '../../model/network/acme-options.ts';
 import { dnsSetting } from '../../model/network/dns-zones.ts';
 import type { Certificate } from '../../model/objects.ts';
 import { certificateSecret } from '../../model/security/own-secrets.ts';
-import type { Controller } from '../../server/control/leader-loop.ts';
+import type { Controller, Propose } from '../../server/control/leader-loop.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { factsOfChain } from './certificate-files.ts';
@@ -21,7 +21,6 @@ import { explained, retryInMs } from './failures.ts';
 import { certificateLimits } from './limits.ts';
 import { type Step, stepsFor } from './plan.ts';
 import { RenewalChecks, type RenewalChecksOptions } from './renewal-checks.ts';
-import { orderedType } from './schema.ts';
 import { Signer, type SignerOptions } from './signer.ts';
 
 type Status = Omit<Certificate['status'], 'conditions'>;
@@ -30,7 +29,7 @@ type ReportedCondition = Omit<Condition, 'lastTransitionTime'>;
 export interface CertificateControllerOptions extends SignerOptions, RenewalChecksOptions {
   readonly view: Pick<View, 'settings' | 'table' | 'level'>;
   readonly texts: Pick<KeptTexts, 'isReady' | 'open' | 'seal'>;
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
 }
 
 interface Run {

@@ -25,12 +25,12 @@ export const certificateFeature = {
 } satisfies Feature;
 
 function certificateController(host: FeatureHost, texts: KeptTexts): CertificateController {
-  const { peer, config, clock, random, log } = host;
+  const { peer, propose, config, clock, random, log } = host;
   return new CertificateController({
     view: peer.view,
     texts,
     name: config.name,
-    propose: (term, body) => peer.proposeAsLeader(term, body),
+    propose,
     wallMs: () => clock.wallMs(),
     placeOrder: orderElsewhere,
     renewalInfoReader: (options) => renewalInfoReader(options, host.lookup),

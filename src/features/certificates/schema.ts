@@ -37,9 +37,6 @@ const certificateStatusShape = {
     .describe('When the last route with `tls: auto` for its host was removed. Absent while one exists.'),
 };
 
-/** The condition of a managed certificate that reports whether the last order succeeded. */
-export const orderedType = 'Ordered';
-
 const pemSchema = z.string().max(limits.certificateTextMax, {
   message: `at most ${limits.certificateTextMax} characters`,
 });

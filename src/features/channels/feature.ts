@@ -2,7 +2,6 @@
 
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature, PeerHost } from '../../server/feature.ts';
 import { deliveryController } from './controller.ts';
 import type { DeliveryOptions } from './delivery.ts';
@@ -31,7 +30,7 @@ function deliveryOptions({
   onStop,
   clock,
   random,
-  log,
+  logError,
 }: PeerHost): DeliveryOptions {
   const stopping = new AbortController();
   const { signal } = stopping;
@@ -44,7 +43,7 @@ function deliveryOptions({
     clock,
     random,
     send: async ({ spec }, messages) => (await import('./sender.ts')).send(sender, spec, messages),
-    onError: (error) => log({ error: messageOf(error) }, 'failed to deliver an alert'),
+    onError: logError('failed to deliver an alert'),
   };
 }
 

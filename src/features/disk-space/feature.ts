@@ -1,17 +1,16 @@
 // Disk space: keeps new work away from nodes whose disks are full.
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature } from '../../server/feature.ts';
 import { DiskController } from './controller.ts';
 
 export const diskSpaceFeature = {
-  start: ({ peer, dispatcher, log }) => ({
+  start: ({ peer, propose, usage, logError }) => ({
     controllers: [
       new DiskController({
         view: peer.view,
-        diskOf: (node) => dispatcher.usage.diskOf(node),
-        propose: (term, command) => peer.proposeAsLeader(term, command),
-        onError: (error) => log({ error: messageOf(error) }, 'cannot record the disk space of a node'),
+        diskOf: (node) => usage.diskOf(node),
+        propose,
+        onError: logError('cannot record the disk space of a node'),
       }),
     ],
   }),

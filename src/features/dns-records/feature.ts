@@ -2,7 +2,7 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { zoneUse } from '../../model/security/secret-uses.ts';
-import type { Feature, FeatureHost } from '../../server/feature.ts';
+import { type Feature, type FeatureHost, sharedPart } from '../../server/feature.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import { reservationsIn } from '../../server/state/secret-users.ts';
 import { DnsRecordController } from './controller.ts';
@@ -12,21 +12,11 @@ export const dnsRecordFeature = {
   start: (host) => ({ controllers: [dnsRecordController(host, dnsZonesOf(host))] }),
 } satisfies Feature;
 
-const zonesByHost = new WeakMap<FeatureHost, DnsZones>();
-
 /** Certificates share the zones of a peer, and so the rate limits of their providers. */
-export function dnsZonesOf(host: FeatureHost): DnsZones {
-  const zones =
-    zonesByHost.get(host) ??
-    new DnsZones({
-      view: host.peer.view,
-      secret: (name) => tokenOf(host, name),
-      lookup: host.lookup,
-      clock: host.clock,
-    });
-  zonesByHost.set(host, zones);
-  return zones;
-}
+export const dnsZonesOf = sharedPart((host) => {
+  const { peer, lookup, clock } = host;
+  return new DnsZones({ view: peer.view, secret: (name) => tokenOf(host, name), lookup, clock });
+});
 
 /** Throws FORBIDDEN for a reserved secret, whoever wrote the zone: the secret may have been reserved since, and developers choose the URL. */
 function tokenOf({ peer, openSecret }: FeatureHost, name: string): string | undefined {

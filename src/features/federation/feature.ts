@@ -1,6 +1,5 @@
 // Federation: a hub manages member clusters through links that they dial (docs/internals/architecture/federation.md).
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature } from '../../server/feature.ts';
 import { OnDemand } from './on-demand.ts';
 import { federationRoutes } from './routes.ts';
@@ -9,8 +8,8 @@ import { federationSpec } from './spec.ts';
 export const federationFeature = {
   spec: federationSpec,
   start: (host) => {
-    const { peer, security, clock, log } = host;
-    const onError = (error: unknown): void => log({ error: messageOf(error) }, 'failed to start federation');
+    const { peer, security, clock, logError } = host;
+    const onError = logError('failed to start federation');
     const members = new OnDemand({
       isNeeded: () => peer.view.table('cluster').size > 0,
       load: async () => new (await import('./member-links.ts')).MemberLinks(host),

@@ -16,9 +16,9 @@ import {
   reportGitStatus,
   type ReportResult,
 } from '../../protocol/agent/git.ts';
-import { type AgentCalls, noResponse } from '../../server/dispatcher/agent-calls.ts';
+import { noResponse } from '../../server/dispatcher/agent-calls.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { Deliver } from '../../server/dispatcher/secrets.ts';
-import type { Session } from '../../server/dispatcher/session.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import { reservationsIn } from '../../server/state/secret-users.ts';
 import type { View } from '../../server/state/view.ts';
@@ -42,8 +42,8 @@ type Remote = GitRemote &
 
 interface GitCallsOptions {
   readonly view: View;
-  readonly sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
-  readonly deliver: Deliver | undefined;
+  readonly agents: Agents;
+  readonly deliver: Deliver;
 }
 
 const untrusted: GitFailure = { kind: 'failed', message: 'the node is not trusted' };
@@ -57,12 +57,14 @@ export class GitCalls {
 
   /** Whether the node is connected, and has git. */
   canUse(node: string): boolean {
-    const { view, sessionOf } = this.#options;
-    return sessionOf(node)?.capabilities.has('level3') === true && view.nodes.get(node)?.status.git !== false;
+    const { view, agents } = this.#options;
+    return agents.supports(node, 'level3') && view.nodes.get(node)?.status.git !== false;
   }
 
   list(node: string, remote: Remote, signal: AbortSignal): Promise<ListResult> {
-    return this.#call(node, remote, (calls, access) => calls.ask(listGitBranches, access, { signal }));
+    return this.#call(node, remote, (agents, access) =>
+      agents.call(node, listGitBranches, access, { signal }),
+    );
   }
 
   prepare(
@@ -71,8 +73,8 @@ export class GitCalls {
     preparation: Preparation,
     signal: AbortSignal,
   ): Promise<PrepareResult> {
-    return this.#call(node, remote, (calls, access) =>
-      calls.ask(prepareGitCommit, { ...access, preparation }, { signal }),
+    return this.#call(node, remote, (agents, access) =>
+      agents.call(node, prepareGitCommit, { ...access, preparation }, { signal }),
     );
   }
 
@@ -83,8 +85,8 @@ export class GitCalls {
     signal: AbortSignal,
   ): Promise<ReportResult> {
     if (remote.credentials === undefined || remote.forge === 'none') return { kind: 'skipped' };
-    return this.#call(node, remote, (calls, access) =>
-      calls.ask(reportGitStatus, { ...access, status }, { signal }),
+    return this.#call(node, remote, (agents, access) =>
+      agents.call(node, reportGitStatus, { ...access, status }, { signal }),
     );
   }
 
@@ -92,30 +94,27 @@ export class GitCalls {
     node: string,
     { url, credentials, knownHosts, ca, forge, forgeUrl, unstored, role, byDeveloper }: Remote,
     ask: (
-      calls: AgentCalls,
+      agents: Agents,
       access: Pick<GitCall, 'remote' | 'secret'>,
     ) => Promise<{ readonly result: Result } | undefined>,
   ): Promise<Result | GitFailure> {
-    const { view, sessionOf, deliver } = this.#options;
+    const { view, agents, deliver } = this.#options;
     const isBarred = (): boolean => needsTrust({ credentials, role }) && !mayEntrust(view, node);
     if (isBarred()) return untrusted;
-    const session = sessionOf(node);
-    if (session?.capabilities.has('level3') !== true) return { kind: 'failed', message: noResponse };
+    if (!agents.supports(node, 'level3')) return { kind: 'failed', message: noResponse };
     const use = repositoryUse({ credentials });
     const user = byDeveloper && use && reservationsIn(rowsOf(view))(use.secret);
     if (user !== undefined) {
       const message = `the secret "${credentials}" belongs to ${user}, and a developer chose this URL: use another secret, or follow the repository again as admin`;
       return { kind: 'failed', message };
     }
-    const secret = use && deliver?.(node, use, unstored);
+    const secret = use && deliver(node, use, unstored);
     if (credentials !== undefined && secret === undefined) {
       const message = `the secret "${credentials}" is not available: set it with \`orion secret set ${credentials}\``;
       return { kind: 'failed', message };
     }
-    const response = await ask(session.calls, {
-      remote: { url, credentials, knownHosts, ca, forge, forgeUrl },
-      secret,
-    });
+    const remote = { url, credentials, knownHosts, ca, forge, forgeUrl };
+    const response = await ask(agents, { remote, secret });
     if (isBarred()) return untrusted; // An admin may have decided that meanwhile.
     return response?.result ?? { kind: 'failed', message: noResponse };
   }

@@ -1,11 +1,12 @@
 // On the leader: gives each repository loops of its own, so that a slow server delays no other repository.
 
-import type { Controller } from '../../server/control/leader-loop.ts';
+import { isProxyStarting } from '../../model/services/rollout.ts';
+import { type Controller, LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import { Poller } from './poller.ts';
-import { RolloutWatcher } from './rollout-watcher.ts';
-import type { Poll, Repository } from './schema.ts';
+import type { Deployment, Poll, Repository } from './schema.ts';
 import { type GitHost, Scope } from './scope.ts';
+import { resultOf } from './state/deployments.ts';
 import { StatusReporter } from './status-reporter.ts';
 
 interface Followed {
@@ -76,5 +77,31 @@ export class GitController implements Controller {
   #drop(name: string): void {
     this.#followed.get(name)?.scope.end();
     this.#followed.delete(name);
+  }
+}
+
+/** Ends the deployments of a repository when their rollouts have ended. */
+class RolloutWatcher extends LeaderLoop {
+  readonly #scope: Scope;
+
+  constructor(scope: Scope) {
+    super((error) => scope.onError(error));
+    this.#scope = scope;
+  }
+
+  protected override next(): (() => Promise<unknown>) | undefined {
+    const scope = this.#scope;
+    if (!scope.repository.status.deployments.some((one) => this.#hasEnded(one))) return undefined;
+    return () => scope.propose({ kind: 'deployment.finish', ...scope.planned });
+  }
+
+  /** A success waits for the proxies, so that a deployed service can be reached. */
+  #hasEnded({ rollouts }: Deployment): boolean {
+    if (rollouts === undefined) return false;
+    const { view } = this.#scope.host.peer;
+    const result = resultOf(rollouts, view, (name) => view.services.get(name));
+    if (result?.state !== 'deployed') return result !== undefined;
+    const hasPorts = Object.keys(rollouts).some((name) => view.services.get(name)?.spec.ports.length !== 0);
+    return !hasPorts || ![...view.nodes.values()].some(isProxyStarting);
   }
 }

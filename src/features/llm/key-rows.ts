@@ -1,14 +1,18 @@
-// The rows with which proxies verify and limit the clients of models (network.ts). They contain no secrets.
+// The rows with which proxies verify and limit the clients of models. They contain no secrets.
 
 import type { NetworkRowOf } from '../../model/network/network-rows.ts';
 import { tokensIn, usageOn } from '../../model/services/usage-counts.ts';
+import type { GatewayRow } from '../../server/dispatcher/network.ts';
 import type { View } from '../../server/state/view.ts';
 
+/** `publicKeys` verify access tokens, and are PEM. */
+export const gatewayRows =
+  (view: Pick<View, 'table'>, publicKeys: () => string[]): GatewayRow =>
+  (kind) =>
+    kind === 'keys' ? keysRow(view, publicKeys) : usageRow(view);
+
 /** Leaves out read-only tokens, because a request wakes a model and may cost money. */
-export function keysRow(
-  view: Pick<View, 'table'>,
-  publicKeys: () => string[],
-): NetworkRowOf['keys'] | undefined {
+function keysRow(view: Pick<View, 'table'>, publicKeys: () => string[]): NetworkRowOf['keys'] | undefined {
   const tokens = [...view.table('token').values()].filter(({ spec }) => spec.role !== 'readonly');
   const isUsed = [...view.table('route').values()].some(({ spec }) => spec.models !== undefined);
   if (!isUsed || tokens.length === 0) return undefined;
@@ -23,7 +27,7 @@ export function keysRow(
   };
 }
 
-export function usageRow(view: Pick<View, 'table'>): NetworkRowOf['usage'] | undefined {
+function usageRow(view: Pick<View, 'table'>): NetworkRowOf['usage'] | undefined {
   const all = [...view.table('modelUsage').values()];
   if (all.length === 0) return undefined;
   const day = all.reduce((latest, { status }) => (status.day > latest ? status.day : latest), '');

@@ -1,4 +1,7 @@
-// Limits of the recorded usage of models.
+// Limits of the swaps of models, and of their recorded usage.
+
+/** Turns of busy models that fit into the `scale.wakeSeconds` of a waiting one. */
+export const turnsPerWake = 10;
 
 export const modelUsageLimits = {
   /** Pairs of a key and a model. Beyond it, the least recently used pair is deleted. */

@@ -11,13 +11,13 @@ import { agentSupports } from '../../model/capabilities.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import type { NamedFile } from '../../model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../model/services/named-files.ts';
-import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { FilePlan, FileReport, FileSource, WantedFile } from '../../protocol/agent/named-files.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 
 interface FleetFilesOptions {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'controlTerm' | 'proposeAsLeader'>;
-  readonly sendTo: (node: string, message: AgentDown) => void;
+  readonly agents: Pick<Agents, 'send'>;
   readonly freeBytesOf: (node: string) => number;
   readonly log: Log;
 }
@@ -43,7 +43,7 @@ export class FleetFiles {
   }
 
   onReport(node: string, report: FileReport): void {
-    const { controlPlane, sendTo } = this.#options;
+    const { controlPlane, agents } = this.#options;
     const { requestId, held, partial, wanted } = report;
     const before = this.#nodes.get(node);
     const active = wanted.filter(
@@ -57,7 +57,13 @@ export class FleetFiles {
     if (controlPlane.controlTerm() === undefined || held.length + partial.length + wanted.length === 0)
       return;
     const sources = Object.fromEntries(wanted.map((file) => [file.sha256, this.#chooseSource(own, file)]));
-    sendTo(node, { type: 'files.plan', requestId, sources, ...this.#removable(own), ...this.#readers(own) });
+    agents.send(node, {
+      type: 'files.plan',
+      requestId,
+      sources,
+      ...this.#removable(own),
+      ...this.#readers(own),
+    });
     for (const sha256 of held) if (own.uploads.delete(sha256)) this.#orderCopies(sha256);
   }
 
@@ -82,11 +88,11 @@ export class FleetFiles {
     const lacking = Math.max(0, namedFileLimits.uploadCopies - this.#holders(sha256).length);
     for (const { node, copies } of this.#receivers(sha256).slice(0, lacking)) {
       if (copies.size < namedFileLimits.perNodeMax) copies.add(sha256);
-      this.#options.sendTo(node, { type: 'files.copy', sha256 });
+      this.#options.agents.send(node, { type: 'files.copy', sha256 });
     }
   }
 
-  /** F3. */
+  /** Lists the nodes that may copy each file (F3). */
   #readers({ held, partial, wanted }: NodeFiles): Pick<FilePlan, 'readers'> {
     const { view } = this.#options.controlPlane;
     if (!restrictsNodes(view)) return {};
@@ -113,7 +119,7 @@ export class FleetFiles {
     return [...this.#nodes.values()].filter(({ held }) => held.includes(sha256));
   }
 
-  /** F1. */
+  /** Prefers another node to the origin (F1). */
   #chooseSource(own: NodeFiles, { sha256, origin, skipped }: WantedFile): FileSource {
     const { nodes } = this.#options.controlPlane.view;
     if (own.downloads.has(sha256)) return { kind: 'origin' };

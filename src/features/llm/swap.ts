@@ -1,5 +1,5 @@
 // Chooses the models that give way to those that are first in the queue (src/server/control/services/model-queue.ts). Pure.
-// Does not own: draining and stopping them (scale-to-zero.ts).
+// Does not own: draining and stopping them (../autoscaling/scale-to-zero.ts).
 //
 // S1. Idle models give way first, beginning with the one that was used longest ago.
 // S2. A busy model gives way once it has served for a turn while the other waited. So neither starves, and they do not swap for
@@ -15,7 +15,7 @@ import { fewest } from '../../server/control/scheduler/fewest.ts';
 import { fitsWithout, modelQueue, type QueuedModel } from '../../server/control/services/model-queue.ts';
 import type { View } from '../../server/state/view.ts';
 import type { FleetDemand } from '../autoscaling/demand.ts';
-import { scalingLimits } from '../autoscaling/limits.ts';
+import { turnsPerWake } from './limits.ts';
 
 interface Facts {
   readonly view: View;
@@ -35,7 +35,7 @@ interface Victim {
 const byCost = (a: Victim, b: Victim): number => a.cost - b.cost || a.lastUsedMs - b.lastUsedMs;
 
 /** How long a waiting model leaves a busy one alone. */
-export const turnSecondsOf = ({ spec }: Service): number => wakeSecondsOf(spec) / scalingLimits.turnsPerWake;
+export const turnSecondsOf = ({ spec }: Service): number => wakeSecondsOf(spec) / turnsPerWake;
 
 /** By service that must sleep: the service that gets its capacity. */
 export const planSwaps = (facts: Facts): ReadonlyMap<string, string> =>

@@ -7,40 +7,37 @@ import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { proxyMetrics } from '../../server/proxy-metrics.ts';
 import type { View } from '../../server/state/view.ts';
 import { modelMetrics } from '../llm/metrics.ts';
+import { otelFeedOf } from '../otel/feed.ts';
 import { exportMetrics } from '../otel/metrics.ts';
 import { backupMetrics } from '../volume-backups/metrics.ts';
+import { volumeFeedOf } from '../volumes/feed.ts';
 import { volumeMetrics } from '../volumes/metrics.ts';
 import { epochSeconds, familiesOver, type MetricFamily, readFamily } from './family.ts';
 import { nodeMetrics } from './node-metrics.ts';
 import { jobMetrics, replicaMetrics, serviceMetrics } from './workload-metrics.ts';
 
-export interface ClusterSources {
-  readonly peer: Pick<ControlPlane, 'view' | 'cluster'>;
-  readonly dispatcher: Pick<FeatureHost['dispatcher'], 'otel' | 'usage' | 'traffic' | 'volumes'>;
-}
-
 /** Only the leader has the reports of agents. A family may have no samples. Request counters start at zero with each control term. */
-export function clusterMetrics({ peer, dispatcher }: ClusterSources): readonly MetricFamily[] {
-  const { view } = peer;
-  const { nodes, replicas } = dispatcher.usage.now();
+export function clusterMetrics(host: FeatureHost, view: View = host.peer.view): readonly MetricFamily[] {
+  const { peer, usage, traffic } = host;
+  const { nodes, replicas } = usage.now();
   return [
     ...quorumMetrics(peer),
-    ...nodeMetrics(view, nodes, dispatcher.usage),
+    ...nodeMetrics(view, nodes, usage),
     ...serviceMetrics(view),
     ...replicaMetrics(view, replicas),
-    ...proxyMetrics(dispatcher.traffic).map(readFamily),
+    ...proxyMetrics(traffic).map(readFamily),
     ...jobMetrics(view),
     ...modelMetrics(view),
-    ...volumeMetrics({ view, states: dispatcher.volumes.states }, () => true).map(readFamily),
+    ...volumeMetrics({ view, states: volumeFeedOf(host).states }, () => true).map(readFamily),
     ...backupMetrics(view).map(readFamily),
     ...stateBackupMetrics(view),
     ...certificateMetrics(view),
-    ...exportMetrics(dispatcher.otel.reports),
+    ...exportMetrics(otelFeedOf(host).reports),
     ...alertMetrics(view),
   ];
 }
 
-function quorumMetrics(peer: ClusterSources['peer']): readonly MetricFamily[] {
+function quorumMetrics(peer: ControlPlane): readonly MetricFamily[] {
   const ofQuorum = familiesOver([peer.cluster().quorum], () => ({}));
   return [
     ofQuorum('cluster_voters', 'Peers that vote.', ({ voters }) => voters),

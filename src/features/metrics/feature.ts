@@ -7,14 +7,13 @@ import { metricsRoutes, metricsSpec } from './routes.ts';
 
 export const metricsFeature = {
   spec: metricsSpec,
-  start: ({ peer, dispatcher, clock }) => ({
+  start: (host) => ({
     routes: metricsRoutes(
       {
-        clusterMetrics: (view) =>
-          exposition(clusterMetrics({ peer: { view, cluster: () => peer.cluster() }, dispatcher })),
-        openPort: (...target) => dispatcher.tunnels.openPort(...target),
+        clusterMetrics: (view) => exposition(clusterMetrics(host, view)),
+        openPort: (...target) => host.tunnels.openPort(...target),
       },
-      clock,
+      host.clock,
     ),
   }),
 } satisfies Feature;

@@ -1,10 +1,10 @@
 // OpenTelemetry: the leader exports metrics and the traces of deployments, and configures the export of agents (agent/otel/).
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Setting } from '../../model/objects.ts';
 import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
+import { type OtelFeed, otelFeedOf } from './feed.ts';
 import type { LeaderExport } from './leader-export.ts';
 
 export const otelFeature = {
@@ -14,13 +14,15 @@ export const otelFeature = {
 /** Loads and runs the export while the setting exists. */
 class OtelController extends LeaderLoop {
   readonly #host: FeatureHost;
+  readonly #feed: OtelFeed;
   #ignored: Setting | undefined;
   #running: LeaderExport | undefined;
   #loaded: { readonly LeaderExport: typeof LeaderExport } | undefined;
 
   constructor(host: FeatureHost) {
-    super((error) => host.log({ error: messageOf(error) }, 'the OpenTelemetry export failed'));
+    super(host.logError('the OpenTelemetry export failed'));
     this.#host = host;
+    this.#feed = otelFeedOf(host);
   }
 
   override stop(): void {
@@ -29,11 +31,11 @@ class OtelController extends LeaderLoop {
   }
 
   protected override next(term: number): (() => Promise<void>) | undefined {
-    const { peer, dispatcher } = this.#host;
+    const { peer } = this.#host;
     const setting = peer.view.level < 3 ? undefined : peer.view.settings.get(otelSetting);
     const options = otelOptionsOf(setting);
     if (setting === undefined || options === undefined) {
-      if (this.#running !== undefined) dispatcher.otel.publish(undefined);
+      if (this.#running !== undefined) this.#feed.publish(undefined);
       this.#close();
       if (setting !== undefined && setting !== this.#ignored) this.#ignore(setting);
       return undefined;

@@ -1,59 +1,58 @@
 // Sends agents the configuration of the OpenTelemetry export, and collects the statistics of all exporters.
 
+import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import { otelUse } from '../../model/security/secret-uses.ts';
 import type { ExportStats, OtelConfig } from '../../protocol/agent/otel.ts';
-import type { Deliver } from '../../server/dispatcher/secrets.ts';
-import type { Session } from '../../server/dispatcher/session.ts';
-import type { View } from '../../server/state/view.ts';
+import { type FeatureHost, sharedPart } from '../../server/feature.ts';
 
 export interface ExportReport extends ExportStats {
   /** `node/NAME` or `peer/ID`. */
   readonly exporter: string;
 }
 
-interface OtelFeedOptions {
-  readonly view: View;
-  readonly sessionOf: (node: string) => Pick<Session, 'capabilities' | 'send' | 'exportStats'> | undefined;
-  readonly deliver: Deliver | undefined;
-}
+export const otelFeedOf = sharedPart((host) => new OtelFeed(host));
 
 export class OtelFeed {
   /** Set by the leader's own export while it runs. */
   ownReports: (() => readonly ExportReport[]) | undefined;
-  readonly #options: OtelFeedOptions;
-  /** By session: the inputs of the configuration that it has. */
-  readonly #sent = new WeakMap<object, string>();
+  readonly #host: FeatureHost;
+  /** By node: the inputs of the configuration that its session has. */
+  readonly #sent = new Map<string, string>();
+  readonly #stats = new Map<string, readonly ExportStats[]>();
 
-  constructor(options: OtelFeedOptions) {
-    this.#options = options;
+  constructor(host: FeatureHost) {
+    const { peer, agents } = host;
+    this.#host = host;
+    agents.onReport('otel.stats', (node, { stats }) => {
+      this.#stats.set(node, stats);
+      if (otelOptionsOf(peer.view.settings.get(otelSetting)) === undefined)
+        agents.send(node, { type: 'otel.config' });
+    });
+    agents.onSession({ onEnd: (node) => [this.#sent, this.#stats].forEach((map) => map.delete(node)) });
   }
 
   get reports(): readonly ExportReport[] {
-    const { view, sessionOf } = this.#options;
     if (this.ownReports === undefined) return [];
     const reports = [...this.ownReports()];
-    for (const {
-      metadata: { name },
-    } of view.nodes.values())
-      for (const stats of sessionOf(name)?.exportStats ?? [])
-        reports.push({ ...stats, exporter: `node/${name}` });
+    for (const { metadata } of this.#host.peer.view.nodes.values())
+      for (const stats of this.#stats.get(metadata.name) ?? [])
+        reports.push({ ...stats, exporter: `node/${metadata.name}` });
     return reports;
   }
 
   /** Updates the agents that lack `config`. An agent that misses the end of the export learns of it with its next report. */
   publish(config: OtelConfig | undefined): void {
-    const { view, sessionOf, deliver } = this.#options;
+    const { peer, agents, deliver } = this.#host;
+    const { view } = peer;
     const name = config?.secret?.name;
     const shared = JSON.stringify([config, name && view.table('secret').get(name)?.metadata.resourceVersion]);
-    for (const {
-      metadata: { name: node },
-    } of view.nodes.values()) {
-      const session = sessionOf(node);
+    for (const { metadata } of view.nodes.values()) {
+      const node = metadata.name;
       const inputs = shared + (view.security.credential('agent', node)?.box ?? '');
-      if (session?.capabilities.has('level3') !== true || this.#sent.get(session) === inputs) continue;
-      this.#sent.set(session, inputs);
-      const secret = name === undefined ? undefined : { name, sealed: deliver?.(node, otelUse(name)) };
-      session.send({ type: 'otel.config', config: config && { ...config, secret } });
+      if (!agents.supports(node, 'level3') || this.#sent.get(node) === inputs) continue;
+      this.#sent.set(node, inputs);
+      const secret = name === undefined ? undefined : { name, sealed: deliver(node, otelUse(name)) };
+      agents.send(node, { type: 'otel.config', config: config && { ...config, secret } });
     }
   }
 }

@@ -3,7 +3,11 @@
 // A trace is sent when its deployment ends. An event then records the delivery, and a new leader sends the recent traces that have
 // none. If that event is lost, the receiver gets identical spans twice.
 
+import { addressOfUrl, isLoopback } from '../../lib/address.ts';
 import { eventLimits } from '../../lib/limits.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
+import { routeFor } from '../../model/network/route-choice.ts';
+import { addressOfService, hostOfService, routedAddressOf } from '../../model/network/service-address.ts';
 import type { Event, Setting } from '../../model/objects.ts';
 import { deploymentTraceId, type OtelOptions } from '../../model/otel-options.ts';
 import { otelUse } from '../../model/security/secret-uses.ts';
@@ -12,13 +16,14 @@ import { Exporter, type ExporterOptions } from '../../platform/otlp/exporter.ts'
 import { post } from '../../platform/otlp/receiver.ts';
 import type { OtelConfig } from '../../protocol/agent/otel.ts';
 import type { FeatureHost } from '../../server/feature.ts';
+import type { View } from '../../server/state/view.ts';
 import { clusterMetrics } from '../metrics/cluster-metrics.ts';
 import { spansOf } from './deployment-spans.ts';
 import { type Deployment, Deployments } from './deployments.ts';
 import { ExportEvents } from './export-events.ts';
+import { otelFeedOf } from './feed.ts';
 import { otelLimits } from './limits.ts';
 import { MetricEncoder } from './metric-encoder.ts';
-import { ownReceivers } from './own-receivers.ts';
 
 interface ParsedSetting {
   readonly setting: Setting;
@@ -38,7 +43,7 @@ export class LeaderExport {
   #metricsDueMs = 0;
 
   constructor(host: FeatureHost, current: ParsedSetting) {
-    const { peer, dispatcher, clock, random, id } = host;
+    const { peer, clock, random, id } = host;
     this.#host = host;
     this.#current = current;
     const { clusterId } = peer.view;
@@ -51,25 +56,26 @@ export class LeaderExport {
     this.#traces = new Exporter('traces', { post: this.#post, clock, random });
     this.#deployments = new Deployments(peer.view, (deployment) => this.#exportTrace(deployment));
     const exporter = `peer/${id}`;
-    dispatcher.otel.ownReports = () => [
+    otelFeedOf(host).ownReports = () => [
       { ...this.#metrics.stats, exporter },
       { ...this.#traces.stats, exporter },
     ];
   }
 
   tick(current: ParsedSetting): void {
-    const { dispatcher, clock, onEvent } = this.#host;
+    const { clock, onEvent } = this.#host;
+    const feed = otelFeedOf(this.#host);
     this.#current = current;
-    dispatcher.otel.publish(this.#agentConfig());
+    feed.publish(this.#agentConfig());
     this.#deployments.advance();
     if (current.options.metrics && clock.monotonicMs() >= this.#metricsDueMs) this.#exportMetrics();
     const { name, uid } = current.setting.metadata;
-    for (const event of this.#events.changesIn(dispatcher.otel.reports, clock.monotonicMs()))
+    for (const event of this.#events.changesIn(feed.reports, clock.monotonicMs()))
       onEvent({ ...event, regarding: { kind: 'Setting', name, uid }, source: 'peer' });
   }
 
   close(): void {
-    this.#host.dispatcher.otel.ownReports = undefined;
+    otelFeedOf(this.#host).ownReports = undefined;
     this.#metrics.close();
     this.#traces.close();
   }
@@ -128,3 +134,27 @@ const receiptOf = ({ service, uid, revision }: Deployment): Event['spec'] => ({
   message: `exported the rollout of revision ${revision} as trace ${deploymentTraceId(uid, revision)}`,
   source: 'peer',
 });
+
+/** Finds the services that an endpoint leads to. Their logs and requests are not exported, because each export would cause the next. */
+export function ownReceivers(view: View, endpoint: string): readonly string[] {
+  const { host, port } = addressOfUrl(endpoint);
+  const isNode =
+    isLoopback(host) ||
+    [...view.table('address').values()].some(({ spec }) => spec.address === host) ||
+    [...view.nodes.values()].some(
+      ({ metadata, status }) => status.address === host || metadata.name === host.split('.')[0],
+    );
+  const routes = [...view.table('route').values()].filter(({ spec }) => spec.host !== undefined);
+  // A receiver outside the cluster may share the host name of a route, but not its ports.
+  const route = [80, 443].includes(port)
+    ? routeFor(host, new URL(`${endpoint}/v1/logs`).pathname, routes)
+    : undefined;
+  return [...view.services.values()]
+    .filter(
+      ({ metadata: { name }, spec }) =>
+        route?.spec.service === name ||
+        [hostOfService(name), addressOfService(name), routedAddressOf(name)].includes(host) ||
+        (isNode && servicePorts(spec).some((one) => one.publish === port || one.port === port)),
+    )
+    .map(({ metadata }) => metadata.name);
+}

@@ -1,8 +1,6 @@
 // Bounds of the OpenTelemetry export on the leader. Those of the exporter are in src/platform/otlp/limits.ts.
 
 export const otelLimits = {
-  endpointCharsMax: 2_000,
-  excludedMax: 256,
   metricsEveryMs: 15_000,
   /** Data points in one queued item. Larger metrics are split. */
   itemPointsMax: 200,

@@ -8,7 +8,7 @@ import { pluginRoutes, pluginSpec } from './routes.ts';
 
 export const pluginFeature = {
   spec: pluginSpec,
-  startEarly: ({ peer, id, config, configFile, openSecret, serve, onStop, clock, log }) => {
+  startEarly: ({ peer, propose, id, config, configFile, openSecret, serve, onStop, clock, log }) => {
     const plugins = new Plugins({
       configs: config.plugins,
       cluster: config.name,
@@ -17,7 +17,7 @@ export const pluginFeature = {
       view: peer.view,
       lookUp: (kind, name) =>
         kind === 'secret' ? openSecret(pluginUse(name)) : peer.view.settings.get(name)?.spec.data,
-      propose: (term, body) => peer.proposeAsLeader(term, body),
+      propose,
       serve,
       clock,
       log,

@@ -5,8 +5,6 @@ export const pluginLimits = {
   pluginsMax: 16,
   /** Events that are sent and not acknowledged. */
   unacknowledgedMax: 64,
-  /** Unanswered questions of the scheduler. */
-  questionsMax: 8,
   lineCharsMax: 1_000_000,
   /** Read from each of its two outputs. */
   charsPerSecond: 1_000_000,
@@ -28,7 +26,6 @@ export const pluginLimits = {
   reportMs: 1_000,
   /** Default time for an answer to the scheduler. */
   scoreSeconds: 2,
-  scoresKeptMs: 5_000,
   /** The longest wait for the response of a webhook. */
   notifyMs: 15_000,
 } as const;

@@ -2,7 +2,7 @@
 //
 // R1. A process that ends, breaks the protocol or makes no progress for `pluginLimits.stallMs` is restarted with back-off.
 // R2. The plugin counts as failing until a new process has answered a message, or has run for a while with nothing to answer.
-// R3. Input that waits is bounded: the events of the feed, `pluginLimits.questionsMax` questions, and one response.
+// R3. Input that waits is bounded: the events of the feed, `controlLimits.scoreQuestionsMax` questions, and one response.
 
 import { isDeepStrictEqual } from 'node:util';
 import { unreachable } from '../../lib/assert.ts';
@@ -19,6 +19,7 @@ import type {
   PluginResponse,
   ScoreQuestion,
 } from '../../protocol/plugin-messages.ts';
+import { controlLimits } from '../../server/control/limits.ts';
 import type { EventFeed } from './event-feed.ts';
 import { pluginLimits } from './limits.ts';
 import { PluginProcess } from './process.ts';
@@ -103,7 +104,7 @@ export class PluginRunner {
     const nowMs = clock.monotonicMs();
     const [oldest] = session.questions.values();
     const isBehind = oldest !== undefined && oldest.dueMs <= nowMs;
-    if (isBehind || session.questions.size >= pluginLimits.questionsMax) throw tooSlow(); // R3
+    if (isBehind || session.questions.size >= controlLimits.scoreQuestionsMax) throw tooSlow(); // R3
     const id = String((this.#questionCount += 1));
     const dueMs = nowMs + (config.scoreSeconds ?? pluginLimits.scoreSeconds) * 1_000;
     void session.process.send({ type: 'score', id, ...question });

@@ -1,6 +1,5 @@
 // Queues: durable messages for services and jobs.
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
 import type { Metric, Reading } from '../../server/telemetry/registry.ts';
 import { QueueConsumers } from './job-consumers.ts';
@@ -17,13 +16,14 @@ export const queueFeature = {
   }),
 } satisfies Feature;
 
-function queueControllers({ peer, clock, log }: FeatureHost): readonly [QueueTimers, QueueConsumers] {
+function queueControllers(host: FeatureHost): readonly [QueueTimers, QueueConsumers] {
+  const { peer, propose, clock, logError } = host;
   const options = {
     view: peer.view,
-    propose: peer.proposeAsLeader.bind(peer),
+    propose,
     soon: (callback: () => void) => clock.soon(callback),
     nowMs: () => clock.monotonicMs(),
-    onError: (error: unknown) => log({ error: messageOf(error) }, 'a queue controller failed'),
+    onError: logError('a queue controller failed'),
   };
   return [new QueueTimers(options), new QueueConsumers(options)];
 }

@@ -1,6 +1,7 @@
 // Bounds of queues, each named with its unit.
 
 import { KiB, MiB } from '../../lib/limits.ts';
+import { messageLimits } from '../../model/jobs/queue-records.ts';
 
 /** Queues of messages. Apply enforces the first three bounds, so a change of them needs a new level. */
 export const queueLimits = {
@@ -9,8 +10,7 @@ export const queueLimits = {
   /** Of all queues together: every peer keeps them in memory. */
   totalMax: { messages: 100_000, bytes: 64 * MiB },
   queuesMax: 1_000,
-  /** Deleted messages that the state remembers, so that a repeated push does not add them again. */
-  tombstonesMax: 20_000,
+  ...messageLimits,
   /** The data of one message, as JSON. */
   messageBytesMax: 64 * KiB,
   priorityMax: 1_000_000,
@@ -20,7 +20,6 @@ export const queueLimits = {
   /** Of a visibility timeout or a delay. */
   timerSecondsMax: 43_200,
   waitSecondsMax: 60,
-  reasonCharsMax: 256,
   /** Messages in a list, by default and at most. */
   listed: 100,
   listedMax: 1_000,

@@ -8,44 +8,60 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { ArchiveName, Archives } from '../../protocol/api/archives.ts';
 import { type BackupHeader, writeBackup } from '../../protocol/backup.ts';
 import { type Handler, handleUnchecked } from '../../server/api/handle.ts';
-import { backupRoute } from '../../server/api/spec/cluster.ts';
+import { consistency, fresh, type Route, unavailable } from '../../server/api/spec/route.ts';
 import type { BackupSource, ControlPlane } from '../../server/peer/control-plane.ts';
 
-export function backupRoutes(): readonly Handler[] {
-  let isTaken = false; // A1
-  return [
-    handleUnchecked(backupRoute, async ({ context, request, reply, readView }) => {
-      const { controlPlane, ports, clients, log } = context;
-      if (request.method === 'HEAD') {
-        await readView();
-        return reply.header('content-type', 'application/octet-stream').send();
-      }
-      if (isTaken) {
-        throw new OrionError(
-          'BUSY',
-          'this peer is already writing a backup; wait for it to finish, or try another peer',
-        );
-      }
-      isTaken = true;
-      try {
-        await readView();
-        const { socket } = request.raw;
-        clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
-        clients.onWaiting(socket, true); // A2: it is never silent by itself
-        const { content, close } = await openBackupFile(controlPlane, ports.archives);
-        const stream = Readable.from(content, { objectMode: false });
-        stream.once('end', () => (isTaken = false)); // before the client sees the end
-        stream.once('close', () => {
-          isTaken = false;
-          close().catch((error: unknown) => log({ error: messageOf(error) }, 'a backup was not closed')); // A2
-        });
-        return await reply.header('content-type', 'application/octet-stream').send(stream);
-      } catch (error) {
-        isTaken = false;
-        throw error;
-      }
+export const downloadRoute = {
+  method: 'get',
+  path: '/api/backup',
+  access: 'admin',
+  tag: 'cluster',
+  summary: 'Download a backup of the cluster state',
+  description:
+    'A snapshot at one log index, in the format that orion restore reads. A peer writes one backup at a time.',
+  query: [consistency],
+  responses: {
+    200: fresh({
+      description: 'the backup; its trailer shows that it is complete',
+      content: { type: 'application/octet-stream', schema: { type: 'string', format: 'binary' } },
     }),
-  ];
+  },
+  errors: unavailable,
+} as const satisfies Route;
+
+export function handleDownload(): Handler {
+  let isTaken = false; // A1
+  return handleUnchecked(downloadRoute, async ({ context, request, reply, readView }) => {
+    const { controlPlane, ports, clients, log } = context;
+    if (request.method === 'HEAD') {
+      await readView();
+      return reply.header('content-type', 'application/octet-stream').send();
+    }
+    if (isTaken) {
+      throw new OrionError(
+        'BUSY',
+        'this peer is already writing a backup; wait for it to finish, or try another peer',
+      );
+    }
+    isTaken = true;
+    try {
+      await readView();
+      const { socket } = request.raw;
+      clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
+      clients.onWaiting(socket, true); // A2: it is never silent by itself
+      const { content, close } = await openBackupFile(controlPlane, ports.archives);
+      const stream = Readable.from(content, { objectMode: false });
+      stream.once('end', () => (isTaken = false)); // before the client sees the end
+      stream.once('close', () => {
+        isTaken = false;
+        close().catch((error: unknown) => log({ error: messageOf(error) }, 'a backup was not closed')); // A2
+      });
+      return await reply.header('content-type', 'application/octet-stream').send(stream);
+    } catch (error) {
+      isTaken = false;
+      throw error;
+    }
+  });
 }
 
 /** The bytes of a backup of the current state. The caller must close it. Throws BUSY. */

@@ -1,7 +1,6 @@
 // Daily backups of the cluster's state, on each voter and at the backup targets.
 
 import { join } from 'node:path';
-import { messageOf } from '../../lib/errors.ts';
 import { youngBackups } from '../../model/state-backups.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
 import { openBackupFile } from './download.ts';
@@ -14,7 +13,7 @@ import { BackupWorker } from './worker.ts';
 export const stateBackupFeature = {
   spec: stateBackupSpec,
   start: (host) => {
-    const { id, peer, dataDir, clock, log } = host;
+    const { id, peer, dataDir, clock, logError } = host;
     const stopping = new AbortController();
     const { signal } = stopping;
     const worker = new BackupWorker({
@@ -34,7 +33,7 @@ export const stateBackupFeature = {
         const read = (): AsyncIterable<Uint8Array> => files.read(backup) ?? currentState(host, signal);
         return uploadBackup(host, { backup, target: name, read, signal });
       },
-      onError: (error) => log({ error: messageOf(error) }, 'failed to back up the state'),
+      onError: logError('failed to back up the state'),
     });
     const wake = (): void => void worker.wake();
     const timer = setInterval(wake, stateBackupLimits.lookMs);
@@ -47,7 +46,7 @@ export const stateBackupFeature = {
       stopping.abort();
       return worker.wake();
     });
-    return { routes: stateBackupRoutes };
+    return { routes: stateBackupRoutes() };
   },
 } satisfies Feature;
 

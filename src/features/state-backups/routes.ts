@@ -1,7 +1,8 @@
-// `POST /api/backups`.
+// The routes that begin a backup of the state, and that download one.
 
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
+import { downloadRoute, handleDownload } from './download.ts';
 import { beginCommand } from './schedule.ts';
 
 export const stateBackupSpec = {
@@ -16,9 +17,12 @@ export const stateBackupSpec = {
     responses: { 201: objectResponse('Backup', 'the backup has begun') },
     errors: [...submitting],
   },
+  download: downloadRoute,
 } as const satisfies Spec;
 
-export const stateBackupRoutes: readonly Handler[] = [
+export const stateBackupRoutes = (): readonly Handler[] => [
+  handleDownload(),
+
   handle(stateBackupSpec.begin, async ({ context, write }) => {
     const { controlPlane, unredactedView: view } = context;
     await controlPlane.readBarrier();

@@ -5,7 +5,16 @@ import type { Backup } from '../../model/objects.ts';
 import type { BackupCopy } from '../../model/state-backups.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import { sealBackup, stateRepository } from '../../platform/pki/sealed-backup.ts';
+import {
+  type StateOrder,
+  type StateStep,
+  stateUploadMs,
+  uploadState,
+} from '../../protocol/agent/backup-orders.ts';
+import { noResponse } from '../../server/dispatcher/agent-calls.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { FeatureHost } from '../../server/feature.ts';
+import { backupListsOf } from '../volume-backups/lists.ts';
 import { sealedRepository, verifiesTargets } from '../volume-backups/repositories.ts';
 import { stateBackupLimits } from './limits.ts';
 
@@ -20,7 +29,7 @@ type Uploaded = Pick<BackupCopy, 'location' | 'retentionError'>;
 
 /** Nodes that see the target are tried in the order of `connected`. */
 export async function uploadBackup(host: FeatureHost, upload: Upload): Promise<Uploaded> {
-  const { targets } = host.dispatcher.backups;
+  const { targets } = backupListsOf(host);
   const connected = targets.connected();
   // An agent of 0.3.0 would write to a share that is not mounted.
   const verifying = connected.filter((node) => verifiesTargets(host.peer.view, node));
@@ -43,9 +52,12 @@ export async function uploadBackup(host: FeatureHost, upload: Upload): Promise<U
 
 async function uploadThrough(
   node: string,
-  { peer: { view }, dispatcher: { stateUploads, deliver, backups } }: FeatureHost,
+  host: FeatureHost,
   { backup: { metadata, spec }, target, read, signal }: Upload,
 ): Promise<Uploaded> {
+  const { peer, agents, deliver } = host;
+  const { view } = peer;
+  const { targets } = backupListsOf(host);
   const recoveryKey = view.security.cluster?.recoveryKey;
   if (recoveryKey === undefined) throw new Error('the cluster has no recovery key');
   const { name } = stateRepository(recoveryKey);
@@ -58,7 +70,7 @@ async function uploadThrough(
     [...view.table('volume').values()].some(
       ({ spec: { backup } }) => backup?.to === target && backup.keep === 'off',
     ) ||
-    backups.targets.isChecked(repository.location) ||
+    targets.isChecked(repository.location) ||
     (isCurrent && !verifiesTargets(view, node)); // An agent of 0.3.0 would remove young backups.
   const order = {
     repository,
@@ -68,12 +80,36 @@ async function uploadThrough(
     time: metadata.createdAt,
     keep: keepsAll ? stateBackupLimits.keepAll : stateBackupLimits.keep[spec.reason],
   };
-  const error = await stateUploads.send(node, sealBackup(recoveryKey, read()), order, signal);
+  const error = await sendPieces({ agents, node, signal }, sealBackup(recoveryKey, read()), order);
   const location = `${repository.location}, from ${node}`;
   if (!isCurrent) return { location };
-  await backups.targets.report(row, { stateRepository: name });
+  await targets.report(row, { stateRepository: name });
   return {
     location,
     ...(error !== undefined && { retentionError: error.slice(0, stateBackupLimits.errorCharsMax) }),
   };
+}
+
+/**
+ * Waits for each piece to be acknowledged, so that the session stays responsive, and resolves when the target has the backup.
+ * Calls must not overlap. Returns why old backups were not removed.
+ */
+async function sendPieces(
+  { agents, node, signal }: { readonly agents: Agents; readonly node: string; readonly signal: AbortSignal },
+  pieces: AsyncIterable<string>,
+  order: StateOrder,
+): Promise<string | undefined> {
+  const send = async (step: StateStep, extraMs = 0): Promise<string | undefined> => {
+    signal.throwIfAborted();
+    const response = await agents.call(node, uploadState, { step }, { extraMs, signal });
+    const error = response === undefined ? noResponse : response.error;
+    if (error !== undefined) throw new Error(error);
+    return response?.retentionError;
+  };
+  let offset = 0;
+  for await (const text of pieces) {
+    await send({ offset, text });
+    offset += text.length;
+  }
+  return send({ offset, order }, stateUploadMs);
 }

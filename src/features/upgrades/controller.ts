@@ -5,18 +5,33 @@ import { isAttempt } from '../../model/jobs/jobs.ts';
 import { upgradeName } from '../../model/level.ts';
 import { isLive, isReady } from '../../model/services/replica.ts';
 import type { UpgradeOrder } from '../../model/upgrade.ts';
+import { orderUpgrade } from '../../protocol/agent/upgrades.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
-import type { UpgradeCalls } from './calls.ts';
+import type { Fleet } from './health.ts';
 import { upgradeLimits } from './limits.ts';
 import { nextStatus, type ProgressFacts, switchProblem } from './progress.ts';
 import { isRunning, type MachineUpgrade, type Upgrade } from './schema.ts';
 
 interface Options {
   readonly peer: Pick<ControlPlane, 'view' | 'cluster' | 'proposeAsLeader'>;
-  readonly agents: Pick<UpgradeCalls, 'ask'>;
+  readonly agents: Agents;
   readonly clock: Clock;
   readonly onError: (error: unknown) => void;
+}
+
+/** An agent that gets no order only reports. */
+export async function askMachines(
+  agents: Agents,
+  orders: readonly { readonly node: string; readonly order?: UpgradeOrder }[],
+): Promise<Fleet['reports']> {
+  const reports = orders.map(async ({ node, order }) => {
+    const session = agents.sessionOf(node);
+    const response = await agents.call(node, orderUpgrade, { order });
+    return [node, response && { ...response.report, proxy: session?.proxyBuild }] as const;
+  });
+  return new Map(await Promise.all(reports));
 }
 
 export class UpgradeController extends LeaderLoop {
@@ -57,14 +72,14 @@ export class UpgradeController extends LeaderLoop {
 
   async #poll(upgrade: Upgrade): Promise<ProgressFacts> {
     const { peer, agents, clock } = this.#options;
-    const reports = await Promise.all(
-      upgrade.spec.machines.map(
-        async (one) => [one.name, await agents.ask(one.name, this.#orderOf(upgrade, one))] as const,
-      ),
-    );
+    const orders = upgrade.spec.machines.map((one) => ({
+      node: one.name,
+      order: this.#orderOf(upgrade, one),
+    }));
+    const reports = await askMachines(agents, orders);
     return {
       cluster: peer.cluster(),
-      reports: new Map(reports),
+      reports,
       ageMs: clock.monotonicMs() - this.#seen.sinceMs,
       replicasOf: (node) =>
         peer.view

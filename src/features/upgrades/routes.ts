@@ -9,8 +9,9 @@ import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
-import type { UpgradeCalls } from './calls.ts';
+import { askMachines } from './controller.ts';
 import { type RequestFacts, specOf } from './request.ts';
 import { type UpgradeRequest, upgradeModel } from './schema.ts';
 
@@ -39,7 +40,7 @@ export const upgradeSpec = {
 /** For a request that is not applied: a repeated one, or one below its level. */
 const unusedSpec: UpgradeRequest = { machines: [], level: 1, undo: false, force: false };
 
-export const upgradeRoutes = (agents: Pick<UpgradeCalls, 'ask'>): readonly Handler[] => [
+export const upgradeRoutes = (agents: Agents): readonly Handler[] => [
   handleDeletion(upgradeSpec.delete, 'upgrade.delete'),
 
   handle(upgradeSpec.start, async ({ context, request, view, readBody, isLeader, forward, write }) => {
@@ -55,17 +56,12 @@ export const upgradeRoutes = (agents: Pick<UpgradeCalls, 'ask'>): readonly Handl
   }),
 ];
 
-async function collectFacts(
-  { controlPlane }: ApiContext,
-  agents: Pick<UpgradeCalls, 'ask'>,
-  view: View,
-): Promise<RequestFacts> {
-  const reports = await Promise.all(
-    [...view.nodes.values()].map(async ({ metadata: { name } }) => [name, await agents.ask(name)] as const),
-  );
+async function collectFacts({ controlPlane }: ApiContext, agents: Agents, view: View): Promise<RequestFacts> {
+  const nodes = [...view.nodes.values()].map(({ metadata }) => ({ node: metadata.name }));
+  const reports = await askMachines(agents, nodes);
   return {
     cluster: controlPlane.cluster(),
-    reports: new Map(reports),
+    reports,
     level: view.level,
     releases: [...view.table('release').values()].map(({ spec }) => spec),
     last: view.table('upgrade').get(upgradeName),

@@ -8,7 +8,7 @@
 // C4. A backup goes to the first of the holders and the owner that sees its target, or fails.
 
 import { messageOf } from '../../lib/errors.ts';
-import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { CommandBody } from '../../model/command.ts';
 import type { Event, Volume } from '../../model/objects.ts';
 import {
   backupWarnings,
@@ -21,7 +21,7 @@ import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import { hasBackupAt, targetLevel } from '../../model/volumes/targets.ts';
 import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
-import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
 import { same } from '../../server/state/same.ts';
 import { hasCurrentCopy, isCopied, isDown, isServed } from '../volumes/control/copies.ts';
 import { groupsIn } from '../volumes/control/groups.ts';
@@ -32,7 +32,7 @@ import { isDue, scheduleStateOf } from './schedules.ts';
 
 export interface BackupControllerOptions extends BackupFacts {
   readonly states: VolumeStates;
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
   readonly wallMs: () => number;
   readonly newId: () => string;
   readonly onEvent: (event: Event['spec']) => void;

@@ -1,10 +1,11 @@
 // Off-site backups of volumes by restic. Agents run it (agent/volume-backups/).
 
-import { messageOf } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
 import type { Feature } from '../../server/feature.ts';
+import { volumeFeedOf } from '../volumes/feed.ts';
 import { RepositoryChecks } from './checks.ts';
 import { BackupController } from './controller.ts';
+import { backupListsOf } from './lists.ts';
 import { backupMetrics } from './metrics.ts';
 import { backupOrdersFor, stableDelivery } from './orders.ts';
 import { backupRoutes, backupSpec } from './routes.ts';
@@ -12,25 +13,26 @@ import { TargetReview } from './target-review.ts';
 
 export const backupFeature = {
   spec: backupSpec,
-  start: ({ peer, dispatcher, onEvent, clock, log }) => {
+  start: (host) => {
+    const { peer, propose, deliver, onEvent, clock, logError } = host;
     const { view } = peer;
-    const { targets } = dispatcher.backups;
-    const facts = { view, targets, deliver: stableDelivery(view, dispatcher.deliver) };
-    dispatcher.volumes.addOrders((node) => {
+    const { targets } = backupListsOf(host);
+    const feed = volumeFeedOf(host);
+    const facts = { view, targets, deliver: stableDelivery(view, deliver) };
+    feed.addOrders((node) => {
       const restic = backupOrdersFor(facts, node);
       return restic === undefined ? {} : { restic };
     });
     const controller = new BackupController({
       ...facts,
-      states: dispatcher.volumes.states,
-      propose: (term, body) => peer.proposeAsLeader(term, body),
+      states: feed.states,
+      propose,
       wallMs: () => clock.wallMs(),
       newId: randomId,
       onEvent,
-      onError: (error) => log({ error: messageOf(error) }, 'failed to schedule or record a backup'),
+      onError: logError('failed to schedule or record a backup'),
     });
-    const onError = (error: unknown): void =>
-      log({ error: messageOf(error) }, 'failed to check a backup target');
+    const onError = logError('failed to check a backup target');
     const upkeep = { ...facts, clock, onError };
     return {
       controllers: [controller, new TargetReview(upkeep), new RepositoryChecks(upkeep)],

@@ -7,6 +7,7 @@ import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isPath } from '../../model/volumes/targets.ts';
 import { listBackups, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
+import { sharedPart } from '../../server/feature.ts';
 import { identityOf, sealedRepository } from './repositories.ts';
 import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
 
@@ -14,6 +15,17 @@ export type Backup = Snapshot & { readonly target: string };
 
 /** Nodes that are asked about a path without an identity. */
 const nodesMax = 8;
+
+export const backupListsOf = sharedPart(({ peer, agents, deliver }) => {
+  let term: number | undefined; // Unlike `controlTerm`, it outlasts a brief lapse of the lease.
+  agents.onSession({ onTerm: (next) => (term = next) });
+  return new BackupLists({
+    view: peer.view,
+    agents,
+    deliver,
+    propose: (command) => peer.proposeAsLeader(term ?? -1, command),
+  });
+});
 
 export class BackupLists {
   readonly targets: BackupTargets;
@@ -70,7 +82,7 @@ export class BackupLists {
   async #listOn(node: string, target: string, volume: string): Promise<readonly Backup[]> {
     const repository = sealedRepository(this.#options, { node, target, volume });
     if (repository === undefined) throw new Error(`its secrets cannot be sent to ${node}`);
-    const listed = await this.#options.sessionOf(node)?.calls.ask(listBackups, { repository });
+    const listed = await this.#options.agents.call(node, listBackups, { repository });
     if (listed === undefined || listed.error !== undefined)
       throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
     return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target }));

@@ -13,7 +13,7 @@ import type { View } from '../../server/state/view.ts';
 
 export interface RepositoryFacts {
   readonly view: View;
-  readonly deliver: Deliver | undefined;
+  readonly deliver: Deliver;
 }
 
 /** Whether the agent of `node` verifies targets, and keeps young backups. */
@@ -38,7 +38,7 @@ export function sealedRepository(
   const target = view.table('backupTarget').get(name);
   if (target === undefined) return undefined;
   const sealed = (secret: string): Repository['credentials'] => {
-    const delivered = deliver?.(node, backupUse(secret));
+    const delivered = deliver(node, backupUse(secret));
     return delivered && { ...delivered, name: secret };
   };
   const { spec, status } = target;

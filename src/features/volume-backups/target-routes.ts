@@ -7,7 +7,7 @@ import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import { objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { backupLimits } from './limits.ts';
-import type { BackupLists } from './lists.ts';
+import type { BackupTargets } from './targets.ts';
 
 export const targetSpec = {
   accept: action('BackupTarget', 'accept', {
@@ -29,7 +29,7 @@ export const targetSpec = {
   }),
 } as const satisfies Spec;
 
-export type TargetReplacements = Pick<BackupLists['targets'], 'replacementOf'>;
+export type TargetReplacements = Pick<BackupTargets, 'replacementOf'>;
 
 export const targetRoutes = (targets: TargetReplacements): readonly Handler[] => [
   handle(targetSpec.accept, async (call) => {

@@ -12,7 +12,7 @@ export interface Survey {
   readonly target: string;
   /** Connected nodes, the preferred one first. */
   readonly nodes: readonly string[];
-  /** I2. */
+  /** So many nodes must see the same identity (I2). */
   readonly witnesses: 1 | 2;
   /** I4: the identity from before the restore. */
   readonly inherited: string | undefined;
@@ -61,7 +61,7 @@ export async function survey(options: Survey): Promise<Found | string> {
     : `two nodes must see the same directory, and ${other?.node} does not (${other?.error ?? 'it sees another one'}): mount it on each node, or ${alone}`;
 }
 
-/** I3. */
+/** Creates the identity where the earlier backups are (I3). */
 async function surveyEarlier(
   { target, nodes, witnesses, evidence, sight }: Survey,
   look: () => Promise<readonly Seen[]>,

@@ -18,7 +18,7 @@ import {
   type Sighting,
 } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
-import type { Session } from '../../server/dispatcher/session.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import { same } from '../../server/state/same.ts';
 import {
   identityOf,
@@ -31,7 +31,7 @@ import type { TargetReport } from './schema.ts';
 import { type Found, survey, type Survey } from './target-survey.ts';
 
 export interface BackupTargetsOptions extends RepositoryFacts {
-  readonly sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
+  readonly agents: Agents;
   readonly propose: (command: CommandBody) => Promise<unknown>;
 }
 
@@ -53,9 +53,9 @@ export class BackupTargets {
 
   /** The nodes that can run restic, by name. Trusted ones come first, since the chosen node gets the secrets of the target. */
   connected(): readonly string[] {
-    const { view, sessionOf } = this.#options;
+    const { view, agents } = this.#options;
     return namesOfNodes(view)
-      .filter((node) => sessionOf(node)?.capabilities.has('level3') === true)
+      .filter((node) => agents.supports(node, 'level3'))
       .toSorted()
       .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
   }
@@ -136,9 +136,7 @@ export class BackupTargets {
   ): Promise<{ readonly error?: string | undefined } | undefined> {
     this.#checked.add(repository.location);
     try {
-      return await this.#options
-        .sessionOf(node)
-        ?.calls.ask(checkBackups, { repository, ...(subset && { subset }) });
+      return await this.#options.agents.call(node, checkBackups, { repository, ...(subset && { subset }) });
     } finally {
       this.#checked.delete(repository.location);
     }
@@ -229,21 +227,21 @@ export class BackupTargets {
   ): Promise<boolean> {
     const repository = sealedRepository(this.#options, { node, target: target.metadata.name, volume });
     if (repository === undefined) return false;
-    const listed = await this.#options.sessionOf(node)?.calls.ask(listBackups, { repository });
+    const listed = await this.#options.agents.call(node, listBackups, { repository });
     return listed?.snapshots.some((one) => one.snapshot === (snapshot ?? one.snapshot)) === true;
   }
 
   async #sight(target: BackupTarget, node: string, create: boolean): Promise<Sighting> {
-    const { sessionOf, deliver } = this.#options;
+    const { agents, deliver } = this.#options;
     const name = target.spec.credentials;
-    const secret = name === undefined ? undefined : deliver?.(node, backupUse(name));
+    const secret = name === undefined ? undefined : deliver(node, backupUse(name));
     if (name !== undefined && secret === undefined)
       return { error: `the secret "${name}" cannot be sent`, mountDepth: 0 };
     const place = {
       location: repositoryOf(target, identityRepository),
       ...(secret && name !== undefined && { credentials: { ...secret, name } }),
     };
-    const response = await sessionOf(node)?.calls.ask(sightBackupTarget, { place, create });
+    const response = await agents.call(node, sightBackupTarget, { place, create });
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 

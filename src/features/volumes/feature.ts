@@ -1,39 +1,36 @@
-// Volumes: directories that orion owns. The dispatcher talks to their agents (src/features/volumes/reports.ts).
+// Volumes: directories that orion owns. feed.ts talks to their agents (agent/volumes/), and control/ decides.
 
-import { messageOf } from '../../lib/errors.ts';
 import type { Feature } from '../../server/feature.ts';
 import type { Ports } from '../../server/ports.ts';
+import { backupListsOf } from '../volume-backups/lists.ts';
 import { VolumeController } from './control/controller.ts';
 import type { VolumeFacts } from './control/copies.ts';
 import { withLiveStatus } from './control/live-status.ts';
 import { planVolumeLoss } from './control/loss.ts';
 import { OperationController } from './control/operation-controller.ts';
+import { volumePlanner } from './control/planner.ts';
+import { volumeFeedOf } from './feed.ts';
 import { volumeMetrics } from './metrics.ts';
 import { volumeRoutes, volumeSpec } from './routes.ts';
 
 export const volumeFeature = {
   spec: volumeSpec,
-  start: ({ peer, dispatcher, clock, log }) => {
-    const facts = { view: peer.view, states: dispatcher.volumes.states };
+  start: (host) => {
+    const { peer, propose, usage, clock, logError } = host;
+    const facts = { view: peer.view, states: volumeFeedOf(host).states };
     const common = {
       ...facts,
-      propose: peer.proposeAsLeader.bind(peer),
+      propose,
       nowMs: () => clock.monotonicMs(),
-      onError: (error: unknown) => log({ error: messageOf(error) }, 'failed to update a volume'),
+      onError: logError('failed to update a volume'),
     };
     return {
       controllers: [
-        new VolumeController({ ...common, spareBytesOf: (node) => dispatcher.usage.spareBytesOf(node) }),
+        new VolumeController({ ...common, spareBytesOf: (node) => usage.spareBytesOf(node) }),
         new OperationController(common),
       ],
-      routes: volumeRoutes({
-        states: facts.states,
-        backups: dispatcher.backups,
-        tunnels: dispatcher.tunnels,
-        sendToAgent: (node, message) => dispatcher.sendTo(node, message),
-        clock,
-      }),
-      ports: volumePorts(facts),
+      routes: volumeRoutes({ ...host, states: facts.states, backups: backupListsOf(host) }),
+      ports: { ...volumePorts(facts), volumePlanner },
       metrics: volumeMetrics(facts, () => peer.controlTerm() !== undefined),
     };
   },

@@ -1,18 +1,23 @@
 // Takes the agents' reports about volumes, and sends each agent its orders whenever they change.
-// Owns: the reports (control/volumes/states.ts), and the orders that each session was sent last.
+// Owns: the reports (control/states.ts), and the orders that each session was sent last.
 // F1. Orders follow the assignments of the same change, so they wait while those are held back.
+// F2. Deletions precede the assignments, which may have a new volume of the same name. A committed deletion is final, so it is
+//     sent whatever the term.
 
-import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Node } from '../../model/objects.ts';
 import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
-import type { RowChange, View } from '../../server/state/view.ts';
+import type { AgentSession } from '../../server/dispatcher/agents.ts';
+import { type FeatureHost, sharedPart } from '../../server/feature.ts';
+import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import type { RowChange } from '../../server/state/view.ts';
 import { checksFor } from './control/faults.ts';
 import { type CopyOrders, ordersByNode } from './control/orders.ts';
 import { VolumeStates } from './control/states.ts';
+import { VolumeReports } from './reports.ts';
 
-interface OrderedSession {
-  /** False if the orders must wait (F1). */
-  sendVolumeOrders(orders: VolumeOrders): boolean;
+interface FeedHost extends Pick<FeatureHost, 'agents' | 'clock' | 'log'> {
+  readonly peer: ControlPlane;
 }
 
 /** A feature's fields of the orders of `node`. Equal states must give equal fields, or they are sent again and again. */
@@ -25,63 +30,93 @@ const unrelatedKinds: ReadonlySet<string | undefined> = new Set(['Assignment', '
 
 const placesOf = (row: RowChange['after']): unknown => (row?.kind === 'Node' ? row.status.places : undefined);
 
+export const volumeFeedOf = sharedPart((host) => new VolumeFeed(host));
+
 export class VolumeFeed {
   readonly states: VolumeStates;
-  readonly #view: View;
-  readonly #clock: Clock;
+  readonly #host: FeedHost;
   readonly #sources: OrderSource[] = [];
-  readonly #sessions = new Map<string, { readonly session: OrderedSession; sent: string | undefined }>();
+  readonly #reports = new Map<string, VolumeReports>();
+  /** By node: the sessions that get orders. */
+  readonly #sessions = new Map<string, { readonly session: AgentSession; sent: string | undefined }>();
   #isScheduled = false;
 
-  constructor(view: View, clock: Clock) {
-    this.#view = view;
-    this.#clock = clock;
+  constructor(host: FeedHost) {
+    const { agents, clock } = host;
+    this.#host = host;
     this.states = new VolumeStates(clock);
-    this.states.onChange(() => this.refresh());
+    this.states.onChange(() => this.#refresh());
+    agents.onReport('volumes', (node, report) => this.#reports.get(node)?.onReport(report));
+    agents.onReport('volumes.state', (node, state) => this.states.onReport(node, state));
+    agents.onReport('heartbeat', (node, { timestamp }) => {
+      this.states.onContact(node, timestamp);
+      this.#reports.get(node)?.onHeartbeat();
+    });
+    agents.onSession({
+      onStart: (node, session) => this.#onStart(node, session),
+      onChanges: (changes) => this.#onChanges(changes),
+      onEnd: (node) => {
+        this.#reports.delete(node);
+        this.#sessions.delete(node);
+        this.states.onDisconnected(node);
+      },
+      onTerm: () => this.states.reset(),
+    });
   }
 
   addOrders(source: OrderSource): void {
     this.#sources.push(source);
   }
 
-  begin(session: OrderedSession, node: string): void {
+  #onStart(node: string, session: AgentSession): void {
+    const { peer, agents, log } = this.#host;
+    const { view } = peer;
+    const row = view.nodes.get(node);
+    if (row?.status.deletedVolumes !== undefined) this.#sendDeletions(row);
+    this.#reports.set(node, new VolumeReports({ node, session, peer, states: this.states, log }));
+    this.states.onContact(node);
+    if (!agents.supports(node, 'level3') || view.level < 3) return;
     this.#sessions.set(node, { session, sent: undefined });
-    this.#schedule((send) => this.#clock.soon(send));
+    this.#schedule();
   }
 
-  end(node: string): void {
-    this.#sessions.delete(node);
-    this.states.onDisconnected(node);
-  }
-
-  onChanges(changes: readonly RowChange[]): void {
+  #onChanges(changes: readonly RowChange[]): void {
     this.states.onChanges(changes);
     for (const { before, after } of changes) {
-      if (before?.kind === 'Node' && after === undefined) this.states.onNodeDeleted(before.metadata.name);
-      if (before?.kind === 'Volume' && after === undefined) this.states.onVolumeDeleted(before.metadata.uid);
+      if (
+        before?.kind === 'Node' &&
+        after?.kind === 'Node' &&
+        before.status.deletedVolumes !== after.status.deletedVolumes
+      )
+        this.#sendDeletions(after);
       const kind = (after ?? before)?.kind;
-      if (kind === 'Volume' || placesOf(before) !== placesOf(after))
-        this.#schedule((send) => this.#clock.soon(send));
-      else if (!unrelatedKinds.has(kind)) this.refresh();
+      if (kind === 'Volume' || placesOf(before) !== placesOf(after)) this.#schedule();
+      else if (!unrelatedKinds.has(kind)) this.#refresh();
     }
   }
 
-  /** Sends changed orders soon. Changes of the state and of reports do that by themselves. */
-  refresh(): void {
-    if (this.#view.table('volume').size > 0) this.#schedule((send) => this.#clock.soon(send));
+  #sendDeletions({ metadata, status: { deletedVolumes = [] } }: Node): void {
+    this.#host.agents.send(metadata.name, { type: 'volumes.remove', volumes: [...deletedVolumes] }); // F2
   }
 
-  #schedule(wait: (send: () => void) => void): void {
+  #refresh(): void {
+    if (this.#host.peer.view.table('volume').size > 0) this.#schedule();
+  }
+
+  #schedule(delayMs?: number): void {
     if (this.#isScheduled || this.#sessions.size === 0) return;
     this.#isScheduled = true;
-    wait(() => {
+    const send = (): void => {
       this.#isScheduled = false;
       this.#send();
-    });
+    };
+    if (delayMs === undefined) this.#host.clock.soon(send);
+    else this.#host.clock.after(delayMs, send);
   }
 
   #send(): void {
-    const facts = { view: this.#view, states: this.states };
+    const { peer, clock } = this.#host;
+    const facts = { view: peer.view, states: this.states };
     const byNode = ordersByNode(facts);
     for (const [node, link] of this.#sessions) {
       const own = byNode.get(node) ?? noOrders;
@@ -89,8 +124,14 @@ export class VolumeFeed {
       for (const source of this.#sources) Object.assign(orders, source(node));
       const text = JSON.stringify(orders);
       if (text === link.sent) continue;
-      if (link.session.sendVolumeOrders(orders)) link.sent = text;
-      else this.#schedule((send) => this.#clock.after(limits.leaderRetryMs, send)); // F1
+      const isSent = link.session.sendAfterAssignments((version) => ({
+        type: 'volumes.orders',
+        version,
+        wallMs: clock.wallMs(),
+        ...orders,
+      }));
+      if (isSent) link.sent = text;
+      else this.#schedule(limits.leaderRetryMs); // F1
     }
   }
 }

@@ -8,13 +8,13 @@ import { agentSupports } from '../../model/capabilities.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
-import type { AgentDown } from '../../protocol/agent/agent.ts';
 import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { renewDeadline } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { originOf } from '../../server/api/submit.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
 import { assertUnprotected } from './access.ts';
@@ -28,8 +28,7 @@ import { beginOperation } from './operation-routes.ts';
 export interface HistoryParts {
   readonly states: VolumeStates;
   readonly backups: Pick<BackupLists, 'list'>;
-  /** Returns false if the node has no session with this peer. */
-  readonly sendToAgent: (node: string, message: AgentDown) => boolean;
+  readonly agents: Pick<Agents, 'send'>;
   readonly clock: Clock;
 }
 
@@ -150,10 +149,10 @@ function assertFree(view: View, request: FastifyRequest, name: string): void {
 
 /** Resolves when the node no longer reports the entry. */
 async function forget(
-  { states, sendToAgent, clock }: HistoryParts,
+  { states, agents, clock }: HistoryParts,
   { node, name, id }: { readonly node: string; readonly name: string; readonly id: string },
 ): Promise<void> {
-  if (!sendToAgent(node, { type: 'volumes.forget', name, id }))
+  if (!agents.send(node, { type: 'volumes.forget', name, id }))
     throw new OrionError('CONFLICT', `The node ${node} has this data, and is not connected.`);
   const isGone = await new Promise<boolean>((resolve) => {
     const settle = (result: boolean): void => {

@@ -17,3 +17,33 @@ export const volumeLimits = {
   /** The wait for an agent to report that kept data is gone. */
   forgetMs: 10_000,
 } as const;
+
+/** The bounds of the leader's decisions about copies. */
+export const copyLimits = {
+  /** The notices about one volume that get events at a time. */
+  noticesMax: 16,
+  /** A holder that is down for longer gets a successor. A reboot takes less. */
+  holderDownMs: 300_000,
+  /** A copy is too old after this many intervals, but not before `overdueSecondsMin`. */
+  overdueIntervals: 5,
+  overdueSecondsMin: 120,
+  /** The time between passes over all volumes while nothing changes. */
+  passMs: 1_000,
+  /** Commands of one pass. */
+  stepsMax: 64,
+  /** Deleted volumes that the leader remembers, for reports that were sent before the deletion. */
+  deletedMax: 1_000,
+} as const;
+
+/** The bounds of moves, restores and imports. */
+export const operationLimits = {
+  /** How long the data may be brought without progress, while the users run. */
+  preparingSilenceMs: 600_000,
+  /** How long a user may take to end, beyond its grace period. */
+  stoppingSlackMs: 30_000,
+  /** How long the last copy of a move may take without progress, and in all. */
+  finishingSilenceMs: 60_000,
+  finishingMs: 300_000,
+  /** Before a drain tries a failed move again. */
+  drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
+} as const;

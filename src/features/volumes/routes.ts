@@ -12,6 +12,7 @@ import { action, deletion } from '../../server/api/spec/object-writes.ts';
 import type { Spec } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
+import type { FeatureHost } from '../../server/feature.ts';
 import { assertUnprotected } from './access.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
 import { type HistoryParts, historyRoutes } from './history-routes.ts';
@@ -44,11 +45,11 @@ export const volumeSpec = {
   }),
 } as const satisfies Spec;
 
-interface VolumeParts extends HistoryParts {
-  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'openExport'>;
+interface VolumeParts extends HistoryParts, Pick<FeatureHost, 'onEvent'> {
+  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'attach'>;
 }
 
-export const volumeRoutes = ({ tunnels, ...parts }: VolumeParts): readonly Handler[] => [
+export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): readonly Handler[] => [
   handleDeletion(volumeSpec.delete, 'volume.delete'),
 
   handle(volumeSpec.move, async (call) => {
@@ -77,7 +78,12 @@ export const volumeRoutes = ({ tunnels, ...parts }: VolumeParts): readonly Handl
       throw new OrionError('CONFLICT', `The node ${node} of the volume "${name}" is down: ${hint}.`);
     }
     tunnels.assertReachable(node, 'level3');
-    return (client) => tunnels.openExport(client, { name, uid, node }, callerOf(request).name);
+    return (client) => {
+      const message = `${callerOf(request).name} began an export from node ${node}`;
+      const regarding = { kind: 'Volume', name, uid } as const;
+      onEvent({ regarding, type: 'Normal', reason: 'VolumeExported', message, source: 'peer' });
+      tunnels.attach(client, node, (id) => ({ type: 'volumes.export', id, volume: { name, uid } }));
+    };
   }),
 
   ...historyRoutes(parts),

@@ -5,6 +5,12 @@
 
 export const messageStates = ['ready', 'hidden', 'delayed', 'dead'] as const;
 
+export const messageLimits = {
+  /** Deleted messages that the state remembers, so that a repeated push does not add them again. */
+  tombstonesMax: 20_000,
+  reasonCharsMax: 256,
+} as const;
+
 export type MessageState = (typeof messageStates)[number];
 
 export type QueueCounts = Readonly<Record<MessageState, number>>;

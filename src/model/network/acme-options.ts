@@ -38,3 +38,6 @@ export type AcmeOptions = z.infer<typeof optionsSchema>;
 /** Throws MALFORMED or INVALID with every problem and its line. */
 export const parseAcmeOptions = (text: string): AcmeOptions =>
   parseYamlSetting(acmeSetting, optionsSchema, text);
+
+/** The condition of a managed certificate that reports whether the last order succeeded. */
+export const orderedType = 'Ordered';

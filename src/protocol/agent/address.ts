@@ -6,10 +6,10 @@ import {
   addressSpecSchema,
   probeResultSchema,
 } from '../../model/network/address-schema.ts';
-import { agentCall, agentReport } from './declare.ts';
+import { agentCall, agentMessage } from './declare.ts';
 
 /** While the rows have a shared address, it is sent on each connection, and after a change. */
-export const addressReport = agentReport({
+export const addressReport = agentMessage({
   type: 'address',
   capability: 'level3',
   body: { report: addressReportSchema },

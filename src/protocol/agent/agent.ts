@@ -11,17 +11,17 @@ import type { Capability } from '../../model/capabilities.ts';
 import { addressReport, probeAddress } from './address.ts';
 import type { assignedSchema, deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { checkBackups, listBackups, sightBackupTarget, uploadState } from './backup-orders.ts';
-import { buildProgressSchema, orderBuild } from './builds.ts';
+import { buildProgress, orderBuild } from './builds.ts';
 import { probeNode, runChecks } from './checks.ts';
 import { gitCalls } from './git.ts';
 import { logChunkReport, logOrders } from './log-streams.ts';
 import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
 import { networkOrders, networkReports } from './network.ts';
-import { otelOrderSchema, otelReport } from './otel.ts';
+import { otelOrder, otelReport } from './otel.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
-import { tunnelOrderSchema } from './tunnel.ts';
+import { tunnelOrder } from './tunnel.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
 import { volumeOrders, volumeReports } from './volume-orders.ts';
@@ -66,9 +66,9 @@ const orders = [
   ...volumeOrders,
   ...fileOrders,
   ...logOrders,
-  buildProgressSchema,
-  otelOrderSchema,
-  tunnelOrderSchema,
+  buildProgress,
+  otelOrder,
+  tunnelOrder,
 ];
 
 /** zod asks for proof that a union is not empty. */
@@ -79,7 +79,10 @@ export const agentUpSchema = unionOf([
   ...reports.map(({ schema }) => schema),
   ...calls.map(({ responseSchema }) => responseSchema),
 ]);
-export const agentDownSchema = unionOf([...orders, ...calls.map(({ requestSchema }) => requestSchema)]);
+export const agentDownSchema = unionOf([
+  ...orders.map(({ schema }) => schema),
+  ...calls.map(({ requestSchema }) => requestSchema),
+]);
 
 const responseTypes: ReadonlySet<string> = new Set(calls.map(({ response }) => response));
 
@@ -88,6 +91,11 @@ export const isResponse = (message: AgentUp): message is CallResponse => respons
 /** What a leader must have announced to be sent a message of this type. */
 export const reportCapabilities: ReadonlyMap<string, Capability | undefined> = new Map(
   reports.map(({ type, capability }) => [type, capability]),
+);
+
+/** What an agent must have announced to be sent a message of this type. */
+export const orderCapabilities: ReadonlyMap<string, Capability | undefined> = new Map(
+  orders.map(({ type, capability }) => [type, capability]),
 );
 
 export type AgentCall = (typeof calls)[number];

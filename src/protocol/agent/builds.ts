@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { storedImageSchema } from '../../model/services/stored-image.ts';
 import { assignedSchema } from './assigned-schema.ts';
-import { agentCall, type ResultOf } from './declare.ts';
+import { agentCall, agentMessage, type ResultOf } from './declare.ts';
 
 export const buildFailureCharsMax = 4_000;
 
@@ -47,16 +47,19 @@ export const orderBuild = agentCall({
 });
 
 /** To the agent of a waiting replica: the build is alive. `output` goes to the replica's log. */
-export const buildProgressSchema = z.strictObject({
-  type: z.literal('build.progress'),
-  assignmentId: z.string(),
-  output: z.string(),
-  /** Instead: why no build can start, for the replica's status. Agents before 0.4.0 ignore it. */
-  obstacle: z.string().optional(),
+export const buildProgress = agentMessage({
+  type: 'build.progress',
+  capability: 'level3',
+  body: {
+    assignmentId: z.string(),
+    output: z.string(),
+    /** Instead: why no build can start, for the replica's status. Agents before 0.4.0 ignore it. */
+    obstacle: z.string().optional(),
+  },
 });
 
 export type BuildOrder = z.infer<typeof orderSchema>;
 export type BuildStart = Omit<Extract<BuildOrder, { kind: 'start' }>, 'kind'>;
 export type BuildState = z.infer<typeof stateSchema>;
 export type BuildReport = ResultOf<typeof orderBuild>;
-export type BuildProgress = z.infer<typeof buildProgressSchema>;
+export type BuildProgress = z.infer<typeof buildProgress.schema>;

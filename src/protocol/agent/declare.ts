@@ -1,4 +1,4 @@
-// How a feature declares its calls to agents, and the reports that agents send by themselves. agent.ts lists the declarations.
+// How a feature declares its calls to agents, and the messages that have no response. agent.ts lists the declarations.
 
 import { z } from 'zod';
 import type { Capability } from '../../model/capabilities.ts';
@@ -41,17 +41,17 @@ export type RequestOf<Call extends CallSchemas> = z.infer<Call['requestSchema']>
 export type BodyOf<Call extends CallSchemas> = Omit<RequestOf<Call>, 'type' | 'requestId'>;
 export type ResultOf<Call extends CallSchemas> = Omit<z.infer<Call['responseSchema']>, 'type' | 'requestId'>;
 
-interface ReportDeclaration<Type, Body> {
+interface MessageDeclaration<Type, Body> {
   readonly type: Type;
-  /** The agent does not send it to a leader that lacks it. Absent: the first release knows the message. */
+  /** It is not sent to a side that lacks it. Absent: the first release knows the message. */
   readonly capability?: Capability;
   readonly body: Body;
 }
 
-/** Declares a message of an agent that is not the response to a call. */
-export function agentReport<Type extends string, Body extends z.ZodRawShape>({
+/** Declares a report of an agent or an order of the leader. Neither is part of a call. */
+export function agentMessage<Type extends string, Body extends z.ZodRawShape>({
   body,
-  ...report
-}: ReportDeclaration<Type, Body>) {
-  return { ...report, schema: z.strictObject({ type: z.literal(report.type), ...body }) };
+  ...message
+}: MessageDeclaration<Type, Body>) {
+  return { ...message, schema: z.strictObject({ type: z.literal(message.type), ...body }) };
 }

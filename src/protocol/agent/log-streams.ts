@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';
-import { agentReport } from './declare.ts';
+import { agentMessage } from './declare.ts';
 import { logSelectionSchema } from './log-selection.ts';
 
-export const logChunkReport = agentReport({
+export const logChunkReport = agentMessage({
   type: 'logs.chunk',
   body: {
     streamId: z.int(),
@@ -27,48 +27,56 @@ export const logChunkReport = agentReport({
 });
 
 export const logOrders = [
-  z.strictObject({
-    type: z.literal('logs.open'),
-    streamId: z.int(),
-    assignmentId: z.string(),
-    /** Only to agents with `level2`: the assignment is an attempt of this task, and may have ended. */
-    task: z.int().min(0).optional(),
-    /** Lines from the end to begin with. */
-    tail: z.int().min(0),
-    follow: z.boolean(),
-    /** Lines that may be sent before the next credit. */
-    credit: z.int().min(1),
-    select: logSelectionSchema.optional(),
-    /** Only to agents with `level4`: a note replaces a log that may contain secrets. */
-    withoutSecrets: z.literal(true).optional(),
+  agentMessage({
+    type: 'logs.open',
+    body: {
+      streamId: z.int(),
+      assignmentId: z.string(),
+      /** Only to agents with `level2`: the assignment is an attempt of this task, and may have ended. */
+      task: z.int().min(0).optional(),
+      /** Lines from the end to begin with. */
+      tail: z.int().min(0),
+      follow: z.boolean(),
+      /** Lines that may be sent before the next credit. */
+      credit: z.int().min(1),
+      select: logSelectionSchema.optional(),
+      /** Only to agents with `level4`: a note replaces a log that may contain secrets. */
+      withoutSecrets: z.literal(true).optional(),
+    },
   }),
-  /** To agents with `level2`: what earlier runs and replaced replicas of a service wrote on this node; handled like `logs.open`. */
-  z.strictObject({
-    type: z.literal('logs.previous'),
-    streamId: z.int(),
-    service: z.string(),
-    /** Only this one; absent: all. */
-    replica: z.int().min(0).optional(),
-    /** Lines from the end of each log. */
-    tail: z.int().min(0),
-    credit: z.int().min(1),
-    select: logSelectionSchema.optional(),
-    withoutSecrets: z.literal(true).optional(),
+  /** Asks for what earlier runs and replaced replicas of a service wrote on this node. It is handled like `logs.open`. */
+  agentMessage({
+    type: 'logs.previous',
+    capability: 'level2',
+    body: {
+      streamId: z.int(),
+      service: z.string(),
+      /** Only this one; absent: all. */
+      replica: z.int().min(0).optional(),
+      /** Lines from the end of each log. */
+      tail: z.int().min(0),
+      credit: z.int().min(1),
+      select: logSelectionSchema.optional(),
+      withoutSecrets: z.literal(true).optional(),
+    },
   }),
-  /** To agents with `level2`: the access log of a service on this node; handled like `logs.open`. */
-  z.strictObject({
-    type: z.literal('logs.access'),
-    streamId: z.int(),
-    service: nameSchema,
-    tail: z.int().min(0),
-    follow: z.boolean(),
-    credit: z.int().min(1),
-    select: logSelectionSchema.optional(),
+  /** Asks for the access log of a service on this node. It is handled like `logs.open`. */
+  agentMessage({
+    type: 'logs.access',
+    capability: 'level2',
+    body: {
+      streamId: z.int(),
+      service: nameSchema,
+      tail: z.int().min(0),
+      follow: z.boolean(),
+      credit: z.int().min(1),
+      select: logSelectionSchema.optional(),
+    },
   }),
-  z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
-  z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
-  /** To agents with `level2`, after each complete set: the only attempts whose logs stay. */
-  z.strictObject({ type: z.literal('logs.keep'), assignmentIds: z.array(z.string()) }),
-  /** To the same: attempts whose runs are gone. */
-  z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
+  agentMessage({ type: 'logs.credit', body: { streamId: z.int(), credit: z.int().min(1) } }),
+  agentMessage({ type: 'logs.close', body: { streamId: z.int() } }),
+  /** It follows each complete set, and lists the only attempts whose logs stay. */
+  agentMessage({ type: 'logs.keep', capability: 'level2', body: { assignmentIds: z.array(z.string()) } }),
+  /** The runs of these attempts are gone. */
+  agentMessage({ type: 'logs.remove', capability: 'level2', body: { assignmentIds: z.array(z.string()) } }),
 ] as const;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';
 import { digestsSchema, sha256Schema } from '../../model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../model/services/named-files.ts';
-import { agentReport } from './declare.ts';
+import { agentMessage } from './declare.ts';
 
 const portSchema = z.int().min(1).max(65_535);
 
@@ -17,7 +17,7 @@ const wantedFileSchema = z.strictObject({
 });
 
 /** Sent on each connection, after a change, and when the agent needs a plan. */
-export const fileReport = agentReport({
+export const fileReport = agentMessage({
   type: 'files',
   capability: 'level3',
   body: {
@@ -39,31 +39,38 @@ const fileSourceSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('missing'), offline: z.array(z.string()) }),
 ]);
 
-const filePlanSchema = z.strictObject({
-  type: z.literal('files.plan'),
-  requestId: z.int(),
-  /** By the digests of `wanted`. */
-  sources: z.record(sha256Schema, fileSourceSchema),
-  /** Of `held`: no service names them. */
-  unused: digestsSchema,
-  /** Of `held`: the node can fetch them again, or only a rollback needs them. */
-  spare: digestsSchema,
-  /** By the digests of the report: the nodes that may copy it. Absent: every node. */
-  readers: z.record(sha256Schema, z.array(z.string())).optional(),
+const filePlan = agentMessage({
+  type: 'files.plan',
+  capability: 'level3',
+  body: {
+    requestId: z.int(),
+    /** By the digests of `wanted`. */
+    sources: z.record(sha256Schema, fileSourceSchema),
+    /** Of `held`: no service names them. */
+    unused: digestsSchema,
+    /** Of `held`: the node can fetch them again, or only a rollback needs them. */
+    spare: digestsSchema,
+    /** By the digests of the report: the nodes that may copy it. Absent: every node. */
+    readers: z.record(sha256Schema, z.array(z.string())).optional(),
+  },
 });
 
 const uploadShape = { sha256: sha256Schema, bytes: z.int().min(0) };
 
 export const fileOrders = [
-  filePlanSchema,
+  filePlan,
   /** Like `tunnel`, for an upload (T6 of tunnel.ts). */
-  z.strictObject({ type: z.literal('files.upload'), id: z.string().max(64), ...uploadShape }),
+  agentMessage({
+    type: 'files.upload',
+    capability: 'level3',
+    body: { id: z.string().max(64), ...uploadShape },
+  }),
   /** Asks for a copy of a file that was just uploaded to another node. */
-  z.strictObject({ type: z.literal('files.copy'), sha256: sha256Schema }),
+  agentMessage({ type: 'files.copy', capability: 'level3', body: { sha256: sha256Schema } }),
 ] as const;
 
 export type FileReport = z.infer<typeof fileReport.schema>;
-export type FilePlan = z.infer<typeof filePlanSchema>;
+export type FilePlan = z.infer<typeof filePlan.schema>;
 export type FileSource = z.infer<typeof fileSourceSchema>;
 export type WantedFile = z.infer<typeof wantedFileSchema>;
 export type FileUpload = z.infer<z.ZodObject<typeof uploadShape>>;

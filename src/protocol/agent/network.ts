@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { usageReportSchema } from '../../features/llm/schema.ts';
 import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
 import { deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
-import { agentReport } from './declare.ts';
+import { agentMessage } from './declare.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 
 export const networkReports = [
   /** The listeners of the proxy are sent on each connection, and after a change. */
-  agentReport({
+  agentMessage({
     type: 'proxy',
     capability: 'level2',
     body: {
@@ -19,27 +19,31 @@ export const networkReports = [
     },
   }),
   /** Of several agents that share a proxy, only one reports its traffic. */
-  agentReport({ type: 'traffic', capability: 'level2', body: { traffic: trafficSchema } }),
+  agentMessage({ type: 'traffic', capability: 'level2', body: { traffic: trafficSchema } }),
   /** The on-demand services that the proxy uses are sent on each connection, and after a change. */
-  agentReport({ type: 'demand', capability: 'level2', body: { demand: demandSchema } }),
+  agentMessage({ type: 'demand', capability: 'level2', body: { demand: demandSchema } }),
   /** The model usage of each key at this proxy. */
-  agentReport({ type: 'model.usage', capability: 'level3', body: { report: usageReportSchema } }),
+  agentMessage({ type: 'model.usage', capability: 'level3', body: { report: usageReportSchema } }),
 ] as const;
 
 export const networkOrders = [
-  /** Only to agents with `level2`: what the proxy of the node needs to know. */
-  z.strictObject({
-    type: z.literal('network'),
-    version: setVersionSchema,
-    /** True: `rows` are all. False: they alter those that the agent has. */
-    complete: z.boolean(),
-    rows: networkRowsSchema,
+  /** It has what the proxy of the node needs to know. */
+  agentMessage({
+    type: 'network',
+    capability: 'level2',
+    body: {
+      version: setVersionSchema,
+      /** True: `rows` are all. False: they alter those that the agent has. */
+      complete: z.boolean(),
+      rows: networkRowsSchema,
+    },
   }),
-  /** Also to these: all secrets that the proxy may open, by name. */
-  z.strictObject({
-    type: z.literal('network.secrets'),
-    secrets: z.record(z.string(), deliveredSecretSchema),
+  /** It has all secrets that the proxy may open, by name. */
+  agentMessage({
+    type: 'network.secrets',
+    capability: 'level2',
+    body: { secrets: z.record(z.string(), deliveredSecretSchema) },
   }),
-  /** To agents with `level3`: like `tunnel`, for HTTP requests to the model gateway of their proxy. */
-  z.strictObject({ type: z.literal('models.connect'), id: z.string().max(64) }),
+  /** It works like `tunnel`, for HTTP requests to the model gateway of their proxy. */
+  agentMessage({ type: 'models.connect', capability: 'level3', body: { id: z.string().max(64) } }),
 ] as const;

@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { deliveredSecretSchema } from './assigned-schema.ts';
-import { agentReport } from './declare.ts';
+import { agentMessage } from './declare.ts';
 
-export const signals = ['logs', 'metrics', 'traces'] as const;
+const signals = ['logs', 'metrics', 'traces'] as const;
 
 /** Selects the data that a node exports. */
 export const otelSelectionSchema = z.strictObject({
@@ -37,16 +37,17 @@ const exportStatsSchema = z.strictObject({
 });
 
 /** It is sent regularly while the agent exports. */
-export const otelReport = agentReport({
+export const otelReport = agentMessage({
   type: 'otel.stats',
   capability: 'level3',
   body: { stats: z.array(exportStatsSchema).max(signals.length) },
 });
 
-/** To agents with `level3`. Without `config`, the export ends. */
-export const otelOrderSchema = z.strictObject({
-  type: z.literal('otel.config'),
-  config: otelConfigSchema.optional(),
+/** Without `config`, the export ends. */
+export const otelOrder = agentMessage({
+  type: 'otel.config',
+  capability: 'level3',
+  body: { config: otelConfigSchema.optional() },
 });
 
 const requestTraceSchema = z.strictObject({

@@ -5,7 +5,7 @@ import { jobLimits } from '../../lib/limits.ts';
 import { replicaReportShape } from '../../model/objects.ts';
 import { hookEndSchema, hookRunSchema } from '../../model/services/hooks.ts';
 import { assignedSchema } from './assigned-schema.ts';
-import { agentReport } from './declare.ts';
+import { agentMessage } from './declare.ts';
 
 /** In base64. An agent sends one byte more than the limit to show that an output exceeds it. */
 export const outputCharsMax = 4 * Math.ceil((jobLimits.outputBytesMax + 1) / 3);
@@ -19,7 +19,7 @@ const namedImageSchema = z.strictObject({ id: z.string(), names: z.array(z.strin
 export type NamedImage = z.infer<typeof namedImageSchema>;
 
 export const replicaReports = [
-  agentReport({
+  agentMessage({
     type: 'status',
     body: {
       assignmentId: z.string(),
@@ -30,7 +30,7 @@ export const replicaReports = [
     },
   }),
   /** A hook has ended in the environment of this assignment. */
-  agentReport({
+  agentMessage({
     type: 'hook.end',
     capability: 'level2',
     body: {
@@ -42,7 +42,7 @@ export const replicaReports = [
     },
   }),
   /** The agent has pulled these images, and would remove them. */
-  agentReport({
+  agentMessage({
     type: 'images.ask',
     capability: 'level3',
     body: { images: z.array(namedImageSchema).max(askedImagesMax) },
@@ -50,33 +50,38 @@ export const replicaReports = [
 ] as const;
 
 export const replicaOrders = [
-  z.strictObject({
-    type: z.literal('assignments'),
-    clusterId: z.string(),
-    epoch: z.int(),
-    term: z.int(),
-    version: z.int(),
-    /** The version that `changes` build on; 0 for a complete set. */
-    previous: z.int(),
-    /** True: `set` is everything; what is not in it is stopped. False: `changes` alter the set of `previous`. */
-    complete: z.boolean(),
-    set: z.array(assignedSchema).optional(),
-    changes: z
-      .array(
-        z.discriminatedUnion('type', [
-          z.strictObject({ type: z.literal('put'), assignment: assignedSchema }),
-          z.strictObject({ type: z.literal('delete'), assignmentId: z.string() }),
-        ]),
-      )
-      .optional(),
+  agentMessage({
+    type: 'assignments',
+    body: {
+      clusterId: z.string(),
+      epoch: z.int(),
+      term: z.int(),
+      version: z.int(),
+      /** The version that `changes` build on; 0 for a complete set. */
+      previous: z.int(),
+      /** True: `set` is everything; what is not in it is stopped. False: `changes` alter the set of `previous`. */
+      complete: z.boolean(),
+      set: z.array(assignedSchema).optional(),
+      changes: z
+        .array(
+          z.discriminatedUnion('type', [
+            z.strictObject({ type: z.literal('put'), assignment: assignedSchema }),
+            z.strictObject({ type: z.literal('delete'), assignmentId: z.string() }),
+          ]),
+        )
+        .optional(),
+    },
   }),
-  /** Only to agents with `level2`. It is repeated on each connection, until the end of the run is known. */
-  z.strictObject({
-    type: z.literal('hook.run'),
-    service: z.string(),
-    assignmentId: z.string(),
-    run: hookRunSchema.omit({ node: true, assignment: true }),
+  /** It is repeated on each connection, until the end of the run is known. */
+  agentMessage({
+    type: 'hook.run',
+    capability: 'level2',
+    body: {
+      service: z.string(),
+      assignmentId: z.string(),
+      run: hookRunSchema.omit({ node: true, assignment: true }),
+    },
   }),
   /** Response to `images.ask`, unless the cluster needs them all. */
-  z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
+  agentMessage({ type: 'images.unused', body: { ids: z.array(z.string()) } }),
 ] as const;

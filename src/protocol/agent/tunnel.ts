@@ -12,6 +12,7 @@
 //     has the whole file, there is only `exit`.
 
 import { z } from 'zod';
+import { agentMessage } from './declare.ts';
 
 export const terminalSizeSchema = z.strictObject({
   columns: z.int().min(1).max(10_000),
@@ -33,12 +34,11 @@ export const tunnelRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('write'), path: z.string().max(4_096) }),
 ]);
 
-/** To agents with `level2`: the agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
-export const tunnelOrderSchema = z.strictObject({
-  type: z.literal('tunnel'),
-  id: z.string().max(64),
-  assignmentId: z.string(),
-  request: tunnelRequestSchema,
+/** The agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
+export const tunnelOrder = agentMessage({
+  type: 'tunnel',
+  capability: 'level2',
+  body: { id: z.string().max(64), assignmentId: z.string(), request: tunnelRequestSchema },
 });
 
 export type TunnelRequest = z.infer<typeof tunnelRequestSchema>;

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { gpuSchema, gpuUsageSchema } from '../../model/scheduling/machine-facts.ts';
 import { resourceLimitsSchema } from '../../model/services/resource-limits.ts';
-import { agentCall, agentReport } from './declare.ts';
+import { agentCall, agentMessage } from './declare.ts';
 
 const cpu = z.number().min(0).describe('cores in use');
 const memory = z.int().min(0).describe('bytes in use');
@@ -161,7 +161,7 @@ export const nodeHistorySchema = z.strictObject({
 export type NodeHistory = z.infer<typeof nodeHistorySchema>;
 
 /** What the node and its replicas use at this moment. */
-export const usageReport = agentReport({
+export const usageReport = agentMessage({
   type: 'usage',
   capability: 'level2',
   body: {

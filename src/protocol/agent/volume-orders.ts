@@ -19,7 +19,7 @@ import {
 } from '../../model/volumes/status-schema.ts';
 import { setVersionSchema } from './assigned-schema.ts';
 import { backupOrdersSchema, backupOutcomeSchema } from './backup-orders.ts';
-import { agentReport } from './declare.ts';
+import { agentMessage } from './declare.ts';
 
 const listMax = 4_096;
 
@@ -153,29 +153,32 @@ const volumeStateShape = {
 
 export const volumeReports = [
   /** The directories that the agent has created and removed are sent on each connection, until the cluster has recorded them. */
-  agentReport({
+  agentMessage({
     type: 'volumes',
     capability: 'level3',
     body: { created: z.array(volumeEpochSchema), removed: z.array(volumeIdSchema) },
   }),
   /** It is sent on each connection, and after a change. */
-  agentReport({ type: 'volumes.state', capability: 'level3', body: volumeStateShape }),
+  agentMessage({ type: 'volumes.state', capability: 'level3', body: volumeStateShape }),
 ] as const;
 
 export const volumeOrders = [
-  /** To agents with `level3`: all deleted volumes whose data the node may still have. */
-  z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
-  /** To agents with `level3`, after the assignments of the same change. `wallMs`: the leader's time. */
-  z.strictObject({
-    type: z.literal('volumes.orders'),
-    version: setVersionSchema,
-    wallMs: z.number().min(0).optional(),
-    ...volumeOrdersShape,
+  /** It lists all deleted volumes whose data the node may still have. */
+  agentMessage({ type: 'volumes.remove', capability: 'level3', body: { volumes: z.array(volumeIdSchema) } }),
+  /** It follows the assignments of the same change. `wallMs` is the leader's time. */
+  agentMessage({
+    type: 'volumes.orders',
+    capability: 'level3',
+    body: { version: setVersionSchema, wallMs: z.number().min(0).optional(), ...volumeOrdersShape },
   }),
-  /** To the same: removes the kept data with this id. */
-  z.strictObject({ type: z.literal('volumes.forget'), name: z.string(), id: z.string() }),
-  /** To the same: like `tunnel`, for the export of a volume. */
-  z.strictObject({ type: z.literal('volumes.export'), id: z.string().max(64), volume: volumeIdSchema }),
+  /** Removes the kept data with this id. */
+  agentMessage({ type: 'volumes.forget', capability: 'level3', body: { name: z.string(), id: z.string() } }),
+  /** It works like `tunnel`, for the export of a volume. */
+  agentMessage({
+    type: 'volumes.export',
+    capability: 'level3',
+    body: { id: z.string().max(64), volume: volumeIdSchema },
+  }),
 ] as const;
 
 export type VolumeFault = z.infer<typeof faultSchema>;

@@ -9,7 +9,6 @@
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import { WebSocketServer } from 'ws';
-import { backupRoutes } from '../../features/state-backups/download.ts';
 import { present } from '../../lib/assert.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -210,7 +209,6 @@ const createCoreRoutes = (): readonly Handler[] => [
   ...logRoutes,
   ...tunnelRoutes,
   ...usageRoutes,
-  ...backupRoutes(),
   ...clusterRoutes,
   ...pauseRoutes(),
   ...securityRoutes,

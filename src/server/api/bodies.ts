@@ -123,7 +123,7 @@ function isEscaped(text: string, at: number): boolean {
   return (at - from) % 2 === 1;
 }
 
-/** B3. */
+/** Leaves time to commit, unless only line numbers are looked up (B3). */
 function patienceFor({ kind, body }: BodyQuestion): number {
   return leftMs(body) - (kind === 'lines' ? 0 : limits.commitReserveMs);
 }

@@ -38,7 +38,6 @@ export type Caller =
 
 /** What a peer knows of its cluster's security. */
 export interface CallerFacts {
-  /** L1. */
   readonly isLocked: () => boolean;
   /** Whose token it is; undefined for one that the cluster did not make. */
   readonly verifyToken: (token: string) => Promise<TokenSubject | undefined>;
@@ -119,7 +118,6 @@ export class Callers {
     this.#machines.close();
   }
 
-  /** L1. */
   get isLocked(): boolean {
     return this.#facts.isLocked();
   }
@@ -170,7 +168,7 @@ export class Callers {
     return { kind: 'person', name: token.name, role, token };
   }
 
-  /** L6. */
+  /** A dashboard session acts as its token (L6). */
   async #session(credential: Credential, socket: Socket): Promise<Caller | undefined> {
     const token = this.#credentials.open(credential);
     if (token === undefined) return undefined;
@@ -198,7 +196,7 @@ export class Callers {
     return isExpired ? undefined : role;
   }
 
-  /** L4. */
+  /** Delays the refusal if the address has sent invalid tokens before (L4). */
   async #refuse({ socket, url }: IncomingMessage, error: OrionError): Promise<never> {
     const mostMs = url === '/api/cluster' ? probeWaitMsMax : waitMsMax;
     const waitMs = Math.min(mostMs, this.#waitMs(clientAddressOf(socket)));
@@ -230,7 +228,7 @@ export class Callers {
   }
 }
 
-/** L3. */
+/** Reads the user that a forwarding peer has named (L3). */
 function passedOn(request: IncomingMessage): Caller | undefined {
   const [role = '', name = ''] = String(request.headers[callerHeader] ?? '').split(' ');
   const known = roles.find((one) => one === role);

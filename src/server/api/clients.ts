@@ -56,7 +56,7 @@ export class Clients {
     });
   }
 
-  /** L5. */
+  /** Counts a proxy's connection for the client of its latest request (L5). */
   onForwarded(socket: ClientSocket): void {
     if (this.#release(socket)) this.#assign(socket);
   }
@@ -109,7 +109,7 @@ export class Clients {
     socket.setTimeout?.(waits ? this.#bounds.responseStallMs : 0);
   }
 
-  /** L4. */
+  /** Notifies each stream that the peer stops (L4). */
   stop(error: OrionError): void {
     for (const notify of this.#streams) notify(error);
   }

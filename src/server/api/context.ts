@@ -11,7 +11,6 @@ import type { CommandResult, Origin } from '../../model/command.ts';
 import type { OrionObject } from '../../model/objects.ts';
 import type { MachineRole, SealedSecret } from '../../model/security/security.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
-import type { FileUpload } from '../../protocol/agent/named-files.ts';
 import type { TunnelTarget } from '../../protocol/agent/tunnel.ts';
 import type { UsageSource } from '../../protocol/agent/usage.ts';
 import type { DryRunPlan, PlannedReplica } from '../../protocol/api/dry-run.ts';
@@ -79,14 +78,12 @@ export interface ApiContext {
   readonly locking: Locking;
 }
 
-/** Connects clients with replicas and nodes. */
+/** Connects clients with replicas. */
 interface TunnelSource {
   /** Without `index`, it finds any replica that is ready. Throws CONFLICT or BUSY. */
   find(service: string, index: number | undefined): TunnelTarget;
   /** The audit records `caller`. */
   open(client: WebSocket, target: TunnelTarget, caller: string): void;
-  /** Throws BUSY. */
-  admitUpload(upload: FileUpload, caller: string): (client: WebSocket) => void;
 }
 
 /** Admits machines (security/registrar.ts). */

@@ -29,7 +29,7 @@ export class Drain {
     return this.#refusal;
   }
 
-  /** D2. */
+  /** Resolves when all earlier requests have finished, or after `servingLimits.drainMs` (D2). */
   async begin(refusal: OrionError): Promise<void> {
     this.#refusal = refusal;
     if (this.#open === 0) return;

@@ -66,7 +66,7 @@ export function originOf(request: FastifyRequest): Origin {
   return since === undefined ? origin : { ...origin, since };
 }
 
-/** O2. */
+/** Derives the operation from the key, so that every peer gets the same (O2). */
 function keyed(
   request: FastifyRequest,
   path: string,

@@ -20,23 +20,22 @@
 //      while its commands are in flight.
 // K12. A service or app is not planned while an operation of its volume suspends it, and is planned when that changes.
 
-import { rowsOf } from '../../features/volumes/control/operation-rows.ts';
-import { planOfSuspended } from '../../features/volumes/control/suspension.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { CommandBody, CommandResult } from '../../model/command.ts';
 import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
 import { usersOf } from '../../model/volumes/operations.ts';
 import { Privileges } from '../state/privileged.ts';
+import { rowsOf } from '../state/rows.ts';
 import { same } from '../state/same.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { appOfKey, keyOfApp, reconcileApp } from './app-reconciler.ts';
-import { stepOfDrain } from './drains.ts';
+import { type Evacuation, stepOfDrain } from './drains.ts';
 import { JobReconciler } from './jobs/job-reconciler.ts';
+import type { Propose } from './leader-loop.ts';
 import { controlLimits } from './limits.ts';
 import { Liveness } from './liveness.ts';
 import { batched, type ControlCommand } from './plan.ts';
@@ -46,10 +45,15 @@ import { type Claim, Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
 import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
 
+export interface VolumePlanner extends Evacuation {
+  /** Returns undefined unless an operation of a volume suspends the service or app with this key (K12). */
+  planOfSuspended(key: string, view: View): ServicePlan | undefined;
+}
+
 export interface ControlOptions {
   readonly view: View;
-  /** Applies a command in `term`, or throws an OrionError. Resolves once the view has it. */
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly volumes: () => VolumePlanner;
+  readonly propose: Propose;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */
@@ -277,9 +281,14 @@ export class Control {
   }
 
   #continueDrains(run: Run): void {
-    const { view, wallMs } = this.#options;
+    const { view, wallMs, volumes } = this.#options;
     let pass: SchedulingPass | undefined;
-    const draining = { view, wallMs: wallMs(), pass: () => (pass ??= this.#schedulingPass(run)) };
+    const draining = {
+      view,
+      evacuation: volumes(),
+      wallMs: wallMs(),
+      pass: () => (pass ??= this.#schedulingPass(run)),
+    };
     for (const node of view.nodes.values()) {
       const { name } = node.metadata;
       const command = run.nodesInFlight.has(name) ? undefined : stepOfDrain(node, draining);
@@ -417,9 +426,9 @@ export class Control {
   }
 
   #reconcile(run: Run, name: string, pass: SchedulingPass): ServicePlan {
-    const { view, nowMs } = this.#options;
+    const { view, nowMs, volumes } = this.#options;
     const app = appOfKey(name);
-    const suspended = planOfSuspended(name, view); // K12
+    const suspended = volumes().planOfSuspended(name, view); // K12
     if (suspended !== undefined) return suspended;
     if (app !== undefined) return reconcileApp(app, withJobs(view), pass);
     const job = jobNameOf(name);

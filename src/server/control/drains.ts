@@ -1,5 +1,5 @@
 // Node drains: their progress, blockers and deadlines. The service reconciler moves the replicas
-// (relocation.ts), and the operation controller moves the volumes with their users (volumes/evacuation.ts).
+// (relocation.ts), and the operation controller moves the volumes with their users (src/features/volumes/).
 // Pure: the node's row holds the whole state of its drain, so a new leader continues it.
 // D1. A node is drained when it has no volume and no copy that another node could take, and runs nothing but replicas of services
 //     with `everyNode`. After the deadline, copies do not count. The shared address has left it, if another node can hold that.
@@ -7,15 +7,9 @@
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 // D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only programs that run once have yet to end.
 
-import {
-  copiesToHandOver,
-  groupsOn,
-  obstacleToEvacuation,
-} from '../../features/volumes/control/evacuation.ts';
-import { rowsOf } from '../../features/volumes/control/operation-rows.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { hasYetToLeave, sharedAddressIn } from '../../model/network/shared-address.ts';
-import type { Assignment, Node, Service } from '../../model/objects.ts';
+import type { Assignment, Node, Service, Volume } from '../../model/objects.ts';
 import { appOf, runsOnce } from '../../model/scheduling/app.ts';
 import { blockedReason, drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
 import { boundNode, unbindHint } from '../../model/services/binding.ts';
@@ -23,6 +17,7 @@ import { progressingType } from '../../model/services/progress.ts';
 import { isLive, isReserving } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
 import { usersAsApp, usersOf } from '../../model/volumes/operations.ts';
+import { rowsOf } from '../state/rows.ts';
 import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import { waitText } from './scheduler/app-placement.ts';
@@ -31,7 +26,18 @@ import type { SchedulingPass } from './scheduler/scheduler.ts';
 /** Obstacles that a node's condition lists; the rest are only counted. */
 const obstaclesShownMax = 5;
 
+/** Volumes that move together. */
+export type Moving = readonly [Volume, ...Volume[]];
+
+/** What a drain asks about the volumes of its node. */
+export interface Evacuation {
+  groupsOn(node: Node, view: View): readonly Moving[];
+  obstacleToEvacuation(volumes: Moving, source: Node, view: View): string | undefined;
+  copiesToHandOver(node: Node, view: View): readonly string[];
+}
+
 interface Draining {
+  readonly evacuation: Evacuation;
   readonly view: View;
   /** Created on demand: most drains have nothing new to report. */
   readonly pass: () => SchedulingPass;
@@ -44,14 +50,14 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
   const { drain } = node.spec;
   if (drain === undefined) return undefined;
   const { name, resourceVersion } = node.metadata;
-  const { view } = draining;
+  const { view, evacuation } = draining;
   const stays = ({ spec }: Assignment): boolean => view.services.get(spec.service)?.spec.everyNode === true;
   const left = view.assignmentsOfNode(name).filter((one) => isReserving(one) && !stays(one)); // D1
   const isOver = drain.deadline !== undefined && Date.parse(drain.deadline) <= draining.wallMs;
   if (isOver && left.some((one) => isLive(one) && one.spec.evicted !== true)) {
     return { kind: 'node.evict', node: name, cause: 'deadline' }; // D2
   }
-  const condition = conditionOf(left, isOver ? [] : copiesToHandOver(node, view), node, draining);
+  const condition = conditionOf(left, isOver ? [] : evacuation.copiesToHandOver(node, view), node, draining);
   const existing = node.status.conditions.find(({ type }) => type === drainedType);
   if (existing?.status === condition.status && existing.message === condition.message) return undefined; // D3
   return { kind: 'node.drained', node: name, resourceVersion, condition };
@@ -64,8 +70,8 @@ function conditionOf(
   draining: Draining,
 ): Omit<Condition, 'lastTransitionTime'> {
   const type = drainedType;
-  const { view } = draining;
-  const groups = groupsOn(node, view);
+  const { view, evacuation } = draining;
+  const groups = evacuation.groupsOn(node, view);
   const volumes = groups.flat();
   if (left.length + volumes.length === 0) {
     const address = sharedAddressIn(view);
@@ -80,7 +86,7 @@ function conditionOf(
   const users = new Set(usersOf(volumes, rows).map(({ metadata }) => metadata.name));
   const obstacles = [
     ...groups.flatMap((group) => {
-      const obstacle = obstacleToEvacuation(group, node, view);
+      const obstacle = evacuation.obstacleToEvacuation(group, node, view);
       const { replicas } = usersAsApp(group, rows);
       return obstacle === undefined
         ? []

@@ -2,10 +2,10 @@
 // Equal occurrences give equal messages, so that they are counted as one event: no pids, times or log lines
 // (which may also contain secrets). Changes of settings and events cause no events.
 
-import { orderedType } from '../../features/certificates/schema.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Condition } from '../../model/metadata.ts';
+import { orderedType } from '../../model/network/acme-options.ts';
 import type { Assignment, Certificate, Event, Job, Node, Run, Service } from '../../model/objects.ts';
 import { shownNodeState } from '../../model/scheduling/node.ts';
 import { type SpreadReason, spreadType } from '../../model/scheduling/spread.ts';

@@ -8,9 +8,10 @@
 
 import { isOrionError } from '../../lib/errors.ts';
 import { eventLimits } from '../../lib/limits.ts';
-import type { CommandBody, CommandResult, SeenEvent } from '../../model/command.ts';
+import type { SeenEvent } from '../../model/command.ts';
 import type { RowChange } from '../state/view.ts';
 import { eventsOf, type EventSpec, leaderElected, memberEvents, type MemberFact } from './event-rules.ts';
+import type { Propose } from './leader-loop.ts';
 
 export interface EventRecorderOptions {
   /** Id of this peer. */
@@ -18,7 +19,7 @@ export interface EventRecorderOptions {
   /** The current members of the cluster. */
   readonly members: () => readonly MemberFact[];
   /** Applies a command in `term`, or throws an OrionError. */
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */

@@ -1,7 +1,11 @@
 // Leader-only work: the controller interface, a base class for it, and the wiring to a peer.
 
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { RowChange } from '../state/view.ts';
+
+/** Applies a command in `term`, or throws an OrionError. Resolves once the view has it. */
+export type Propose = (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
 
 export interface Controller {
   /** Called when this peer takes control of the cluster in `term`. */

@@ -20,16 +20,7 @@ export const controlLimits = {
   controlTurnMs: 3,
   /** How long a node has to be back before replicas are spread to it, in milliseconds. */
   spreadAfterMs: 120_000,
-  /** Moves, restores and imports of volumes, in milliseconds. */
-  operations: {
-    /** How long the data may be brought without progress, while the users run. */
-    preparingSilenceMs: 600_000,
-    /** How long a user may take to end, beyond its grace period. */
-    stoppingSlackMs: 30_000,
-    /** How long the last copy of a move may take without progress, and in all. */
-    finishingSilenceMs: 60_000,
-    finishingMs: 300_000,
-    /** Before a drain tries a failed move again. */
-    drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
-  },
+  /** Unanswered questions to plugins, and how long their scores are used, in milliseconds. */
+  scoreQuestionsMax: 8,
+  scoresKeptMs: 5_000,
 } as const;

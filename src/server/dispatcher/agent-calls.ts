@@ -13,7 +13,7 @@ interface PendingCall {
   readonly settle: (response?: CallResponse) => void;
 }
 
-interface CallOptions {
+export interface CallOptions {
   readonly signal?: AbortSignal;
   /** It is added to the timeout of the call, for a request that asks for slow work. */
   readonly extraMs?: number;

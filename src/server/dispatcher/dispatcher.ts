@@ -13,19 +13,11 @@
 //     Raft heartbeats never wait for all of them. The backlog is bounded by the connections and the data read
 //     from each.
 // G7. A node that is removed loses its session with the entry that removes it.
+// G8. In a secure cluster, an agent acts only for the node of its certificate. A relayed agent (relay.ts) was
+//     authenticated by the relaying peer, whose claim about the node is trusted.
 
 import type { LookupFunction } from 'node:net';
 import { WebSocketServer, type WebSocket } from 'ws';
-import { AddressReports } from '../../features/address/reports.ts';
-import { FleetDemand } from '../../features/autoscaling/demand.ts';
-import { GitCalls } from '../../features/git/calls.ts';
-import { FleetFiles } from '../../features/llm/named-files.ts';
-import { OtelFeed } from '../../features/otel/feed.ts';
-import { StateUploads } from '../../features/state-backups/state-uploads.ts';
-import { UpgradeCalls } from '../../features/upgrades/calls.ts';
-import { BackupLists } from '../../features/volume-backups/lists.ts';
-import { VolumeFeed } from '../../features/volumes/feed.ts';
-import { nodesWithDeletions } from '../../features/volumes/reports.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -37,31 +29,31 @@ import {
   parseBuild,
   parseCapabilities,
   relayedForHeader,
+  relayedNodeHeader,
   relayHeader,
   tunnelHeader,
 } from '../../model/capabilities.ts';
 import type { Event, Node, Resources } from '../../model/objects.ts';
 import { isUnreachable } from '../../model/services/early-failover.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/tls-listener.ts';
-import type { AgentDown } from '../../protocol/agent/agent.ts';
+import { verdictOf } from '../../platform/pki/tls.ts';
 import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
 import type { NodeStats } from '../../protocol/api/watch.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
+import { AgentHub } from './agents.ts';
 import { changesByNode } from './assigned.ts';
-import { type CheckCalls, checkCalls } from './check-calls.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
-import { type MaskedLogCall, maskedLogCall } from './masked-logs.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
+import type { GatewayRow } from './network.ts';
 import { Relay, type Upgrade } from './relay.ts';
 import { removedAttempts } from './run-logs.ts';
 import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { ServiceLogs } from './service-logs.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
-import { nodeOf } from './speaking-for.ts';
 import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
 import { FleetUsage } from './usage.ts';
@@ -85,43 +77,25 @@ export interface DispatcherOptions {
   readonly locking?: AgentLocking;
   /** Default: agents get no secrets. */
   readonly deliver?: Deliver;
-  /** The public keys that verify access tokens, as PEM. Default: none. */
-  readonly tokenKeys?: () => string[];
+  /** Default: there are no such rows. */
+  readonly gatewayRow?: GatewayRow;
   readonly clock: Clock;
   readonly log: Log;
-}
-
-export function createDispatcher(options: DispatcherOptions): Dispatcher {
-  return new Dispatcher(options);
 }
 
 export class Dispatcher implements LogSource, SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly log: Log;
-  readonly deliver: Deliver | undefined;
+  readonly onEvent: SessionHost['onEvent'];
   readonly withSecrets: WithSecrets;
-  /** G6. */
   readonly pacer: Pacer;
   /** Resource usage of replicas and nodes. */
   readonly usage: FleetUsage;
   /** Traffic through the proxies of nodes. */
   readonly traffic: FleetTraffic;
-  /** Demand at those proxies, for services that scale to zero. */
-  readonly demand: FleetDemand;
-  /** Tunnels to replicas. */
   readonly tunnels: Tunnels;
-  /** Reports and orders about volumes. */
-  readonly volumes: VolumeFeed;
-  readonly files: FleetFiles;
-  readonly backups: BackupLists;
-  readonly stateUploads: StateUploads;
-  readonly git: GitCalls;
-  readonly maskedLogs: MaskedLogCall;
-  readonly checks: CheckCalls;
-  readonly otel: OtelFeed;
-  readonly address: AddressReports;
-  readonly upgradeCalls: UpgradeCalls;
+  readonly agents = new AgentHub((node) => this.#liveSession(node));
   readonly #options: DispatcherOptions;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -144,13 +118,16 @@ export class Dispatcher implements LogSource, SessionHost {
   #cancelSweep: () => void = () => {};
 
   constructor(options: DispatcherOptions) {
+    const { controlPlane, clock, log, deliver, locking } = options;
+    const { view } = controlPlane;
+    const { agents } = this;
+    const nowMs = (): number => clock.monotonicMs();
     this.#options = options;
-    this.controlPlane = options.controlPlane;
-    this.clock = options.clock;
-    this.log = options.log;
-    this.pacer = new Pacer(options.clock, dispatcherLimits.agentTurnMs);
-    const { deliver } = options;
-    this.deliver = deliver;
+    this.controlPlane = controlPlane;
+    this.clock = clock;
+    this.log = log;
+    this.onEvent = options.onEvent;
+    this.pacer = new Pacer(clock, dispatcherLimits.agentTurnMs);
     this.withSecrets = deliver === undefined ? (_node, assigned) => assigned : secretDelivery(deliver);
     this.#network = [
       new NetworkFeed({ ...options, pacer: this.pacer }),
@@ -159,76 +136,30 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#security = options.security ?? noSecurity;
     this.#relay = new Relay({ lookup: options.lookup, security: () => securityToPeers(this.#security) });
     this.#logs = new ServiceLogs({
-      view: options.controlPlane.view,
+      view,
       streamsOf: (node) => this.#liveSession(node)?.logs,
-      clock: options.clock,
+      clock,
       openStreams: () => [...this.#sessions].reduce((sum, session) => sum + session.logs.size, 0),
     });
-    this.#enrolment =
-      options.locking &&
-      new AgentEnrolment({
-        locking: options.locking,
-        sessions: () => [...this.#byNode].map(([node, { session }]) => ({ node, session })),
-        nowMs: () => options.clock.monotonicMs(),
-        log: options.log,
-      });
-    this.usage = new FleetUsage({
-      view: options.controlPlane.view,
-      nodes: () => this.#used,
-      historyOf: (node, capability) => {
-        const session = this.#liveSession(node);
-        return session?.capabilities.has(capability) === true ? session.calls : undefined;
-      },
-      wallMs: () => options.clock.wallMs(),
-    });
-    this.traffic = new FleetTraffic({
-      view: this.controlPlane.view,
-      nowMs: () => options.clock.monotonicMs(),
-    });
-    this.demand = new FleetDemand(this.controlPlane.view);
-    this.volumes = new VolumeFeed(this.controlPlane.view, options.clock);
-    this.files = new FleetFiles({
-      controlPlane: this.controlPlane,
-      sendTo: (node, message) => void this.sendTo(node, message),
-      freeBytesOf: (node) => this.usage.diskOf(node)?.free ?? 0,
-      log: options.log,
-    });
-    this.tunnels = new Tunnels({
-      files: this.files,
-      view: options.controlPlane.view,
-      sessionOf: (node) => this.#liveSession(node),
-      onEvent: options.onEvent,
-      log: options.log,
-      clock: options.clock,
-    });
-    this.stateUploads = new StateUploads((node) => this.#liveSession(node));
-    this.backups = new BackupLists({
-      propose: (command) => this.controlPlane.proposeAsLeader(this.#term ?? -1, command),
-      view: options.controlPlane.view,
-      sessionOf: (node) => this.#liveSession(node),
-      deliver,
-    });
-    this.otel = new OtelFeed({
-      view: this.controlPlane.view,
-      sessionOf: (node) => this.#liveSession(node),
-      deliver,
-    });
-    this.git = new GitCalls({
-      view: this.controlPlane.view,
-      sessionOf: (node) => this.#liveSession(node),
-      deliver,
-    });
-    this.maskedLogs = maskedLogCall((node) => this.#liveSession(node));
-    this.checks = checkCalls((node) => this.#liveSession(node));
-    this.address = new AddressReports(options.clock, (node) => this.#liveSession(node));
-    this.upgradeCalls = new UpgradeCalls((node) => this.#liveSession(node));
+    const sessions = () => [...this.#byNode].map(([node, { session }]) => ({ node, session }));
+    this.#enrolment = locking && new AgentEnrolment({ locking, sessions, nowMs, log });
+    this.usage = new FleetUsage({ view, nodes: () => this.#used, agents, wallMs: () => clock.wallMs() });
+    this.traffic = new FleetTraffic({ view, nowMs });
+    this.tunnels = new Tunnels({ ...options, view, agents });
+    agents.onReport('heartbeat', (node, { metrics }) => this.#onHeartbeat(node, metrics));
+    agents.onReport('usage', (node, report) => this.usage.onReport(node, report));
+    agents.onReport('traffic', (node, { traffic }) => this.traffic.onReport(node, traffic));
+    agents.onReport(
+      'credentials.offer',
+      (node, { machine }, session) => void this.#enrolment?.onOffer(session, node, machine),
+    );
     this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${announcedCapabilities}`));
-    this.#sweptMs = options.clock.monotonicMs();
+    this.#sweptMs = nowMs();
     this.#unsubscribe = [
-      options.controlPlane.onControlTerm((term) => this.#onTerm(term)),
-      options.controlPlane.onChanges((index, changes) => this.#onChanges(index, changes)),
+      controlPlane.onControlTerm((term) => this.#onTerm(term)),
+      controlPlane.onChanges((index, changes) => this.#onChanges(index, changes)),
     ];
-    options.controlPlane.offerNodeStats(() => Object.fromEntries(this.#used));
+    controlPlane.offerNodeStats(() => Object.fromEntries(this.#used));
     this.#sweepLater();
   }
 
@@ -239,7 +170,7 @@ export class Dispatcher implements LogSource, SessionHost {
 
   /** For a request whose Host and Origin were validated. Throws UNAUTHENTICATED. */
   readonly upgrade: Upgrade = (request, socket, head) => {
-    const node = nodeOf(request, this.#security.isConverting());
+    const node = authenticateNode(request, this.#security.isConverting());
     const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
     const isRelayed = request.headers[relayHeader] !== undefined && !this.#relay.isFull;
     const take = (): void => this.#upgrade([request, socket, head], node);
@@ -247,20 +178,9 @@ export class Dispatcher implements LogSource, SessionHost {
     else this.#relay.open(leader, { agent: [request, socket, head], node, refuse: take });
   };
 
-  callsOf(node: string): Session['calls'] | undefined {
-    return this.#liveSession(node)?.calls;
-  }
-
-  /** False if the node has no session. */
-  sendTo(node: string, message: AgentDown): boolean {
-    const session = this.#liveSession(node);
-    session?.send(message);
-    return session !== undefined;
-  }
-
   /** For an agent that opens a tunnel. Throws UNAUTHENTICATED or NOT_FOUND. */
   readonly upgradeTunnel: Upgrade = (request, socket, head) => {
-    const node = nodeOf(request, this.#security.isConverting());
+    const node = authenticateNode(request, this.#security.isConverting());
     const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
     if (leader === undefined || request.headers[relayHeader] === undefined || this.#relay.isFull) {
       return this.tunnels.accept(String(request.headers[tunnelHeader]), node, [request, socket, head]);
@@ -330,7 +250,7 @@ export class Dispatcher implements LogSource, SessionHost {
     const row = this.controlPlane.view.nodes.get(node);
     if (row !== undefined) {
       const { name, uid } = row.metadata;
-      this.#options.onEvent({
+      this.onEvent({
         regarding: { kind: 'Node', name, uid },
         type: 'Warning',
         reason: 'AgentCopied',
@@ -349,17 +269,12 @@ export class Dispatcher implements LogSource, SessionHost {
     if (session.capabilities.has('level2') && this.controlPlane.view.level >= 2) {
       for (const part of this.#network) part.begin(session, node);
     }
-    this.volumes.states.onContact(node);
-    if (session.capabilities.has('level3') && this.controlPlane.view.level >= 3)
-      this.volumes.begin(session, node);
     this.log({ node }, 'agent connected');
     this.#logs.refresh();
   }
 
-  onHeartbeat(node: string, used: Resources, wallMs: number): void {
+  #onHeartbeat(node: string, used: Resources): void {
     this.#options.liveness.heartbeat(node);
-    this.address.onContact(node);
-    this.volumes.states.onContact(node, wallMs);
     const { build, proxyBuild } = this.#byNode.get(node)?.session ?? {};
     this.#used.set(node, {
       ...used,
@@ -367,18 +282,6 @@ export class Dispatcher implements LogSource, SessionHost {
       ...(proxyBuild !== undefined && { proxy: proxyBuild }),
       atMs: Math.floor(this.clock.wallMs()),
     });
-  }
-
-  onUsage(...report: Parameters<SessionHost['onUsage']>): void {
-    this.usage.onReport(...report);
-  }
-
-  onOffer(...offer: Parameters<SessionHost['onOffer']>): void {
-    void this.#enrolment?.onOffer(...offer);
-  }
-
-  onEvent(event: Event['spec']): void {
-    this.#options.onEvent(event);
   }
 
   onClosed(session: Session, agent: AgentIdentity | undefined): void {
@@ -389,10 +292,7 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#used.delete(agent.nodeId);
     this.usage.forget(agent.nodeId);
     this.traffic.forget(agent.nodeId);
-    this.demand.forget(agent.nodeId);
-    this.address.forget(agent.nodeId);
-    this.files.forget(agent.nodeId);
-    this.volumes.end(agent.nodeId);
+    for (const listener of this.agents.sessionListeners) listener.onEnd?.(agent.nodeId);
     this.tunnels.endNode(agent.nodeId);
     this.#options.liveness.sessionClosed(agent.nodeId, session.isGoodbye);
     this.log({ node: agent.nodeId }, 'agent disconnected');
@@ -408,15 +308,12 @@ export class Dispatcher implements LogSource, SessionHost {
     this.tunnels.endAll('The leader of the cluster has changed.');
     for (const session of this.#sessions) session.redirect(); // G2
     for (const part of this.#network) part.reset();
-    this.volumes.states.reset();
     this.traffic.reset();
-    this.address.excuse();
+    for (const listener of this.agents.sessionListeners) listener.onTerm?.(term);
   }
 
   #onChanges(index: number, changes: readonly RowChange[]): void {
     for (const part of this.#network) part.onChanges(changes);
-    this.volumes.onChanges(changes);
-    if (this.#sessions.size === 0) return;
     for (const { before, after } of changes) {
       if (before?.kind === 'Node' && isExpelled(before, after))
         this.#byNode.get(before.metadata.name)?.session.expel(); // G7
@@ -426,16 +323,13 @@ export class Dispatcher implements LogSource, SessionHost {
       if (after.status.state === 'down') this.#liveSession(name)?.end('its node was given up');
       else if (isUnreachable(after)) this.#byNode.get(name)?.session.end('its node was unreachable');
     }
-    for (const { metadata, status } of nodesWithDeletions(changes)) {
-      this.#liveSession(metadata.name)?.sendDeletedVolumes(status.deletedVolumes ?? []);
-    }
+    for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
+    if (this.#sessions.size === 0) return;
     for (const [node, assigned] of changesByNode(changes)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
     }
-    for (const [node, assignmentIds] of removedAttempts(changes)) {
-      const session = this.#liveSession(node);
-      if (session?.capabilities.has('level2') === true) session.send({ type: 'logs.remove', assignmentIds });
-    }
+    for (const [node, assignmentIds] of removedAttempts(changes))
+      this.agents.send(node, { type: 'logs.remove', assignmentIds });
     for (const { node, message } of newHooks(changes)) this.#byNode.get(node)?.session.sendHook(message);
     this.#logs.refresh();
   }
@@ -458,10 +352,10 @@ export class Dispatcher implements LogSource, SessionHost {
   #sweep(nowMs: number): void {
     const slept = nowMs - this.#sweptMs > limits.nodeUnknownMs;
     this.#sweptMs = nowMs;
-    if (slept) this.address.excuse();
+    if (slept) for (const listener of this.agents.sessionListeners) listener.onPause?.();
     const peers = this.controlPlane.peerApis();
     for (const session of this.#sessions) {
-      if (slept) session.excuse(nowMs);
+      if (slept) session.resetSilence(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
       else if (session.isIncomplete) session.redirect(); // G5
       else session.sendPeers(peers);
@@ -475,6 +369,29 @@ const isExpelled = ({ status }: Node, after: RowChange['after']): boolean =>
   status.state !== 'down' &&
   status.removing !== true &&
   (after?.kind !== 'Node' || after.status.removing === true);
+
+/**
+ * Returns the node that a connection may act for (G8), or undefined for any: plain text proves nothing. Throws
+ * UNAUTHENTICATED. `isConverting`: agents may still use plain text to the relaying peer.
+ */
+function authenticateNode(
+  { socket, headers }: Parameters<Upgrade>[0],
+  isConverting: boolean,
+): string | undefined {
+  if (!('encrypted' in socket)) return undefined;
+  const verdict = verdictOf(socket);
+  if (verdict?.kind === 'trusted') {
+    const { role, name } = verdict.identity;
+    if (role === 'agent') return name;
+    if (role !== 'peer')
+      throw new OrionError('UNAUTHENTICATED', 'The certificate of a proxy opens no session.');
+    const node = headers[relayedNodeHeader];
+    if (typeof node === 'string') return node;
+    if (isConverting) return undefined;
+  }
+  const reason = verdict?.kind === 'refused' ? verdict.reason : 'it presented none';
+  throw new OrionError('UNAUTHENTICATED', `An agent needs the certificate of its node: ${reason}.`);
+}
 
 /** The agent's address, for messages. */
 function addressOf({ headers, socket }: Parameters<Upgrade>[0]): string {

@@ -9,6 +9,7 @@ import { randomHex } from '../../lib/hash.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { AgentCredentials } from '../security/locking.ts';
+import type { AgentSession } from './agents.ts';
 import type { Session } from './session.ts';
 
 /** Issues credentials (security/locking.ts). */
@@ -34,7 +35,6 @@ interface Asked {
   readonly session: Session;
   readonly nonce: string;
   readonly sinceMs: number;
-  /** Q2. */
   hasOffered: boolean;
 }
 
@@ -48,7 +48,7 @@ export class AgentEnrolment {
     this.#options = options;
   }
 
-  /** Q1. Asks the next agent, if it is time. */
+  /** Asks the next agent, if it is time (Q1). */
   look(): void {
     const { locking, sessions, nowMs } = this.#options;
     const isBusy =
@@ -63,12 +63,13 @@ export class AgentEnrolment {
       const nonce = randomHex(16);
       this.#seen.add(session);
       this.#asked = { session, nonce, sinceMs: nowMs(), hasOffered: false };
-      return session.send({ type: 'credentials.ask', nonce });
+      session.send({ type: 'credentials.ask', nonce });
+      return;
     }
   }
 
-  /** Q2. */
-  async onOffer(session: Session, node: string, machine: NewMachine): Promise<void> {
+  /** Issues credentials for the first offer of the agent that was asked (Q2). */
+  async onOffer(session: AgentSession, node: string, machine: NewMachine): Promise<void> {
     const { locking, log } = this.#options;
     const asked = this.#asked;
     if (asked?.session !== session || asked.hasOffered || !locking.isWaiting('agent', node)) return;

@@ -10,7 +10,7 @@ import { hookEvent } from '../../model/services/hook-events.ts';
 import type { HookRun } from '../../model/services/hooks.ts';
 import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
 import type { RowChange, View } from '../state/view.ts';
-import type { SessionHost } from './session.ts';
+import type { ReportingHost } from './proxy-reports.ts';
 
 export type RunMessage = Extract<AgentDown, { type: 'hook.run' }>;
 type EndMessage = Extract<AgentUp, { type: 'hook.end' }>;
@@ -65,7 +65,7 @@ const retryMs = { baseMs: 100, maxMs: 5_000 };
 export async function reportHook(
   session: { readonly term: number; readonly isClosed: boolean },
   { node, service, run, end }: Omit<CommandOfEnd, 'kind' | 'fence'>,
-  { controlPlane, clock, log }: Pick<SessionHost, 'controlPlane' | 'clock' | 'log'>,
+  { controlPlane, clock, log }: ReportingHost,
 ): Promise<void> {
   const { term } = session;
   const open = controlPlane.view.services.get(service)?.status.hooks ?? none;

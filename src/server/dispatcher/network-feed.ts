@@ -17,8 +17,7 @@ import { digestOfRows } from '../../protocol/agent/network-digest.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange, SecurityView } from '../state/view.ts';
 import { dispatcherLimits } from './limits.ts';
-import { memberKeys } from './member-rows.ts';
-import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
+import { type GatewayRow, isAwaited, keysOfChange, memberKeys, networkKeys, networkRow } from './network.ts';
 import type { Session } from './session.ts';
 
 type Recipient = Pick<Session, 'network' | 'isWritable' | 'sendText'>;
@@ -28,7 +27,7 @@ interface FeedOptions {
   readonly pacer: Pacer;
   readonly controlPlane: Pick<ControlPlane, 'view' | 'epoch' | 'controlTerm' | 'peerApis'>;
   readonly clock: Clock;
-  readonly tokenKeys?: () => string[];
+  readonly gatewayRow?: GatewayRow;
 }
 
 /** F4. The pause is so many times as long, up to this many milliseconds. */
@@ -112,7 +111,6 @@ export class NetworkFeed {
     this.#behind.clear();
   }
 
-  // F1
   #pumpLater(delayMs: number = dispatcherLimits.networkCollectMs): void {
     if (this.#isSending) return; // The broadcast schedules the next one.
     const { clock } = this.#options;
@@ -155,7 +153,7 @@ export class NetworkFeed {
     const rows = (this.#rows ??= new Map());
     const changed = new Map<string, string>();
     for (const key of keys) {
-      const row = networkRow(key, view, peerApis, this.#options.tokenKeys);
+      const row = networkRow(key, view, peerApis, this.#options.gatewayRow);
       const text = row === undefined ? undefined : JSON.stringify(row);
       if (text === rows.get(key)) continue;
       if (text === undefined) rows.delete(key);

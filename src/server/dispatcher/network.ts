@@ -1,11 +1,13 @@
 // Pure functions from the state to the rows that proxies need (src/model/network/network-rows.ts).
 
-import { keysRow, usageRow } from '../../features/llm/key-rows.ts';
+import { isOrionError } from '../../lib/errors.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
-import { namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
+import { membersKey, namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
+import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
+import { routeLevel } from '../../model/network/route-schema.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
@@ -17,14 +19,15 @@ import { isReady } from '../../model/services/replica.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { RowChange, View } from '../state/view.ts';
-import { memberKeys, memberRow } from './member-rows.ts';
-import { apiRow, routeRow, trustRow } from './route-rows.ts';
 
 type Row = NetworkRowOf[NetworkKind];
 type NetworkView = Pick<
   View,
   'level' | 'security' | 'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
 >;
+
+/** Builds a row with which the model gateways of proxies verify and limit their clients. */
+export type GatewayRow = (kind: 'keys' | 'usage') => Row | undefined;
 
 /** The keys of everything that may have a row. */
 export function networkKeys(view: NetworkView): readonly NetworkKey[] {
@@ -117,7 +120,7 @@ export function networkRow(
   key: NetworkKey,
   view: NetworkView,
   peerApis: readonly string[] = [],
-  tokenKeys: () => string[] = () => [],
+  gatewayRow?: GatewayRow,
 ): Row | undefined {
   const { kind, name } = parseNetworkKey(key) ?? {};
   switch (kind) {
@@ -132,9 +135,8 @@ export function networkRow(
     case 'api':
       return apiRow(view, peerApis);
     case 'keys':
-      return keysRow(view, tokenKeys);
     case 'usage':
-      return usageRow(view);
+      return gatewayRow?.(kind);
     case 'certificate':
       return certificateRow(name ?? '', view);
     case 'address':
@@ -289,4 +291,45 @@ function zoneRow(name: string, view: NetworkView): NetworkRowOf['zone'] | undefi
   const text = view.settings.get(dnsSetting)?.spec.data ?? '';
   const found = localZones(text).find(({ zone }) => zone === name);
   return found === undefined ? undefined : { ttl: found.ttl };
+}
+
+/** An older proxy would ignore `forwardAuth` and admit everyone, so it sees a route in maintenance. */
+function routeRow(name: string, view: Pick<View, 'table'>): NetworkRowOf['route'] | undefined {
+  const spec = view.table('route').get(name)?.spec;
+  if (spec === undefined || routeLevel(spec) < 3) return spec;
+  const { host, path, tls } = spec;
+  return { ...(host !== undefined && { host }), path, tls, maintenance: true, level3: spec };
+}
+
+/** Below level 3, developers may write the setting. */
+function trustRow(view: Pick<View, 'settings' | 'level'>): NetworkRowOf['trust'] | undefined {
+  const setting = view.settings.get(proxySetting);
+  if (setting === undefined || view.level < 3) return undefined;
+  try {
+    return { ranges: parseProxyOptions(setting.spec.data).trustedProxies };
+  } catch (error) {
+    if (isOrionError(error)) return undefined; // an earlier release accepted any text
+    throw error;
+  }
+}
+
+/** Sorted, so that the row does not change with the leader. */
+function apiRow(view: Pick<View, 'table'>, peerApis: readonly string[]): NetworkRowOf['api'] | undefined {
+  const isUsed =
+    sharedAddressIn(view) !== undefined ||
+    [...view.table('route').values()].some(({ spec }) => spec.dashboard);
+  return isUsed ? { urls: peerApis.toSorted() } : undefined;
+}
+
+/** With these rows, nodes tell the current members from removed machines (src/platform/pki/members.ts). */
+export const memberKeys = ({ security }: NetworkView): readonly NetworkKey[] => [
+  membersKey,
+  ...security
+    .credentials()
+    .flatMap(({ role, name }) => (role === 'agent' ? (`member/${name}` as const) : [])),
+];
+
+function memberRow(node: string, view: NetworkView): NetworkRowOf['member'] | undefined {
+  const key = view.security.credential('agent', node)?.key;
+  return key !== undefined && restrictsNodes(view) ? { key } : undefined;
 }

@@ -2,7 +2,6 @@
 // P1. The newest report wins. One that the state already has is not written again.
 // P2. At most one command per node within `proxyReportMs`, however often a proxy changes.
 
-import type { UsageReport } from '../../features/llm/schema.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
@@ -10,7 +9,7 @@ import type { NodeProxy } from '../../model/network/network-rows.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { dispatcherLimits } from './limits.ts';
 
-interface ReportingHost {
+export interface ReportingHost {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'proposeAsLeader'>;
   readonly clock: Clock;
   readonly log: Log;
@@ -21,7 +20,6 @@ export class ProxyReports {
   readonly #host: ReportingHost;
   #waiting: NodeProxy | undefined;
   #isPaused = false;
-  #isRecordingUsage = false;
 
   constructor(session: { readonly term: number; readonly isClosed: boolean }, host: ReportingHost) {
     this.#session = session;
@@ -32,20 +30,6 @@ export class ProxyReports {
     const { routePorts: _ports, ...ofLevel2 } = proxy;
     this.#waiting = this.#host.controlPlane.view.level < 3 ? ofLevel2 : proxy;
     if (!this.#isPaused) void this.#report(node);
-  }
-
-  /** May drop the report, because the proxy repeats it until it is in the state. */
-  async onUsage(report: UsageReport): Promise<void> {
-    const { controlPlane, log } = this.#host;
-    if (this.#isRecordingUsage || controlPlane.view.level < 3) return;
-    this.#isRecordingUsage = true;
-    const { term } = this.#session;
-    try {
-      await controlPlane.proposeAsLeader(term, { kind: 'model.usage', fence: { term }, report });
-    } catch (error) {
-      log({ error: messageOf(error) }, 'failed to record the usage of models; will retry');
-    }
-    this.#isRecordingUsage = false;
   }
 
   async #report(node: string): Promise<void> {

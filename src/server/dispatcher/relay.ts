@@ -42,7 +42,7 @@ interface Relayed {
   readonly agent: Parameters<Upgrade>;
   /** The node of its certificate. */
   readonly node: string | undefined;
-  /** Y4. */
+  /** Is called if the leader cannot be reached (Y4). */
   readonly refuse: () => void;
 }
 

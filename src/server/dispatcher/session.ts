@@ -14,24 +14,16 @@
 //     leader.
 
 import type { WebSocket } from 'ws';
-import type { AddressReports } from '../../features/address/reports.ts';
-import type { FleetDemand } from '../../features/autoscaling/demand.ts';
-import type { FleetFiles } from '../../features/llm/named-files.ts';
-import type { VolumeFeed } from '../../features/volumes/feed.ts';
-import { VolumeReports } from '../../features/volumes/reports.ts';
-import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Pacer } from '../../lib/pacer.ts';
 import { type Capability, listNames, parseTolerant } from '../../model/capabilities.ts';
-import type { Event, Resources } from '../../model/objects.ts';
-import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
+import type { Event } from '../../model/objects.ts';
 import { devicesMatter } from '../../model/scheduling/devices.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
-import type { VolumeId } from '../../model/services/volume-schema.ts';
 import {
   type AgentDown,
   agentProtocolVersion,
@@ -39,13 +31,14 @@ import {
   agentUpSchema,
   type Assigned,
   isResponse,
+  orderCapabilities,
+  type SetVersion,
 } from '../../protocol/agent/agent.ts';
-import type { ExportStats } from '../../protocol/agent/otel.ts';
 import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.ts';
-import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
-import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
+import { unusedImages } from '../state/used-images.ts';
 import { AgentCalls } from './agent-calls.ts';
+import type { AgentHub, AgentSession } from './agents.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
@@ -55,8 +48,6 @@ import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
-import type { FleetTraffic } from './traffic.ts';
-import { unusedImages } from './unused-images.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 
@@ -75,19 +66,10 @@ export interface SessionHost {
    */
   claim(session: Session, agent: AgentIdentity): Promise<string | undefined>;
   readonly withSecrets: WithSecrets;
-  readonly traffic: Pick<FleetTraffic, 'onReport'>;
-  readonly demand: Pick<FleetDemand, 'onReport'>;
-  readonly files: Pick<FleetFiles, 'onReport'>;
-  readonly volumes: Pick<VolumeFeed, 'states'>;
-  readonly address: Pick<AddressReports, 'onReport'>;
+  readonly agents: AgentHub;
   onLive(session: Session, node: string): void;
-  /** `wallMs`: the node's time. */
-  onHeartbeat(node: string, used: Resources, wallMs: number): void;
-  onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
   /** Records an event that no change of an object causes. */
   onEvent(event: Event['spec']): void;
-  /** The agent sent the public keys that it was asked for. */
-  onOffer(session: Session, node: string, machine: NewMachine): void;
   onClosed(session: Session, agent: AgentIdentity | undefined): void;
 }
 
@@ -113,7 +95,7 @@ type State =
   | Live
   | { readonly kind: 'closed' };
 
-export class Session {
+export class Session implements AgentSession {
   readonly term: number;
   /** The agent's capabilities: newer messages go only to an agent that announced them. */
   readonly capabilities: ReadonlySet<Capability>;
@@ -123,10 +105,7 @@ export class Session {
   readonly node: string | undefined;
   /** The agent's build, for display. */
   readonly build: { readonly version?: string; readonly level?: number };
-  /** See `NodeStats.proxy`. */
   proxyBuild: string | null | undefined;
-  /** The last report about the agent's OpenTelemetry export. */
-  exportStats: readonly ExportStats[] = [];
   /** Digest of the rows that the agent has for its proxy (src/protocol/agent/network-digest.ts). */
   network: string | undefined;
   readonly logs: LogStreams;
@@ -135,7 +114,6 @@ export class Session {
   readonly #socket: WebSocket;
   readonly #openedMs: number;
   readonly #proxy: ProxyReports;
-  readonly #volumes: VolumeReports;
   /** The active level when its agent registered. */
   #level = 0;
   #lastMessageMs: number;
@@ -160,7 +138,6 @@ export class Session {
     this.#host = host;
     this.calls = new AgentCalls(host.clock, (message) => this.send(message), of.capabilities);
     this.#proxy = new ProxyReports(this, host);
-    this.#volumes = new VolumeReports(this, host);
     this.#socket = socket;
     this.#openedMs = host.clock.monotonicMs();
     this.#lastMessageMs = this.#openedMs;
@@ -207,8 +184,8 @@ export class Session {
     return nowMs - this.#lastMessageMs > limits.nodeDownMs;
   }
 
-  /** Resets the silence timer after the leader itself was paused. */
-  excuse(nowMs: number): void {
+  /** Counts the agent's silence from `nowMs`, after the leader itself was paused. */
+  resetSilence(nowMs: number): void {
     this.#lastMessageMs = nowMs;
   }
 
@@ -229,7 +206,10 @@ export class Session {
     state.sentVersion = version;
     const known = changes.flatMap((change): AssignedChange[] => {
       if (change.type === 'delete') return [change];
-      return this.#forAgent(state, change.assignment).map((assignment) => ({ type: 'put', assignment }));
+      return this.#forAgent(state.agent, change.assignment).map((assignment) => ({
+        type: 'put',
+        assignment,
+      }));
     });
     this.#sendAssignments({ version, previous, complete: false, changes: known });
   }
@@ -242,24 +222,12 @@ export class Session {
     else this.#catchUpLater(state); // S1
   }
 
-  /** A committed deletion is final, so it may be sent whatever the term. */
-  sendDeletedVolumes(volumes: readonly VolumeId[]): void {
-    if (this.capabilities.has('level3')) this.send({ type: 'volumes.remove', volumes: [...volumes] });
-  }
-
-  /** False while assignments are held back (S1). */
-  sendVolumeOrders(orders: VolumeOrders): boolean {
+  sendAfterAssignments(orderFor: (version: SetVersion) => AgentDown): boolean {
     const state = this.#state;
     const { controlPlane } = this.#host;
-    if (
-      state.kind !== 'live' ||
-      state.cancelCatchUp !== undefined ||
-      controlPlane.controlTerm() !== this.term
-    )
-      return false;
-    const version = { epoch: controlPlane.epoch, term: this.term, version: state.sentVersion };
-    this.send({ type: 'volumes.orders', version, wallMs: this.#host.clock.wallMs(), ...orders });
-    return true;
+    if (state.kind !== 'live' || state.cancelCatchUp !== undefined) return false;
+    if (controlPlane.controlTerm() !== this.term) return false; // S1
+    return this.send(orderFor({ epoch: controlPlane.epoch, term: this.term, version: state.sentVersion }));
   }
 
   #catchUpLater(state: Live): void {
@@ -272,17 +240,19 @@ export class Session {
     });
   }
 
-  /** S6. `peers`: the current URLs of their APIs. */
+  /** Sends the URLs of the peers' APIs if the agent lacks one of them (S6). */
   sendPeers(peers: readonly string[]): void {
     const state = this.#state;
-    if (state.kind !== 'live' || !this.capabilities.has('level2')) return;
-    if (peers.every((url) => state.sentPeers.includes(url))) return;
+    if (state.kind !== 'live' || peers.every((url) => state.sentPeers.includes(url))) return;
     state.sentPeers = peers;
     this.send({ type: 'peers', peers: [...peers] });
   }
 
-  send(message: AgentDown): void {
+  send(message: AgentDown): boolean {
+    const capability = orderCapabilities.get(message.type);
+    if (capability !== undefined && !this.capabilities.has(capability)) return false;
     this.sendText(JSON.stringify(message));
+    return true;
   }
 
   /** The text of a message; several sessions may share its bytes. */
@@ -395,25 +365,10 @@ export class Session {
     if (state.kind === 'greeting' || state.kind === 'closed') return this.#drop('a message before hello');
     if (isResponse(message)) return this.calls.onResponse(message);
     switch (message.type) {
-      case 'heartbeat':
-        if (state.kind !== 'live') return;
-        this.#host.onHeartbeat(state.agent.nodeId, message.metrics, message.timestamp);
-        return this.#volumes.onHeartbeat(state.agent.nodeId);
       case 'status':
         return state.reports.add(message);
       case 'logs.chunk':
         if (!this.logs.onChunk(message)) this.#drop('more log lines than it had credit for');
-        return;
-      case 'usage':
-        if (state.kind === 'live') this.#host.onUsage(state.agent.nodeId, message);
-        return;
-      case 'otel.stats':
-        this.exportStats = message.stats;
-        if (
-          this.isLive &&
-          otelOptionsOf(this.#host.controlPlane.view.settings.get(otelSetting)) === undefined
-        )
-          this.send({ type: 'otel.config' });
         return;
       case 'hook.end':
         if (state.kind === 'live') this.#onHookEnd(state.agent, message);
@@ -422,35 +377,11 @@ export class Session {
         this.proxyBuild = message.build;
         if (state.kind === 'live') this.#proxy.onReport(state.agent.nodeId, message.proxy);
         return;
-      case 'model.usage':
-        if (state.kind === 'live') void this.#proxy.onUsage(message.report);
-        return;
-      case 'traffic':
-        if (state.kind === 'live') this.#host.traffic.onReport(state.agent.nodeId, message.traffic);
-        return;
-      case 'demand':
-        if (state.kind === 'live') this.#host.demand.onReport(state.agent.nodeId, message.demand);
-        return;
-      case 'address':
-        if (state.kind === 'live') this.#host.address.onReport(state.agent.nodeId, message.report);
-        return;
-      case 'volumes':
-        if (state.kind === 'live') this.#volumes.onReport(state.agent.nodeId, message);
-        return;
-      case 'volumes.state':
-        if (state.kind === 'live') this.#host.volumes.states.onReport(state.agent.nodeId, message);
-        return;
-      case 'files':
-        if (state.kind === 'live') this.#host.files.onReport(state.agent.nodeId, message);
-        return;
       case 'devices':
         if (state.kind === 'live') this.#onDevices(state.agent, message.devices);
         return;
       case 'images.ask':
         return this.#onImages(message);
-      case 'credentials.offer':
-        if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);
-        return;
       case 'goodbye':
         this.#isGoodbye = true;
         return this.end('goodbye');
@@ -458,7 +389,7 @@ export class Session {
         if (state.kind === 'live') void this.#evictNode(state.agent);
         return;
       default:
-        return unreachable(message);
+        if (state.kind === 'live') this.#host.agents.dispatch(state.agent.nodeId, message, this);
     }
   }
 
@@ -537,7 +468,7 @@ export class Session {
     }
   }
 
-  /** S5. */
+  /** Has the replicas of a machine that shuts down replaced at once (S5). */
   async #evictNode({ nodeId: node }: AgentIdentity): Promise<void> {
     const { controlPlane, log } = this.#host;
     try {
@@ -581,9 +512,7 @@ export class Session {
       heartbeatMs: limits.agentHeartbeatMs,
       peers,
     });
-    // Before the set, which may have a new volume of the same name.
-    const deleted = view.nodes.get(agent.nodeId)?.status.deletedVolumes;
-    if (deleted !== undefined) this.sendDeletedVolumes(deleted);
+    for (const listener of this.#host.agents.sessionListeners) listener.onStart?.(agent.nodeId, this);
     this.#sendSet(state); // S2
     this.#host.onLive(this, agent.nodeId);
     reports.start();
@@ -592,15 +521,14 @@ export class Session {
   #sendSet({ agent, sentVersion: version }: Live): void {
     const { view } = this.#host.controlPlane;
     const rows = view.assignmentsOfNode(agent.nodeId);
-    const set = assignedSet(rows).flatMap((one) => this.#forAgent({ agent }, one));
+    const set = assignedSet(rows).flatMap((one) => this.#forAgent(agent, one));
     this.#sendAssignments({ version, previous: 0, complete: true, set });
-    if (!this.capabilities.has('level2')) return;
     this.send({ type: 'logs.keep', assignmentIds: keptAttempts(view, agent.nodeId) });
     for (const message of hooksOfNode(agent.nodeId, view)) this.send(message);
   }
 
   /** The assignment as this agent gets it; none if the agent must not run the replica. */
-  #forAgent({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
+  #forAgent(agent: AgentIdentity, assigned: Assigned): Assigned[] {
     if (!mayReceive(this.capabilities, assigned)) return [];
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
     return [this.capabilities.has('level2') ? withUrls(report, this.#host.controlPlane.view) : report];
@@ -608,7 +536,7 @@ export class Session {
 
   #sendAssignments(
     content:
-      | { version: number; previous: 0; complete: true; set: ReturnType<typeof assignedSet>[number][] }
+      | { version: number; previous: 0; complete: true; set: Assigned[] }
       | { version: number; previous: number; complete: false; changes: AssignedChange[] },
   ): void {
     const { controlPlane } = this.#host;

@@ -11,7 +11,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { FleetFiles } from '../../features/llm/named-files.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -19,26 +18,18 @@ import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Event } from '../../model/objects.ts';
-import type { VolumeId } from '../../model/services/volume-schema.ts';
 import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
 import { portStream } from '../../platform/tunnels/port-stream.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
-import type { FileUpload } from '../../protocol/agent/named-files.ts';
 import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
 import { type TunnelRequest, tunnelRequestSchema, type TunnelTarget } from '../../protocol/agent/tunnel.ts';
 import type { View } from '../state/view.ts';
+import type { Agents } from './agents.ts';
 import type { Upgrade } from './relay.ts';
-
-interface AgentSession {
-  readonly capabilities: ReadonlySet<Capability>;
-  send(message: AgentDown): void;
-}
 
 export interface TunnelsOptions {
   readonly view: View;
-  readonly files: Pick<FleetFiles, 'chooseReceiver'>;
-  /** Undefined while the node has none. */
-  readonly sessionOf: (node: string) => AgentSession | undefined;
+  readonly agents: Agents;
   /** For the audit. */
   readonly onEvent: (event: Event['spec']) => void;
   readonly log: Log;
@@ -91,7 +82,7 @@ export class Tunnels {
 
   /** Throws CONFLICT or BUSY. */
   assertReachable(node: string, capability: Capability): void {
-    const session = this.#options.sessionOf(node);
+    const session = this.#options.agents.sessionOf(node);
     if (session === undefined) throw new OrionError('BUSY', `Node ${node} is not connected now.`);
     if (!session.capabilities.has(capability)) {
       throw new OrionError('CONFLICT', `The agent of node ${node} is too old for this: upgrade it.`);
@@ -117,34 +108,9 @@ export class Tunnels {
     });
   }
 
-  /** Like {@link open}, for the export of a volume on `node`. */
-  openExport(
-    client: WebSocket,
-    { node, ...volume }: VolumeId & { readonly node: string },
-    caller: string,
-  ): void {
-    this.#options.onEvent({
-      regarding: { kind: 'Volume', ...volume },
-      type: 'Normal',
-      reason: 'VolumeExported',
-      message: `${caller} began an export from node ${node}`,
-      source: 'peer',
-    }); // J4
-    this.#ask(this.#add(client, node), (id) => ({ type: 'volumes.export', id, volume }));
-  }
-
-  /** Chooses the node for the upload of a named file, and returns what takes the client's connection. Throws BUSY. */
-  admitUpload(upload: FileUpload, caller: string): (client: WebSocket) => void {
-    const node = this.#options.files.chooseReceiver(upload.sha256);
-    if (node === undefined)
-      return (client) => {
-        noticeEnd(client);
-        client.send(encodeFrame('exit', '0'));
-        client.close();
-      };
-    this.assertReachable(node, 'level3');
-    this.#options.log({ caller, node, ...upload }, 'client uploads a file');
-    return (client) => this.#ask(this.#add(client, node), (id) => ({ type: 'files.upload', id, ...upload }));
+  /** Joins a client to the connection that the agent of `node` opens for an order. The client sends no request. */
+  attach(client: WebSocket, node: string, orderFor: (id: string) => AgentDown): void {
+    this.#ask(this.#add(client, node), orderFor);
   }
 
   /** Connects this peer to a port of a replica until `signal` aborts. The caller bounds the number and the duration. */
@@ -162,17 +128,17 @@ export class Tunnels {
         reject(new Error(`The agent of node ${node} did not connect in time.`));
       });
       const request = { kind: 'forward', port } as const;
-      this.#options.sessionOf(node)?.send({ type: 'tunnel', id, assignmentId: metadata.name, request });
+      this.#options.agents.send(node, { type: 'tunnel', id, assignmentId: metadata.name, request });
     });
   }
 
   /** The nodes that {@link openGateway} can reach now. */
   gatewayNodes(): readonly string[] {
-    const { view, sessionOf } = this.#options;
+    const { view, agents } = this.#options;
     return [...view.nodes.values()]
       .filter(({ status }) => status.state === 'ready' && status.proxy !== undefined)
       .map(({ metadata }) => metadata.name)
-      .filter((node) => sessionOf(node)?.capabilities.has('level3'));
+      .filter((node) => agents.supports(node, 'level3'));
   }
 
   /** Like {@link openPort}, for the model gateway in the proxy of `node`. */
@@ -191,7 +157,7 @@ export class Tunnels {
         resolve(stream.once('close', () => this.#gateways.delete(stream)));
       };
       this.#awaited.set(id, { node, join: onAgent });
-      this.#options.sessionOf(node)?.send({ type: 'models.connect', id });
+      this.#options.agents.send(node, { type: 'models.connect', id });
     });
   }
 
@@ -208,14 +174,12 @@ export class Tunnels {
     this.#server.handleUpgrade(request, socket, head, awaited.join);
   }
 
-  /** J2 */
   endNode(node: string): void {
     const reason = `Node ${node} is not connected any more.`;
     for (const tunnel of this.#open) if (tunnel.node === node) fail(tunnel, reason);
     for (const [stream, at] of this.#gateways) if (at === node) stream.destroy(new Error(reason));
   }
 
-  /** J2 */
   endAll(reason: string): void {
     for (const stream of this.#gateways.keys()) stream.destroy(new Error(reason));
     for (const tunnel of this.#open) fail(tunnel, reason);
@@ -238,7 +202,6 @@ export class Tunnels {
     return tunnel;
   }
 
-  /** J4 */
   #audit({ service, index, node }: TunnelTarget, request: TunnelRequest, caller: string): void {
     const what = actionOf(request);
     this.#options.log({ caller, service, index, node, what }, 'client connected to a replica');
@@ -254,8 +217,8 @@ export class Tunnels {
     });
   }
 
-  /** J1 */
-  #ask(tunnel: Tunnel, messageFor: (id: string) => AgentDown): void {
+  /** Asks the agent to connect with a new id, and holds the client's frames until it does (J1). */
+  #ask(tunnel: Tunnel, orderFor: (id: string) => AgentDown): void {
     const { client, node } = tunnel;
     const early: Buffer[] = []; // Frames that came with the request.
     const onEarly = (data: Buffer): void => void early.push(data);
@@ -278,15 +241,14 @@ export class Tunnels {
       client.resume();
     };
     this.#awaited.set(id, { node, join: onAgent });
-    const session = this.#options.sessionOf(node);
-    if (session === undefined) return fail(tunnel, `Node ${node} is not connected any more.`);
-    session.send(messageFor(id));
+    if (!this.#options.agents.send(node, orderFor(id)))
+      fail(tunnel, `Node ${node} is not connected any more.`);
   }
 }
 
 const newId = (): string => randomBytes(24).toString('base64url');
 
-// J3
+/** Passes frames both ways, with backpressure (J3). */
 function join(tunnel: Tunnel, agent: WebSocket): void {
   const { client } = tunnel;
   if (client.readyState !== client.OPEN) return agent.terminate();
@@ -314,7 +276,7 @@ function fail(tunnel: Tunnel, reason: string): void {
   agent?.terminate();
 }
 
-/** J4 */
+/** Describes a request for the audit, without the arguments of a command (J4). */
 function actionOf(request: TunnelRequest): string {
   switch (request.kind) {
     case 'exec':

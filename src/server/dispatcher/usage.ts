@@ -2,7 +2,6 @@
 // request.
 // Owns: the newest sample of each node. Samples are never written to the log.
 
-import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Resources } from '../../model/objects.ts';
 import { isPastStartup } from '../../model/services/replica.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
@@ -23,7 +22,7 @@ import {
 } from '../../protocol/agent/usage.ts';
 import { totalOf } from '../../views/model/graph.ts';
 import type { View } from '../state/view.ts';
-import type { AgentCalls } from './agent-calls.ts';
+import type { Agents } from './agents.ts';
 
 type Report = Extract<AgentUp, { type: 'usage' }>;
 type History = ResultOf<typeof readUsage>;
@@ -32,8 +31,7 @@ export interface FleetUsageOptions {
   readonly view: View;
   /** By name: each node with a session, and what the whole machine uses. */
   readonly nodes: () => Iterable<readonly [node: string, used: Resources]>;
-  /** Undefined: the node has no session, or its agent lacks the capability. */
-  readonly historyOf: (node: string, capability: Capability) => AgentCalls | undefined;
+  readonly agents: Agents;
   readonly wallMs: () => number;
 }
 
@@ -98,12 +96,12 @@ export class FleetUsage implements UsageSource {
   }
 
   async ofService(service: string, range: UsageRange = '15m'): Promise<ServiceUsage> {
-    const { view, historyOf } = this.#options;
+    const { view, agents } = this.#options;
     const running = view.assignmentsOfService(service).filter(hasProcess).toSorted(byReplica);
     const nodes = [...new Set(running.map(({ spec }) => spec.node))];
     // The state does not record where earlier replicas ran.
     const others = [...this.#reports.keys()].filter(
-      (node) => !nodes.includes(node) && historyOf(node, 'level3') !== undefined,
+      (node) => !nodes.includes(node) && agents.supports(node, 'level3'),
     );
     const responses = await Promise.all(
       [...nodes, ...others].map((node) => this.#read(node, range, { service })),
@@ -134,10 +132,9 @@ export class FleetUsage implements UsageSource {
     range: UsageRange,
     subject: { readonly service?: string },
   ): Promise<History | undefined> {
-    const { historyOf } = this.#options;
-    return range === '15m'
-      ? historyOf(node, 'level2')?.ask(readUsage, subject)
-      : historyOf(node, 'level3')?.ask(readUsage, { ...subject, range });
+    const { agents } = this.#options;
+    if (range === '15m') return agents.call(node, readUsage, subject);
+    return agents.supports(node, 'level3') ? agents.call(node, readUsage, { ...subject, range }) : undefined;
   }
 
   #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {

@@ -1,6 +1,5 @@
 // Builds the controllers that belong to no feature, and runs controllers on real timers.
 
-import { messageOf } from '../../lib/errors.ts';
 import { eventLimits, limits } from '../../lib/limits.ts';
 import { supportedLevel } from '../../model/level.ts';
 import { probeMachine } from '../../platform/net/machine-probe.ts';
@@ -19,7 +18,7 @@ export interface PeerControl {
   readonly levelRaise: LevelRaise;
 }
 
-export function createControl({ peer, id, ports, clock, log }: PeerHost): PeerControl {
+export function createControl({ peer, propose, id, ports, clock, log, logError }: PeerHost): PeerControl {
   const scores = new PluginScores({
     view: peer.view,
     ask: (plugin, question) => ports().score(plugin, question),
@@ -28,12 +27,13 @@ export function createControl({ peer, id, ports, clock, log }: PeerHost): PeerCo
   });
   const control = new Control({
     scores,
+    volumes: () => ports().volumePlanner,
     view: peer.view,
-    propose: (term, body) => peer.proposeAsLeader(term, body),
+    propose,
     nowMs: () => clock.monotonicMs(),
     wallMs: () => clock.wallMs(),
     soon: (callback) => clock.soon(callback),
-    onError: (error) => log({ error: messageOf(error) }, 'a controller failed'),
+    onError: logError('a controller failed'),
   });
   const recorder = new EventRecorder({
     self: id,
@@ -43,7 +43,7 @@ export function createControl({ peer, id, ports, clock, log }: PeerHost): PeerCo
         alarms.some((alarm) => alarm.kind === 'archives' && alarm.peer === id);
       return peers.map(({ id, voter }) => ({ id, voter, lacksFiles: lacksFiles(id) }));
     },
-    propose: (term, body) => peer.proposeAsLeader(term, body),
+    propose,
     nowMs: () => clock.monotonicMs(),
     wallMs: () => clock.wallMs(),
     isUnderLoad: () => {
@@ -53,20 +53,20 @@ export function createControl({ peer, id, ports, clock, log }: PeerHost): PeerCo
       );
     },
     onDropped: (count) => log({ count }, 'events were dropped under load'),
-    onError: (error) => log({ error: messageOf(error) }, 'events cannot be recorded'),
+    onError: logError('events cannot be recorded'),
   });
   const levelRaise = new LevelRaise({
     view: peer.view,
     supportedLevel,
     members: () => peer.cluster().peers.map(({ level }) => level ?? null),
-    propose: (term, body) => peer.proposeAsLeader(term, body),
-    onError: (error) => log({ error: messageOf(error) }, 'the level cannot be raised'),
+    propose,
+    onError: logError('the level cannot be raised'),
   });
   return { control, recorder, levelRaise };
 }
 
 export function createFailureDetector(
-  { peer, clock, lookup, log, onStop }: PeerHost,
+  { peer, propose, clock, lookup, log, onStop, logError }: PeerHost,
   agents: Pick<DetectorOptions, 'heardMs' | 'callsOf'>,
 ): FailureDetector {
   const probe: DetectorOptions['probe'] = (request) => probeMachine(request, lookup);
@@ -77,9 +77,9 @@ export function createFailureDetector(
     view: peer.view,
     survey,
     probe,
-    propose: (term, body) => peer.proposeAsLeader(term, body),
+    propose,
     nowMs: () => clock.monotonicMs(),
-    onError: (error) => log({ error: messageOf(error) }, 'early failover failed'),
+    onError: logError('early failover failed'),
   });
 }
 

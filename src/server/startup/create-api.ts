@@ -7,6 +7,7 @@ import { handleUpgrade } from '../api/handle.ts';
 import { planDryRun } from '../control/scheduler/dry-run.ts';
 import { planLoss } from '../control/scheduler/loss.ts';
 import { planRebalance } from '../control/scheduler/rebalance.ts';
+import type { Dispatcher } from '../dispatcher/dispatcher.ts';
 import type { FeatureHost } from '../feature.ts';
 import { metricsOf } from '../metrics.ts';
 import { proxyMetrics } from '../proxy-metrics.ts';
@@ -23,14 +24,15 @@ interface ApiParts {
   readonly transport: OpenedPeer['transport'];
   readonly security: PeerSecurity;
   readonly control: PeerControl['control'];
+  readonly dispatcher: Dispatcher;
   readonly features: StartedFeatures;
   readonly ownApi: () => string;
 }
 
 export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
   const { config, listed, version, apiTls, log } = site;
-  const { peer, dispatcher, bodies } = host;
-  const { storage, transport, control, features } = parts;
+  const { peer, bodies } = host;
+  const { storage, transport, control, dispatcher, features } = parts;
   const { access, registrar, locking } = parts.security;
   const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
     const mayControl = peer.controlTerm() !== undefined; // Only the leader tracks sessions.

@@ -1,9 +1,13 @@
 // The queues as one command sees them: reads fall through to the stored messages, and writes are buffered
 // until the entry is stored.
 
-import { queueLimits } from '../../features/queues/limits.ts';
 import { hash128 } from '../../lib/hash.ts';
-import { type MessageKey, type MessageRow, receiptOf } from '../../model/jobs/queue-records.ts';
+import {
+  type MessageKey,
+  messageLimits,
+  type MessageRow,
+  receiptOf,
+} from '../../model/jobs/queue-records.ts';
 import { byteLength, deliveryOrder, type MessageWrite, type Queues, type QueueSize } from './queues.ts';
 import { messageKey, type RowKey, type RowWrite } from './row.ts';
 
@@ -100,7 +104,7 @@ export class QueueOverlay {
     });
     this.#count(row, -1);
     const { tombstones } = this.#base;
-    const displaced = tombstones[tombstones.length + this.#deleted - queueLimits.tombstonesMax];
+    const displaced = tombstones[tombstones.length + this.#deleted - messageLimits.tombstonesMax];
     if (displaced !== undefined) this.#write(displaced, undefined);
     this.#deleted += 1;
   }

@@ -3,7 +3,10 @@
 import type { RowOf, TableName } from '../../model/kinds.ts';
 import type { SecurityView, View } from './view.ts';
 
-export interface Rows extends Pick<View, 'level' | 'assignmentsOfService' | 'revisionsOf' | 'membersOf'> {
+export interface Rows extends Pick<
+  View,
+  'level' | 'assignmentsOfService' | 'assignmentsOfNode' | 'revisionsOf' | 'membersOf'
+> {
   readonly security: Pick<SecurityView, 'cluster'>;
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined;
   /** Sorted by name. */
@@ -11,11 +14,14 @@ export interface Rows extends Pick<View, 'level' | 'assignmentsOfService' | 'rev
 }
 
 export const rowsOf = (view: View): Rows => ({
-  level: view.level,
+  get level() {
+    return view.level;
+  },
   security: view.security,
   get: (table, name) => view.table(table).get(name),
   all: (table) => [...view.table(table).values()],
   assignmentsOfService: (name) => view.assignmentsOfService(name),
+  assignmentsOfNode: (name) => view.assignmentsOfNode(name),
   revisionsOf: (name) => view.revisionsOf(name),
   membersOf: (app) => view.membersOf(app),
 });

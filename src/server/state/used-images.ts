@@ -1,6 +1,9 @@
-// The stored images that peers and nodes must keep.
+// The stored images that peers and nodes must keep, and the pulled ones that an agent may remove.
 
-import type { StoredImage } from '../../model/services/stored-image.ts';
+import { fullImageName } from '../../model/services/image-name.ts';
+import type { ImageId } from '../../model/services/image-pin.ts';
+import { engineNameOf, type StoredImage } from '../../model/services/stored-image.ts';
+import type { NamedImage } from '../../protocol/agent/replicas.ts';
 import type { View } from './view.ts';
 
 /** Those of Image objects, kept revisions and replicas, with repetitions. */
@@ -10,4 +13,25 @@ export function* usedImages(view: View): Generator<StoredImage, void, undefined>
     for (const { pushed = [] } of view.revisionsOf(metadata.name)) yield* pushed;
   for (const { spec } of view.assignments.values())
     if (spec.storedImage !== undefined) yield spec.storedImage;
+}
+
+/** The ids of those that no service, kept revision, job or replica names or is pinned to, on any node: services move. */
+export function unusedImages(view: View, images: readonly NamedImage[]): string[] {
+  const needed = new Set<string>();
+  const keep = (name: string | undefined, pin?: ImageId): void => {
+    if (name !== undefined) needed.add(fullImageName(name));
+    if (pin !== undefined) for (const one of [pin.id, ...pin.digests.map(fullImageName)]) needed.add(one);
+  };
+  for (const { metadata, spec } of view.services.values()) {
+    keep(spec.image);
+    for (const revision of view.revisionsOf(metadata.name)) {
+      keep(revision.spec.image, revision.image);
+      for (const id of Object.values(revision.image?.nodes ?? {})) needed.add(id);
+    }
+  }
+  for (const { spec } of view.table('job').values()) keep(spec.image);
+  for (const { spec, status } of view.assignments.values())
+    keep(spec.workload.image, status.image ?? spec.pin);
+  for (const image of usedImages(view)) needed.add(image.config.digest).add(engineNameOf(image));
+  return images.filter(({ id, names }) => ![id, ...names].some((one) => needed.has(one))).map(({ id }) => id);
 }

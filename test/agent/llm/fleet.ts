@@ -30,7 +30,7 @@ export class Fleet {
         controlTerm: () => lab.fence.term,
         proposeAsLeader: async (_term, body) => ({ result: lab.run(body), index: lab.state.appliedIndex }),
       },
-      sendTo: (node, message) => this.#deliver(node, message),
+      agents: { send: (node, message) => this.#deliver(node, message) },
       freeBytesOf: () => 0,
       log: () => {},
     });
@@ -70,7 +70,8 @@ export class Fleet {
     this.lab.nodeState(node, 'unknown');
   }
 
-  #deliver(node: string, message: AgentDown): void {
+  #deliver(node: string, message: AgentDown): boolean {
     if (message.type === 'files.plan') this.#agents.get(node)?.onPlan(message);
+    return true;
   }
 }

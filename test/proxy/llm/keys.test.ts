@@ -2,6 +2,7 @@
 
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { gatewayRows } from '../../../src/features/llm/key-rows.ts';
 import { modelUsageLimits } from '../../../src/features/llm/limits.ts';
 import type { UsageReport } from '../../../src/features/llm/schema.ts';
 import { routeSpecSchema } from '../../../src/model/network/route-schema.ts';
@@ -81,7 +82,7 @@ class Fleet {
     const pems = () =>
       this.signers.map(({ publicKey }) => String(publicKey.export({ type: 'spki', format: 'pem' })));
     const rows = Object.fromEntries(
-      networkKeys(state).map((key) => [key, networkRow(key, state, [], pems) ?? null]),
+      networkKeys(state).map((key) => [key, networkRow(key, state, [], gatewayRows(state, pems)) ?? null]),
     );
     this.table.update('node', {
       version: { epoch: 0, term: 1, version: state.appliedIndex },
@@ -110,8 +111,9 @@ test('a key needs level 3, and proxies get no rows until a route has models', ()
   const lab = new Lab();
   lab.raiseLevel(3);
   lab.run(command);
-  expect(networkRow('keys/all', lab.state)).toBeUndefined();
-  expect(networkRow('usage/today', lab.state)).toBeUndefined();
+  const rows = gatewayRows(lab.state, () => []);
+  expect(networkRow('keys/all', lab.state, [], rows)).toBeUndefined();
+  expect(networkRow('usage/today', lab.state, [], rows)).toBeUndefined();
 });
 
 test('without keys, a secure cluster admits no client, and an insecure one all', () => {

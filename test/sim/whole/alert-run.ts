@@ -39,11 +39,11 @@ export class AlertRun {
       onChanges: (changes) => this.transcript.record(changes),
       parts: {
         ...soundWholeParts,
-        controllers: (peer, { volumes, usage, traffic }, clock) => [
+        controllers: (peer, { usage, traffic }, clock, states) => [
           new AlertController(
             defect({
               view: peer.view,
-              states: volumes.states,
+              states,
               cluster: () => ({
                 peers: peer.cluster().peers.map((one) => Object.assign({}, one, { id: machineOf(one.id) })),
                 alarms: peer

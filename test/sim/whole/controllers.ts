@@ -3,6 +3,7 @@
 import { PlaceController } from '../../../src/features/places/controller.ts';
 import { VolumeController } from '../../../src/features/volumes/control/controller.ts';
 import { OperationController } from '../../../src/features/volumes/control/operation-controller.ts';
+import { volumePlanner } from '../../../src/features/volumes/control/planner.ts';
 import type { VolumeStates } from '../../../src/features/volumes/control/states.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { CommandBody } from '../../../src/model/command.ts';
@@ -26,6 +27,7 @@ export function runControllers(options: {
   const { peer, process, onTerm, onError, level, note } = options;
   const decisions = new Decisions(peer.view);
   const control = new Control({
+    volumes: () => volumePlanner,
     view: peer.view,
     propose: async (term, body) => {
       note('decides', JSON.stringify(body));

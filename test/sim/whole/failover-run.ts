@@ -130,7 +130,7 @@ export class FailoverRun {
         survey: new Survey({ view, probe, clock, log: () => {} }),
         probe,
         heardMs: (node) => run?.control?.heardMs(node),
-        callsOf: (node) => dispatcher.callsOf(node),
+        callsOf: (node) => dispatcher.agents.sessionOf(node)?.calls,
         propose: (term, body) => peer.proposeAsLeader(term, body),
         nowMs: () => clock.monotonicMs(),
         onError: this.cluster.onBroken,

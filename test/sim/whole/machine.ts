@@ -3,6 +3,7 @@
 //
 // M1. An operation takes effect at its end: one that its process did not live to see never happened.
 
+import type { VolumeStates } from '../../../src/features/volumes/control/states.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Controller } from '../../../src/server/control/leader-loop.ts';
@@ -37,7 +38,12 @@ export interface WholeParts {
   readonly transport: (transport: Transport) => Transport;
   readonly readBarrier: (peer: Peer) => Promise<void>;
   /** Further controllers of each process. */
-  readonly controllers?: (peer: Peer, dispatcher: Dispatcher, clock: Clock) => readonly Controller[];
+  readonly controllers?: (
+    peer: Peer,
+    dispatcher: Dispatcher,
+    clock: Clock,
+    states: VolumeStates,
+  ) => readonly Controller[];
 }
 
 export const soundWholeParts: WholeParts = {

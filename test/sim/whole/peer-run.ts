@@ -3,10 +3,13 @@
 
 import { raftDefaults } from '../../../raft/config.ts';
 import { asIndex } from '../../../raft/types.ts';
+import type { VolumeStates } from '../../../src/features/volumes/control/states.ts';
+import { VolumeFeed } from '../../../src/features/volumes/feed.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
+import type { Log } from '../../../src/lib/log.ts';
 import { firstLevel } from '../../../src/model/level.ts';
 import type { Control } from '../../../src/server/control/control.ts';
-import { createDispatcher, type Dispatcher } from '../../../src/server/dispatcher/dispatcher.ts';
+import { Dispatcher } from '../../../src/server/dispatcher/dispatcher.ts';
 import type { SeenRuns } from '../../../src/server/peer/membership/seen-runs.ts';
 import { Peer } from '../../../src/server/peer/peer.ts';
 import type {
@@ -49,6 +52,7 @@ export class Run {
   control: Control | undefined;
   /** Of its agents. */
   gateway: Dispatcher | undefined;
+  volumeStates: VolumeStates | undefined;
   /** As its disk says now. */
   identity: () => StoreIdentity | undefined = () => undefined;
   logBase: () => number | undefined = () => undefined;
@@ -138,8 +142,16 @@ export class Run {
     this.control = this.#runControllers(peer);
     this.gateway = this.#runGateway(peer, this.control);
     const { note, onBroken: onError } = this.#options;
-    runVolumeControllers({ peer, process, states: this.gateway.volumes.states, onError, note });
-    if (parts.controllers) runOnLeader(peer, process, parts.controllers(peer, this.gateway, process.clock));
+    const { states } = new VolumeFeed({
+      peer,
+      agents: this.gateway.agents,
+      clock: process.clock,
+      log: this.#log,
+    });
+    this.volumeStates = states;
+    runVolumeControllers({ peer, process, states, onError, note });
+    if (parts.controllers)
+      runOnLeader(peer, process, parts.controllers(peer, this.gateway, process.clock, states));
     await peer.start();
   }
 
@@ -177,16 +189,18 @@ export class Run {
   }
 
   #runGateway(peer: Peer, control: Control): Dispatcher {
-    const { process, note } = this.#options;
-    return createDispatcher({
+    const { process } = this.#options;
+    return new Dispatcher({
       controlPlane: peer,
       liveness: control,
       onEvent: () => {},
       lookup: (host, _options, callback) => callback(new Error(`${host} is not looked up`), '', 4),
       clock: process.clock,
-      log: (fields, message) => note('gateway', message, JSON.stringify(fields)),
+      log: this.#log,
     });
   }
+
+  readonly #log: Log = (fields, message) => this.#options.note('gateway', message, JSON.stringify(fields));
 
   #nextRequest(): string {
     const { self, number } = this.#options;

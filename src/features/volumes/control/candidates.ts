@@ -45,7 +45,7 @@ export const newerFirst = (a: Candidate, b: Candidate): number =>
     0,
   );
 
-/** A4. */
+/** Whether only a user may choose this candidate (A4). */
 export function needsConsent({ volumes }: VolumeGroup, candidate: Candidate): boolean {
   return candidate.volumes.some(({ uid, copy }, at) => {
     const isReplaced = uid === copy.uid && copy.epoch < oldestEpochOf(volumes[at]);

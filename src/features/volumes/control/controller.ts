@@ -2,20 +2,19 @@
 // It does no I/O, and proposes nothing while nothing has to change.
 
 import { OrionError } from '../../../lib/errors.ts';
-import type { CommandBody, CommandResult } from '../../../model/command.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
-import { LeaderLoop } from '../../../server/control/leader-loop.ts';
+import { LeaderLoop, type Propose } from '../../../server/control/leader-loop.ts';
 import type { RowChange } from '../../../server/state/view.ts';
+import { copyLimits } from '../limits.ts';
 import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
 import { chooseAutomatically, isFailoverDue, lastWriteOf } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
 import { type SpareBytesOf, HolderPass } from './holders.ts';
-import { copyLimits } from './limits.ts';
 import { noticeSteps } from './notices.ts';
 import { recoverySteps } from './recovery.ts';
 
 interface VolumeControllerOptions extends VolumeFacts {
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
   readonly spareBytesOf: SpareBytesOf;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;

@@ -11,14 +11,12 @@ import { holdsSlot, isEnded } from '../../../model/services/replica.ts';
 import { holdersOf } from '../../../model/volumes/groups.ts';
 import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
 import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
+import type { Moving } from '../../../server/control/drains.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import { canCopy, copiesWanted } from './copies.ts';
 import { groupsIn } from './groups.ts';
-import { rowsOf } from './operation-rows.ts';
 import { notPrepared } from './operation-steps.ts';
-
-/** Volumes that move together. */
-export type Moving = readonly [Volume, ...Volume[]];
 
 type Outlook =
   /** The best first. */
@@ -68,7 +66,7 @@ export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
   return { kind: 'blocked', obstacle: reasons.join(', ') || 'there is no other node' };
 }
 
-/** E3. */
+/** Explains why volumes stay whose move has failed the check of the target (E3). */
 function uncheckedMove(volumes: Moving, source: Node, replicas: readonly Assignment[]): string | undefined {
   const [error = ''] = failedMoveOf(volumes, source)?.error?.split('\n') ?? [];
   if (!error.includes(notPrepared) || replicas.some((one) => holdsSlot(one) && !isEnded(one)))
@@ -78,7 +76,7 @@ function uncheckedMove(volumes: Moving, source: Node, replicas: readonly Assignm
 
 const useOf = ({ status }: Node): number => status.allocated.memory / Math.max(1, status.capacity.memory);
 
-/** E1. */
+/** Sorts the targets of a move, the best first (E1). */
 function byPreference({ status: { holders = [] } }: Volume, source: Node): (a: Node, b: Node) => number {
   const rank = ({ metadata, status }: Node): number =>
     (holders.includes(metadata.name) ? 0 : 2) + (status.arch === source.status.arch ? 0 : 1);

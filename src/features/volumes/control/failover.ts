@@ -27,13 +27,12 @@ import { unreportedNodes } from './survivors.ts';
 
 export type Choice<Chosen> =
   | ({ readonly kind: 'chosen' } & Chosen)
-  /** A2. */
   | { readonly kind: 'unreported'; readonly reason: string }
   | { readonly kind: 'refused'; readonly reason: string };
 
 const refusal = (reason: string): Choice<never> & { kind: 'refused' } => ({ kind: 'refused', reason });
 
-/** A2. */
+/** Waits while a holder has not reported: it may have the newest copy (A2). */
 function unreported(group: VolumeGroup, facts: VolumeFacts): Choice<never> | undefined {
   const waiting = unreportedNodes(facts);
   const node = holdersOf(group).find(
@@ -146,7 +145,7 @@ export function lastWriteOf(group: VolumeGroup, facts: VolumeFacts): number {
   return failedMs === undefined ? lastSignOf(group.node, facts) : facts.states.wallMs() - failedMs;
 }
 
-/** A3. */
+/** Whether the owner has certainly stopped the users, so that the group may fail over by itself (A3). */
 export function isFailoverDue(group: VolumeGroup, facts: VolumeFacts): boolean {
   const { node, volumes } = group;
   const { view, states } = facts;

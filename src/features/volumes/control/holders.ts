@@ -8,6 +8,7 @@ import type { Node } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { same } from '../../../server/state/same.ts';
+import { copyLimits } from '../limits.ts';
 import {
   canCopy,
   canRun,
@@ -17,7 +18,6 @@ import {
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
-import { copyLimits } from './limits.ts';
 import { copyIn, directoryIn } from './states.ts';
 
 /** What copies may still take on a node; negative if it refuses them. Undefined if it has not reported that. */

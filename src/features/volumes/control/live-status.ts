@@ -11,14 +11,14 @@ import { policyOf } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
 import { targetWarnings } from '../../../model/volumes/targets.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
+import { copyLimits } from '../limits.ts';
 import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import { planFailover } from './failover-plan.ts';
 import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
-import { copyLimits } from './limits.ts';
-import { rowsOf } from './operation-rows.ts';
 import { copyIn, directoryIn } from './states.ts';
 import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivors.ts';
 

@@ -3,8 +3,8 @@
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { VolumeNotice } from '../../../protocol/agent/volume-orders.ts';
+import { copyLimits } from '../limits.ts';
 import { volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
-import { copyLimits } from './limits.ts';
 import type { VolumeStates } from './states.ts';
 
 /** Those of connected nodes. */

@@ -9,23 +9,22 @@
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../../lib/errors.ts';
-import type { CommandBody, CommandResult } from '../../../model/command.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import type { Evacuation, OperationStep } from '../../../model/volumes/operation-commands.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
-import type { Controller } from '../../../server/control/leader-loop.ts';
-import { controlLimits } from '../../../server/control/limits.ts';
+import type { Moving } from '../../../server/control/drains.ts';
+import type { Controller, Propose } from '../../../server/control/leader-loop.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { RowChange, View } from '../../../server/state/view.ts';
-import { failedMoveOf, groupsOn, type Moving, outlookOf } from './evacuation.ts';
-import { rowsOf } from './operation-rows.ts';
+import { operationLimits } from '../limits.ts';
+import { failedMoveOf, groupsOn, outlookOf } from './evacuation.ts';
 import { type Observed, progressOf, type Running, stepOfOperation } from './operation-steps.ts';
 import type { VolumeStates } from './states.ts';
 
 export interface OperationControllerOptions {
   readonly view: View;
   readonly states: VolumeStates;
-  /** Applies a command in `term`, or throws an OrionError. Resolves once the view has it. */
-  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly propose: Propose;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   readonly onError: (error: unknown) => void;
@@ -33,7 +32,7 @@ export interface OperationControllerOptions {
 
 /** What this leader has seen of an operation. */
 interface Watch {
-  /** C3. */
+  /** The move ends if this changes (C3). */
   readonly users: string;
   step: Running['step'];
   stepSinceMs: number;
@@ -50,7 +49,7 @@ interface Backoff {
 
 interface Run {
   readonly term: number;
-  /** C2. */
+  /** The operations that an earlier leader began (C2). */
   readonly inherited: ReadonlySet<string>;
   /** By the id of the operation. */
   readonly watches: Map<string, Watch>;
@@ -107,7 +106,7 @@ export class OperationController implements Controller {
     if (this.#run !== undefined && this.#run.watches.size > 0) this.#wake();
   }
 
-  /** C1. */
+  /** Evaluates the operations without waiting for the next tick (C1). */
   #wake(): void {
     const run = this.#run;
     if (run === undefined || run.isScheduled) return;
@@ -145,7 +144,7 @@ export class OperationController implements Controller {
     return stepOfOperation(running, this.#observed, elapsed);
   }
 
-  /** C4. */
+  /** Begins the next move of a draining node, unless one is running (C4). */
   #maybeEvacuate(run: Run, node: Node): void {
     const { view, states, nowMs } = this.#options;
     const { name } = node.metadata;
@@ -170,7 +169,7 @@ export class OperationController implements Controller {
     const { uid } = volumes[0].metadata;
     const { id, failures = 0 } = backoffs.get(uid) ?? {};
     if (id !== failed.id) {
-      const untilMs = this.#options.nowMs() + backoffMs(failures, 1, controlLimits.operations.drainBackoff);
+      const untilMs = this.#options.nowMs() + backoffMs(failures, 1, operationLimits.drainBackoff);
       backoffs.set(uid, { id: failed.id, failures: failures + 1, untilMs });
     }
     return backoffs.get(uid);

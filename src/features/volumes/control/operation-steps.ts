@@ -19,7 +19,7 @@ import {
 } from '../../../model/volumes/operations.ts';
 import type { Generation, VolumeOperation } from '../../../model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
-import { controlLimits } from '../../../server/control/limits.ts';
+import { operationLimits } from '../limits.ts';
 import { copyIn } from './states.ts';
 
 /** An operation in the state. */
@@ -105,7 +105,7 @@ function resultOf({ metadata }: Volume, running: Running, { stateOf }: Observed)
   );
 }
 
-/** S1. */
+/** Whether the users may be stopped (S1). */
 const isPrepared = (running: Running, observed: Observed): boolean =>
   nodesOf(running).every(
     (node) =>
@@ -114,7 +114,7 @@ const isPrepared = (running: Running, observed: Observed): boolean =>
   running.volumes.every((volume) => resultOf(volume, running, observed) !== undefined) &&
   heldReplicas(running, observed.rows).every(({ status }) => status.preparation === 'done');
 
-/** S2. */
+/** Returns undefined until the owner has reported the final generations, and the target has them (S2). */
 function finalGenerations(
   running: Running,
   observed: Observed,
@@ -129,13 +129,13 @@ function finalGenerations(
   return generations;
 }
 
-/** S4. */
+/** Explains that the step has exceeded its time limit, if it has (S4). */
 function delayOf(
   running: Running,
   { rows }: Observed,
   { inStepMs, sinceProgressMs }: Elapsed,
 ): string | undefined {
-  const { preparingSilenceMs, stoppingSlackMs, finishingSilenceMs, finishingMs } = controlLimits.operations;
+  const { preparingSilenceMs, stoppingSlackMs, finishingSilenceMs, finishingMs } = operationLimits;
   switch (running.step) {
     case 'preparing': {
       const isBuilding = heldReplicas(running, rows).some(

@@ -169,7 +169,7 @@ function fateOf(
   return isCopied(volume) && holdersOf(group).some(hasSame) ? 'remove' : undefined;
 }
 
-/** D5. */
+/** Whether a former owner has a directory that may be the last version of the volume (D5). */
 function isStranded(volume: Volume, node: string, { view, states }: VolumeFacts): boolean {
   const state = states.current.get(node);
   const isOutdated = (directoryIn(state, volume.metadata)?.epoch ?? Infinity) < volume.status.epoch;

@@ -51,7 +51,7 @@ export class ReportTimes {
     return baseMs === undefined ? undefined : baseMs + this.#clock.monotonicMs() - this.#clock.wallMs();
   }
 
-  /** T4. */
+  /** Whether the recorded date of the copy is in the future by every clock (T4). */
   isAgeUnknown(node: string, uid: string): boolean {
     return this.#reports.get(node)?.moments.get(uid)?.basis === 'unknown';
   }
@@ -127,13 +127,13 @@ export class ReportTimes {
     this.#reports.clear();
   }
 
-  /** T6. */
+  /** Keeps the copy's own date if that is just before the measured time (T6). */
   #timeOfCopy({ generation: { time } }: Copy, moment: Moment): string {
     const lateMs = moment.atMs + this.#baseMs - Date.parse(time);
     return lateMs >= 0 && lateMs < noiseMs ? time : timeOf(moment.atMs + this.#baseMs);
   }
 
-  /** T4. */
+  /** Dates a copy that nothing has measured by the most pessimistic clock (T4). */
   #recorded(holder: string, { uid, generation }: Copy): Moment {
     const nowMs = this.#clock.monotonicMs();
     const aheadMs = Math.max(0, this.#clearlyAheadMs(holder) ?? 0, this.#ownerAheadMs(uid, generation) ?? 0);
@@ -145,7 +145,7 @@ export class ReportTimes {
     };
   }
 
-  /** T5. */
+  /** Moves the date of kept data if a clock is off by days (T5). */
   #timeOfKept(node: string, { uid, time, cause }: VolumeState['kept'][number]): string {
     const latestMs = this.#clock.wallMs() + noiseMs;
     const timeMs = Date.parse(time);

@@ -9,7 +9,7 @@ import type { VolumeId } from '../../../model/services/volume-schema.ts';
 import type { Generation } from '../../../model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
 import type { RowChange } from '../../../server/state/view.ts';
-import { copyLimits } from './limits.ts';
+import { copyLimits } from '../limits.ts';
 import { ReportTimes } from './report-times.ts';
 
 /** A directory or a whole copy on a connected node. */
@@ -117,6 +117,8 @@ export class VolumeStates {
   /** Called for each applied entry, also on followers. */
   onChanges(changes: readonly RowChange[]): void {
     for (const { before, after } of changes) {
+      if (before?.kind === 'Node' && after === undefined) this.#onNodeDeleted(before.metadata.name);
+      if (before?.kind === 'Volume' && after === undefined) this.#onVolumeDeleted(before.metadata.uid);
       if (after?.kind !== 'Node') continue;
       if (after.status.state !== 'down') this.#downMs.delete(after.metadata.name);
       else if (before?.kind !== 'Node' || before.status.state !== 'down')
@@ -129,20 +131,20 @@ export class VolumeStates {
   }
 
   /** Its last contact stays: an automatic failover of its volumes counts the delay and the lost writes from then. */
-  onNodeDeleted(node: string): void {
+  #onNodeDeleted(node: string): void {
     this.#last.delete(node);
     this.#faultsMs.delete(node);
     this.#downMs.delete(node);
     this.times.forget(node);
   }
 
-  onVolumeDeleted(uid: string): void {
+  #onVolumeDeleted(uid: string): void {
     this.#deleted.add(uid);
     const [oldest = ''] = this.#deleted;
     if (this.#deleted.size > copyLimits.deletedMax) this.#deleted.delete(oldest);
   }
 
-  /** R3. */
+  /** Forgets all reports and contacts when the term changes (R3). */
   reset(): void {
     this.#named = undefined;
     for (const map of [this.#current, this.#last, this.#contactMs, this.#faultsMs]) map.clear();

@@ -15,8 +15,8 @@ import {
   usersAsApp,
   volumesLeftBehind,
 } from '../../../model/volumes/operations.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { VolumeFacts } from './copies.ts';
-import { rowsOf } from './operation-rows.ts';
 
 /** How well the users of a group can run on a node after a failover. */
 export interface Fitness {

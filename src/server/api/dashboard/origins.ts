@@ -38,7 +38,7 @@ export class PageOrigins {
     return urls.filter((url) => URL.canParse(url)).map((url) => new URL(url));
   }
 
-  /** O1, O2. */
+  /** Whether the page that sent the request may be the dashboard of a peer (O1, O2). */
   isOfPeer(request: IncomingMessage): boolean {
     const { origin } = request.headers;
     if (origin === undefined || !URL.canParse(origin)) return false;

@@ -1,7 +1,6 @@
 // `POST /api/apply`: applies manifests atomically. `POST /api/deploy` does so together with secrets and settings.
 
 import type { FastifyReply } from 'fastify';
-import { rowsOf } from '../../../features/volumes/control/operation-rows.ts';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -14,6 +13,7 @@ import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/wri
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
 import type { Applied } from '../../peer/control-plane.ts';
+import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
 import { restrictedRoleOf } from '../callers.ts';

@@ -31,7 +31,6 @@ export class ListItems {
     return this.#kept.get(object) ?? this.#keep(object, itemBytes(object));
   }
 
-  /** I2. */
   #keep(object: object, bytes: Buffer): Buffer {
     const total = this.#bytes + bytes.length + entryBytes;
     if (total > this.#bounds.listKeptBytesMax) return bytes;

@@ -6,7 +6,6 @@ import type { WebSocket } from 'ws';
 import { OrionError } from '../../../lib/errors.ts';
 import { textOf } from '../../../lib/http.ts';
 import { limits } from '../../../lib/limits.ts';
-import { sha256Schema } from '../../../model/services/named-file-schema.ts';
 import { openWebSocket } from '../../../platform/net/peer-sockets.ts';
 import { join } from '../../../platform/tunnels/joining.ts';
 import { problemSchema } from '../../../protocol/api/problem-schema.ts';
@@ -31,16 +30,6 @@ export const tunnelRoutes: readonly Handler[] = [
     if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
     const target = tunnels.find(service, replica);
     return (client) => tunnels.open(client, target, callerOf(request).name);
-  }),
-
-  ...handleTunnel(tunnelSpec.upload, ({ unredactedView: view, tunnels }, request, name) => {
-    const bytes = count(queryOf(request, ['bytes']), 'bytes', Number.MAX_SAFE_INTEGER, undefined);
-    const sha256 = sha256Schema.safeParse(name).data;
-    if (sha256 === undefined || bytes === undefined)
-      throw new OrionError('MALFORMED', 'Expected /api/files/SHA256/upload?bytes=SIZE.');
-    if (view.level < 3)
-      throw new OrionError('LEVEL_TOO_LOW', 'Named files need feature level 3: upgrade all peers.');
-    return tunnels.admitUpload({ sha256, bytes }, callerOf(request).name);
   }),
 ];
 

@@ -1,15 +1,6 @@
-// The routes of the cluster itself: members, health, metrics, backups, and the API reference.
+// The routes of the cluster itself: members, health, metrics, and the API reference.
 
-import {
-  consistency,
-  fresh,
-  jsonResponse,
-  type Route,
-  type Spec,
-  textResponse,
-  unavailable,
-  writing,
-} from './route.ts';
+import { jsonResponse, type Route, type Spec, textResponse, unavailable, writing } from './route.ts';
 
 export const memberSpec = {
   view: {
@@ -128,24 +119,6 @@ export const healthSpec = {
     errors: [],
   },
 } as const satisfies Spec;
-
-export const backupRoute = {
-  method: 'get',
-  path: '/api/backup',
-  access: 'admin',
-  tag: 'cluster',
-  summary: 'Download a backup of the cluster state',
-  description:
-    'A snapshot at one log index, in the format that orion restore reads. A peer writes one backup at a time.',
-  query: [consistency],
-  responses: {
-    200: fresh({
-      description: 'the backup; its trailer shows that it is complete',
-      content: { type: 'application/octet-stream', schema: { type: 'string', format: 'binary' } },
-    }),
-  },
-  errors: unavailable,
-} as const satisfies Route;
 
 export const documentSpec = {
   openApi: {

@@ -198,19 +198,6 @@ export const serviceSpec = {
 } as const satisfies Spec;
 
 export const tunnelSpec = {
-  upload: {
-    method: 'get',
-    path: '/api/files/{name}/upload',
-    access: 'developer',
-    linked: true,
-    tag: 'tunnels',
-    summary: 'Upload a named file to a node',
-    description:
-      'A WebSocket; `name` is the SHA-256 of the file. The first byte of each binary message gives its type. The node sends 1 with the number of bytes that it has, as text, and an empty 1. The client sends the rest as 0, and an empty 0. Last comes 5 if a node has the file, which may be at once, or 6 with the reason.',
-    query: [countParameter('bytes', 'the size of the file; required', Number.MAX_SAFE_INTEGER)],
-    responses: upgradeResponses,
-    errors: ['LEVEL_TOO_LOW', ...unavailable],
-  },
   replica: {
     method: 'get',
     path: '/api/services/{name}/tunnel',

@@ -135,7 +135,7 @@ export class WatchHub {
     });
   }
 
-  /** H2. */
+  /** Serves the watchers that have pending events, for one turn (H2). */
   #serve(): void {
     if (!this.#isReadable()) return;
     const nowMs = this.#clock.monotonicMs();
@@ -153,7 +153,7 @@ export class WatchHub {
     else this.#texts.clear();
   }
 
-  /** H5. */
+  /** Counts the bytes that are queued for all watchers (H5). */
   #count(nowMs: number): void {
     this.#countedMs = nowMs;
     let waiting = 0;
@@ -162,7 +162,7 @@ export class WatchHub {
     this.#queueMax = waiting > watchWaitingBytesMax ? 0 : watchQueueBytesMax;
   }
 
-  /** H3. */
+  /** Closes all watches if the state is not readable (H3). */
   #isReadable(): boolean {
     try {
       this.#controlPlane.assertReadable();

@@ -119,7 +119,7 @@ export class Watcher {
     if (mayTell && this.#sink.waiting <= this.#queueMax()) this.#sink.send([text.bytes(this.#sink.form)]);
   }
 
-  /** N3. */
+  /** Sends the reason as the last message (N3). */
   end(error: OrionError): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
@@ -132,7 +132,7 @@ export class Watcher {
     this.#isEnded = true;
   }
 
-  /** N2. */
+  /** Whether the connection's buffer is full (N2). */
   #mustWait(nowMs: number): boolean {
     const { watchStallMs } = this.#bounds;
     const { waiting } = this.#sink;

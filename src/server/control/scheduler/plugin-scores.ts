@@ -6,13 +6,13 @@
 //     changes its labels, but only after one plan, so a cluster whose nodes change constantly still places
 //     replicas.
 
-import { pluginLimits } from '../../../features/plugins/limits.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Resources, Service } from '../../../model/objects.ts';
 import type { NodeScores, ScoreQuestion } from '../../../protocol/plugin-messages.ts';
 import type { RowChange, View } from '../../state/view.ts';
 import type { EventSpec } from '../event-rules.ts';
+import { controlLimits } from '../limits.ts';
 
 export interface PluginScoresOptions {
   readonly view: Pick<View, 'nodes'>;
@@ -63,8 +63,8 @@ export class PluginScores {
       known.state = 'used'; // S3
       return true;
     }
-    if (this.#asking >= pluginLimits.questionsMax) return false;
-    const expiresMs = nowMs + pluginLimits.scoresKeptMs;
+    if (this.#asking >= controlLimits.scoreQuestionsMax) return false;
+    const expiresMs = nowMs + controlLimits.scoresKeptMs;
     const entry: Entry = { generation, state: 'asked', expiresMs, score: undefined, failure: known?.failure };
     this.#entries.set(uid, entry);
     void this.#ask(plugin, workload, entry);

@@ -7,7 +7,6 @@
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 // W5. Nothing starts while an operation of its volume suspends it.
 
-import { rowsOf } from '../../../features/volumes/control/operation-rows.ts';
 import type { Service } from '../../../model/objects.ts';
 import { isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
@@ -21,6 +20,7 @@ import { isRevert, progressingType, stoppedReason } from '../../../model/service
 import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
+import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import { currentOf, slotsOf } from './slots.ts';
 

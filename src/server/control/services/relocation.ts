@@ -31,7 +31,7 @@ export function isMisplaced(service: Service, current: Assignment, view: Pick<Vi
   if (service.spec.app !== undefined) return false; // app-reconciler.ts moves it
   const node = view.nodes.get(current.spec.node);
   if (node?.status.state !== 'ready') return false;
-  // The move of its volume takes it along (volumes/evacuation.ts).
+  // The move of its volume takes it along (src/features/volumes/control/evacuation.ts).
   const isDrained =
     node.spec.drain !== undefined && service.spec.everyNode !== true && service.status.volumes === undefined;
   return isDrained || !meetsPlacement(service.spec, node) || isBoundElsewhere(service, current.spec);

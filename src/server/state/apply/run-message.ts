@@ -1,8 +1,7 @@
 // Settles the message of a run, in the entry that ends the run. Success deletes the message. A run that was killed, cancelled or lost
 // returns it at once. After a failure of the program itself, the message is delayed, since the cause may take a while to pass.
 
-import { queueLimits } from '../../../features/queues/limits.ts';
-import { retryDelaySeconds } from '../../../model/jobs/queue-records.ts';
+import { messageLimits, retryDelaySeconds } from '../../../model/jobs/queue-records.ts';
 import type { Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { failed, readyAfter } from './delivery.ts';
@@ -28,6 +27,6 @@ export function settleMessage(overlay: Overlay, run: Run): void {
   const line = lastLines.findLast((one) => errorLine.test(one)) ?? lastLines.at(-1);
   const reason = [`run ${run.metadata.name}`, message, ...(line === undefined ? [] : [line])]
     .join(': ')
-    .slice(0, queueLimits.reasonCharsMax);
+    .slice(0, messageLimits.reasonCharsMax);
   overlay.queues.update(failed(row, reason, readyAfter(overlay, delaySeconds)));
 }

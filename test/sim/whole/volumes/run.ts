@@ -172,7 +172,7 @@ class VolumeRun {
 
   /** L3 of ledger.ts. */
   #reportedRows(uid: string): number {
-    const reports = this.#leader()?.run?.gateway?.volumes.states.current ?? [];
+    const reports = this.#leader()?.run?.volumeStates?.current ?? [];
     const lengths = [...reports].flatMap(([node, { copies }]) => {
       const copy = this.#node(node).volumes.place.disk.copies.get(uid);
       const isReported = copies.some(
@@ -186,7 +186,7 @@ class VolumeRun {
 
   #facts(): VolumeFacts | undefined {
     const leader = this.#leader();
-    const [view, states] = [leader?.peer?.view, leader?.run?.gateway?.volumes.states];
+    const [view, states] = [leader?.peer?.view, leader?.run?.volumeStates];
     return view && states && { view, states };
   }
 

@@ -1,15 +1,26 @@
-// The plan of a service or an app that an operation of its volume suspends (X3 and X4 of src/model/volumes/operations.ts).
-// Its replicas stay as they are. Once they are stopped it claims their capacity, so that they can start again if the operation fails.
+// What the controllers of services and drains ask about volumes.
 
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import { appOfKey } from '../../../server/control/app-reconciler.ts';
+import type { VolumePlanner } from '../../../server/control/control.ts';
 import { claimOfApp } from '../../../server/control/scheduler/app-placement.ts';
 import type { ServicePlan } from '../../../server/control/services/service-reconciler.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
-import { rowsOf } from './operation-rows.ts';
+import { copiesToHandOver, groupsOn, obstacleToEvacuation } from './evacuation.ts';
 
-/** Undefined unless it is suspended. `key`: that of a service or an app. */
-export function planOfSuspended(key: string, view: View): ServicePlan | undefined {
+export const volumePlanner: VolumePlanner = {
+  groupsOn,
+  obstacleToEvacuation,
+  copiesToHandOver,
+  planOfSuspended,
+};
+
+/**
+ * The replicas stay as they are (X3 and X4 of src/model/volumes/operations.ts). Once they are stopped, the plan claims their
+ * capacity, so that they can start again if the operation fails.
+ */
+function planOfSuspended(key: string, view: View): ServicePlan | undefined {
   const app = appOfKey(key);
   const members = app === undefined ? [view.services.get(key) ?? []].flat() : view.membersOf(app);
   const [first] = members;
