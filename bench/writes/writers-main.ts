@@ -10,7 +10,7 @@ import { keyCount, valueOf } from '../target.ts';
 import { connectEtcd, type Put } from './etcd-client.ts';
 
 export type Store = { readonly url: string; readonly ca: string; readonly pids: readonly number[] } & (
-  | { readonly kind: 'orion'; readonly library: string; readonly token: string }
+  | { readonly kind: 'orion'; readonly clientPath: string; readonly token: string }
   | { readonly kind: 'etcd'; readonly isMultiplexed: boolean }
 );
 
@@ -30,7 +30,7 @@ async function connect(store: Store): Promise<(writer: number) => Put> {
     const clients: Put[] = [];
     return (writer) => (clients[store.isMultiplexed ? 0 : writer] ??= connectEtcd(url, ca));
   }
-  const { OrionClient } = (await import(store.library)) as typeof library;
+  const { OrionClient } = (await import(store.clientPath)) as typeof library;
   const client = new OrionClient({
     peers: [url],
     ca,

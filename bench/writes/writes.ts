@@ -41,7 +41,7 @@ export async function benchWrites(rounds: number, otherMains: readonly string[])
       stops.push(() => cluster.stop());
       await addClient(main === mainFile ? 'orion' : main, {
         kind: 'orion',
-        library: resolve(main, '../client/index.js'),
+        clientPath: resolve(main, '../client/index.js'),
         token: await tokenFor(cluster, 'bench'),
         url: (await cluster.leader()).api,
         ca: signer.certificate,
