@@ -83,5 +83,5 @@ export function parseName(kind: KindName, text: string): string {
 
 /** `service/hello` */
 export function objectName(kind: string, name: string): string {
-  return `${kind.toLowerCase().replace(/s$/, '')}/${name}`;
+  return `${kind.toLowerCase().replace(/(?<!s)s$/, '')}/${name}`;
 }
