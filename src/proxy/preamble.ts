@@ -15,7 +15,7 @@ export interface Preamble {
   readonly isUdp?: boolean | undefined;
 }
 
-/** In place of a port's name: the connection claims slots of models (models/slot-link.ts). Older proxies refuse it. */
+/** In place of a port's name: the connection claims slots of models (llm/slot-link.ts). Older proxies refuse it. */
 export const slotsPort = ':slots';
 
 const newline = 0x0a;

@@ -303,6 +303,10 @@ test('a secret that is reserved later is not delivered for the URL of a develope
   for (const name of ['docs', 'mine'])
     expect(asDeveloper(lab, following(name, { ...fields, everySeconds: 120 }))).toBe('OK');
   expect(await Promise.all(['home', 'docs', 'mine'].map(poll))).toEqual(['listed', 'listed', 'failed']);
+  const mine = lab.state.table('repository').get('mine')?.spec;
+  expect(mine && (await git.list('a', mine, new AbortController().signal))).toMatchObject({
+    message: expect.stringContaining('belongs to the repository "home"'),
+  });
   accept(lab, following('mine', fields));
   expect(await poll('mine')).toBe('listed');
 });

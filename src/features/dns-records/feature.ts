@@ -1,6 +1,7 @@
 // DNS records: points the hosts of routes at the nodes that serve them.
 
 import { OrionError } from '../../lib/errors.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { zoneUse } from '../../model/security/secret-uses.ts';
 import { type Feature, type FeatureHost, sharedPart } from '../../server/feature.ts';
 import { rowsOf } from '../../server/state/rows.ts';
@@ -22,7 +23,7 @@ export const dnsZonesOf = sharedPart((host) => {
 function tokenOf({ peer, openSecret }: FeatureHost, name: string): string | undefined {
   const user = reservationsIn(rowsOf(peer.view))(name);
   if (user === undefined) return openSecret(zoneUse(name));
-  const message = `the secret ${name} belongs to ${user}, and is not sent to DNS providers: give the zone a secret of its own`;
+  const message = `the secret ${name} belongs to ${renderReason(user)}, and is not sent to DNS providers: give the zone a secret of its own`;
   throw new OrionError('FORBIDDEN', message);
 }
 

@@ -1,6 +1,7 @@
 // Asks agents to run git for followed repositories. Calls never reject: every problem is a result of the kind `failed`.
 
 import type { GitRemote } from '../../model/git-remote.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { repositoryUse } from '../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
@@ -105,7 +106,7 @@ export class GitCalls {
     const use = repositoryUse({ credentials });
     const user = byDeveloper && use && reservationsIn(rowsOf(view))(use.secret);
     if (user !== undefined) {
-      const message = `the secret "${credentials}" belongs to ${user}, and a developer chose this URL: use another secret, or follow the repository again as admin`;
+      const message = `the secret "${credentials}" belongs to ${renderReason(user)}, and a developer chose this URL: use another secret, or follow the repository again as admin`;
       return { kind: 'failed', message };
     }
     const secret = use && deliver(node, use, unstored);
