@@ -46,3 +46,8 @@ test('a reason of a later release gets a generic sentence, also if it is nested'
   expect(renderReason(['constructor'])).toBe(unknown);
   expect(renderReason(['app-not-moved', 'shop', ['from-the-future']])).toBe(unknown);
 });
+
+test('a row with an argument that was undefined still renders', () => {
+  const row = JSON.parse(JSON.stringify(['not-found', 'Service', undefined]));
+  expect(renderReason(row)).toBe('There is no Service "null".');
+});

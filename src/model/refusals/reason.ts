@@ -24,6 +24,9 @@ export type Reason = ReasonWith<ReasonWith<StoredReason>>;
 
 const templatesByName = new Map<string, Template>(Object.entries(templates));
 
+/** An argument that a bug left undefined is null in a row. It must not make apply throw when a request is repeated. */
+const isNested = (argument: StoredReason[number]): argument is StoredReason => Array.isArray(argument);
+
 /** Returns the text of `reason`. A row from a later release may have a reason that has no template here. */
 export function renderReason(reason: StoredReason | undefined, wording?: 'released'): string {
   const text = reason && maybeRender(reason, wording);
@@ -32,7 +35,7 @@ export function renderReason(reason: StoredReason | undefined, wording?: 'releas
 
 function maybeRender([name, ...args]: StoredReason, wording: 'released' | undefined): string | undefined {
   const template = templatesByName.get(name);
-  const params = args.map((one) => (typeof one === 'object' ? maybeRender(one, wording) : one));
+  const params = args.map((one) => (isNested(one) ? maybeRender(one, wording) : one));
   if (template === undefined || params.includes(undefined)) return undefined;
   // The type `Reason` has matched these arguments with the parameters.
   return ((wording && template.released) ?? template)(...(params as never));
@@ -56,7 +59,7 @@ const fixedParamsMax = 6;
 function shorten([name, ...args]: StoredReason, most: number): StoredReason {
   if (name === 'detail') return ['detail-omitted'];
   const kept = args.slice(0, Math.max(fixedParamsMax, most / 8)).map((one) => {
-    if (typeof one === 'object') return shorten(one, most);
+    if (isNested(one)) return shorten(one, most);
     return typeof one === 'string' && one.length > most ? `${one.slice(0, most)}…` : one;
   });
   return [name, ...kept];
