@@ -245,7 +245,10 @@ export class Session {
     if (message.type === 'redirect') return this.#onRedirect(message);
     if (message.type === 'refused') return this.#onRefused(message);
     if (this.#state.kind !== 'live') return 'received a message before the welcome';
-    if (message.type === 'peers') return void this.#options.peers.learn(message.peers);
+    if (message.type === 'peers') {
+      this.#options.peers.learn(message.peers);
+      return undefined;
+    }
     const reason = this.handlers.dispatch(message);
     // E6
     if (reason === undefined && message.type === 'assignments' && message.complete)

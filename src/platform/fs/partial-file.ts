@@ -76,7 +76,11 @@ export class PartialFile {
   /** Durably renames the file, once the caller has verified its digest (P3). */
   async keepAs(path: string, mode?: number): Promise<void> {
     const handle = await open(this.#path);
-    await handle.sync().finally(() => handle.close());
+    try {
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
     // After a crash, a file that still has its partial name must be writable.
     if (mode !== undefined) await chmod(this.#path, mode | 0o200);
     await rename(this.#path, path);

@@ -235,7 +235,10 @@ class Running {
   async *read(bytesMax: number): AsyncGenerator<Buffer, void> {
     try {
       for await (const chunk of this.#output as AsyncIterable<Buffer>) {
-        if (this.#output.bytesRead > bytesMax) return this.#stop({ kind: 'overflowed' });
+        if (this.#output.bytesRead > bytesMax) {
+          this.#stop({ kind: 'overflowed' });
+          return;
+        }
         yield chunk;
       }
       await this.#ended;
