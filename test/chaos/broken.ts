@@ -37,7 +37,7 @@ const noElections = {
 export const bugs: Readonly<Record<CheckName, Bug>> = {
   linearizability: {
     description: 'peers serve reads without asking the leader',
-    file: 'src/server/api/resources/reading.js',
+    file: 'src/server/api/handle.js',
     replace: ['await controlPlane.readBarrier();', ';'],
     symptom: /fit an order/,
     scenario: 'linearizability',

@@ -181,7 +181,7 @@ describe.for([
         retentionError: expect.stringContaining('clock'),
       });
       bench.clock.onLeaderTime(Date.now());
-      expect(await bench.backUpState(6, 'daily')).toEqual({ type: 'state.uploaded', requestId: 1 });
+      expect(await bench.backUpState(6, 'daily')).toEqual({});
       expect(await bench.days()).toEqual([6, 5, 3, 1]);
     },
   );
