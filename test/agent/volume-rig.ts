@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { Workload } from '../../src/model/objects.ts';
 import type { VolumeClaim } from '../../src/model/services/volume-schema.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, gateway, quick, temporaryDirectory } from './rig.ts';
@@ -46,9 +46,19 @@ export class VolumeRig {
   async restart(meanwhile = (): void => {}): Promise<void> {
     await this.#agent?.stop();
     meanwhile();
+    this.leader.greet = (socket) => this.leader.welcome(socket);
     const hellos = this.leader.hellos.length;
     this.#agent = await agentFor(this.leader, { ...this.#options, dataDir: this.dataDir });
     await until('the agent has connected', () => this.leader.hellos.length > hellos);
+  }
+
+  /** Like a real leader, it repeats the orders if the agent reconnects, as a starved one does. A restarted agent gets none. */
+  order(orders: AgentDown): void {
+    this.leader.greet = (socket) => {
+      this.leader.welcome(socket);
+      this.leader.say(socket, orders);
+    };
+    this.leader.broadcast(orders);
   }
 
   replica(id: string, workload: Workload, volume: VolumeClaim = claim): Assigned {

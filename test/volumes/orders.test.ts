@@ -49,9 +49,9 @@ async function nodeNamed(nodeId: string): Promise<VolumeRig> {
   return VolumeRig.start({ nodeId, timing: { ...impatient, launchHoldMs: 0 } });
 }
 
-function order({ leader }: VolumeRig, ...groups: GroupOrder[]): void {
-  const { epoch, term, version } = leader;
-  leader.broadcast({ type: 'volumes.orders', version: { epoch, term, version }, groups, discard: [] });
+function order(rig: VolumeRig, ...groups: GroupOrder[]): void {
+  const { epoch, term, version } = rig.leader;
+  rig.order({ type: 'volumes.orders', version: { epoch, term, version }, groups, discard: [] });
 }
 
 const stateOf = ({ leader }: VolumeRig): VolumeState | undefined =>
@@ -224,7 +224,7 @@ test('an import takes effect although another volume of its group is missing, an
 
   const { epoch, term, version } = holder.leader;
   const discard = [{ ...claim, epoch: 2 }];
-  holder.leader.broadcast({ type: 'volumes.orders', version: { epoch, term, version }, groups, discard });
+  holder.order({ type: 'volumes.orders', version: { epoch, term, version }, groups, discard });
   await reported(holder, 'no copy', ({ copies }) => copies.length === 0);
 });
 
