@@ -46,6 +46,7 @@ import type {
   RevisionView,
   TransferResponse,
 } from '../protocol/api/api.ts';
+import type { AppView } from '../protocol/api/apps.ts';
 import type { ArchiveStatus } from '../protocol/api/archives.ts';
 import type { DeployBody } from '../protocol/api/deploy.ts';
 import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/api/machines.ts';
@@ -325,6 +326,15 @@ export class OrionClient {
   /** Where the replicas of a node would be placed if it were gone. */
   async planLoss(node: string, options: ReadOptions = {}): Promise<LossResponse> {
     return this.#read(`${objectPath('nodes', node)}/loss`, { ...options });
+  }
+
+  /** All apps, with whether each survives the loss of its machine. Peers before 0.4.0 respond with NOT_FOUND. */
+  async apps(options: ReadOptions = {}): Promise<readonly AppView[]> {
+    return (await this.#read<{ items: readonly AppView[] }>('/api/apps', { ...options })).items;
+  }
+
+  async app(name: string, options: ReadOptions = {}): Promise<AppView> {
+    return this.#read(`/api/apps/${encodeURIComponent(name)}`, { ...options });
   }
 
   /** The replica moves that would balance the nodes. */

@@ -1,0 +1,77 @@
+// The bodies of `GET /api/apps` and `GET /api/apps/NAME`: whether each app survives the loss of a machine.
+
+import { z } from 'zod';
+
+const survives = z
+  .enum(['yes', 'manual', 'no'])
+  .describe('As things are now. yes: it continues by itself; manual: after `orion volume failover`.');
+
+export type Survives = z.infer<typeof survives>;
+
+const obstacle = z.strictObject({
+  kind: z
+    .enum([
+      'quorum',
+      'node-down',
+      'directory',
+      'image-volume',
+      'no-node',
+      'no-restart',
+      'no-copy',
+      'stale-copy',
+      'manual-failover',
+      'pending',
+    ])
+    .describe(
+      'quorum: too few voters would be left; node-down: its data is unavailable already; directory, image-volume: data outside volumes; ' +
+        'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; ' +
+        'stale-copy: only a user may choose the copy; manual-failover: only the setting is missing; pending: it is still being set up.',
+    ),
+  message: z.string().describe('A short sentence, without a full stop.'),
+  hint: z.string().exactOptional().describe('What removes the obstacle.'),
+  isPassing: z
+    .literal(true)
+    .exactOptional()
+    .describe('It resolves itself, such as a first copy in progress.'),
+});
+
+export type Obstacle = z.infer<typeof obstacle>;
+
+const names = (description: string): z.ZodReadonly<z.ZodArray<z.ZodString>> =>
+  z.array(z.string()).readonly().describe(description);
+
+const appLoss = z.strictObject({
+  node: z.string().describe('The node that is lost.'),
+  survives,
+  to: names('The nodes on which the app would continue, as far as they are known.'),
+  obstacles: z.array(obstacle).readonly().describe('Lasting ones first, and the most serious of them first.'),
+});
+
+export type AppLoss = z.infer<typeof appLoss>;
+
+export const appViewSchema = z
+  .strictObject({
+    metadata: z.strictObject({ name: z.string().describe('Name of the app.') }),
+    status: z.strictObject({
+      survives: survives.describe('The worst outcome in `losses`. yes: by itself; manual: after a failover.'),
+      obstacles: z.array(obstacle).readonly().describe('Those of all losses, each once. Empty for yes.'),
+      nodes: names('The nodes that have its replicas or its data.'),
+      services: names('Its services.'),
+      jobs: names('Its jobs.'),
+      volumes: names('The volumes that they mount.'),
+      losses: z.array(appLoss).readonly().describe('What the loss of each of `nodes` would do.'),
+    }),
+  })
+  .describe('The services and jobs of one manifest.');
+
+export type AppView = z.infer<typeof appViewSchema>;
+
+export const appListSchema = z.strictObject({
+  items: z.array(appViewSchema).readonly().describe('Sorted by name.'),
+});
+
+export const plannedApp = appLoss
+  .extend({ name: z.string().describe('Name of the app.') })
+  .describe('One app that the loss of a node affects.');
+
+export type PlannedApp = z.infer<typeof plannedApp>;
