@@ -1,0 +1,80 @@
+// `x-orion`, the settings of a project and of a service that Compose has no keys for. Compose ignores them.
+
+import { z } from 'zod';
+import { issueMessage } from '../../model/documents/issue-message.ts';
+import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
+import type { Field } from './load/field.ts';
+
+const { name: _name, external: _external, ...volumeShape } = listedVolumeSchema.shape;
+
+const volumeSettingsSchema = z.strictObject(volumeShape);
+
+export type VolumeSettings = z.input<typeof volumeSettingsSchema>;
+
+export const projectExtensionSchema = z.strictObject({
+  protect: z
+    .boolean()
+    .optional()
+    .describe('Makes the app survive the loss of its machine, as `orion start --protect` does.'),
+  ...volumeShape,
+  volumes: z
+    .record(z.string(), volumeSettingsSchema)
+    .optional()
+    .describe('Settings of single volumes, each by its name or its path in this file.'),
+  local: z.array(z.string()).optional().describe('Paths that stay directories of the node.'),
+});
+
+export const serviceExtensionSchema = z.strictObject({
+  host: z
+    .union([z.string(), z.array(z.string()).min(1)], { error: 'must be a host name, or a list of them' })
+    .describe('Host name of a route with `tls: auto`, or several.'),
+  port: z.int().min(1).max(65_535).optional().describe('Port in the container. Default: its only one.'),
+});
+
+/**
+ * The value of `field` as it was written, with the types of `schema`. Undefined if there is no field. Throws INVALID, with
+ * file and line.
+ */
+export function extensionOf<Schema extends z.ZodType>(
+  field: Field | undefined,
+  schema: Schema,
+): z.input<Schema> | undefined {
+  if (field === undefined) return undefined;
+  field.accept();
+  const value = typed(field, z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
+  const [issue] = schema.safeParse(value).error?.issues ?? [];
+  if (issue === undefined) return value as z.input<Schema>;
+  const holder = issue.path.reduce<Field>((at, key) => partOf(at, key) ?? at, field);
+  if (issue.code !== 'unrecognized_keys') throw holder.error(issueMessage(issue));
+  const [key = ''] = issue.keys;
+  throw (partOf(holder, key) ?? holder).error(
+    `unknown key "${key}": \`orion schema compose\` lists the keys`,
+  );
+}
+
+function partOf({ content }: Field, key: PropertyKey): Field | undefined {
+  if (Array.isArray(content)) return content[Number(key)];
+  return content instanceof Map ? content.get(String(key)) : undefined;
+}
+
+type JsonSchema = z.core.JSONSchema.JSONSchema;
+
+const schemaIn = (part: unknown): JsonSchema => (typeof part === 'object' ? { ...part } : {});
+
+/** Every scalar of a Compose file is a text (F1 of field.ts). One that has the wrong form is left to the schema. */
+function typed(field: Field, schema: JsonSchema): unknown {
+  const forms = schema.anyOf ?? [schema];
+  const formOf = (...types: string[]): JsonSchema | undefined =>
+    forms.find(({ type }) => types.includes(String(type)));
+  const { content } = field;
+  if (Array.isArray(content)) return content.map((item) => typed(item, schemaIn(formOf('array')?.items)));
+  if (content instanceof Map) {
+    const { properties = {}, additionalProperties } = formOf('object') ?? {};
+    const schemaOf = (key: string): JsonSchema =>
+      schemaIn(Object.hasOwn(properties, key) ? properties[key] : additionalProperties);
+    const given = field.entries().filter(([, part]) => part.content !== null);
+    return Object.fromEntries(given.map(([key, part]) => [key, typed(part, schemaOf(key))]));
+  }
+  if (formOf('boolean') !== undefined) return field.flag();
+  return formOf('integer', 'number') === undefined ? field.text() : field.number();
+}
