@@ -134,7 +134,7 @@ export class OrionClient {
   async apply(text: string, options: ApplyOptions): Promise<ApplyResponse> {
     return this.#connection.json({
       method: 'POST',
-      path: `/api/apply${queryText({ dryRun: options.dryRun, prune: options.prune })}`,
+      path: `/api/apply${queryText({ dryRun: options.dryRun, prune: options.prune, bindTo: options.bindTo })}`,
       headers: { 'content-type': `application/${options.format}`, ...conditions(options) },
       body: text,
       ...keyOf(options),
@@ -143,7 +143,7 @@ export class OrionClient {
 
   /** As {@link apply}, and stores secrets and settings in the same write. */
   async deploy(body: DeployBody, options: Omit<ApplyOptions, 'format'> = {}): Promise<ApplyResponse> {
-    const path = `/api/deploy${queryText({ dryRun: options.dryRun, prune: options.prune })}`;
+    const path = `/api/deploy${queryText({ dryRun: options.dryRun, prune: options.prune, bindTo: options.bindTo })}`;
     return this.#write('POST', path, body, options);
   }
 

@@ -44,6 +44,8 @@ export interface ApplyOptions extends WriteOptions {
   readonly dryRun?: boolean;
   /** Deletes what the same owner applied before and no longer lists. Default false. */
   readonly prune?: boolean;
+  /** Binds the services and jobs whose writable directories are on no node yet to this one. Needs feature level 4. */
+  readonly bindTo?: string | undefined;
 }
 
 export interface UndoOptions extends WriteOptions {

@@ -154,6 +154,8 @@ export type CommandBody =
       };
       /** With `values`: refuses owners that exist. */
       readonly isNew?: boolean;
+      /** From level 4 on: binds the services and jobs whose data mounts are on no node yet to this one. */
+      readonly bindTo?: string;
       /** With one service alone, or from level 3 on one job, and without `prune`. */
     } & Preconditions)
   /** Records a completed leadership transfer in the audit. */

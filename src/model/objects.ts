@@ -19,6 +19,7 @@ import { portSchema, publishedPortSchema } from './network/published-port-schema
 import { routeSpecSchema } from './network/route-schema.ts';
 import { appNodeSchema } from './scheduling/app-schema.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
+import { nodePathsSchema } from './scheduling/path-schema.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
 import { keyLimitsSchema } from './security/key-limits.ts';
 import { randomRecipeSchema } from './security/random-schema.ts';
@@ -387,6 +388,7 @@ const nodeSchema = z.strictObject({
         .describe('CPU architecture, such as x64 or arm64. Absent at feature level 1.'),
       disks: z.array(diskFactsSchema).min(1).optional().describe('Its disks, if its agent detected any.'),
       devices: z.array(z.string()).optional().describe('Its device files, and links to them.'),
+      paths: nodePathsSchema,
       capabilities: z
         .array(z.string())
         .optional()

@@ -91,7 +91,7 @@ const rolloutLevels = { drainSeconds: 3 } as const;
 
 const publishLevels = { address: 3 } as const;
 
-const mountLevels = { shared: 3 } as const satisfies Partial<Record<keyof Mount, number>>;
+const mountLevels = { shared: 3, remote: 4 } as const satisfies Partial<Record<keyof Mount, number>>;
 
 const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
   Math.max(
@@ -134,6 +134,7 @@ const modelKeyLevel = 3;
 const runInputLevel = 3;
 /** Of a failover in which volumes start empty. */
 const emptiedLevel = 4;
+const bindToLevel = 4;
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
@@ -144,6 +145,7 @@ export function levelOf(body: CommandBody): number {
   if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
   if ('emptied' in body) return emptiedLevel;
   if (body.kind !== 'manifest.apply') return ofKind;
+  if (body.bindTo !== undefined) return bindToLevel;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
   const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)
     ? Math.max(listsLevel, ofKind)

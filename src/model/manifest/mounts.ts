@@ -41,6 +41,7 @@ export const manifestMountSchema = z.strictObject({
   ),
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
+  remote: describedAs(mountSchema.shape.remote, z.boolean().optional()),
   subPath: describedAs(volumeMountSchema.shape.subPath, subPathSchema.optional()),
 });
 
@@ -50,7 +51,7 @@ type Stored = Pick<ServiceSpec, 'mounts' | 'volumes'>;
 export function storedMounts(written: readonly z.infer<typeof manifestMountSchema>[]): Stored {
   const mounts: Mount[] = [];
   const volumes: VolumeMount[] = [];
-  for (const { source, volume, target, readOnly, shared, subPath } of written) {
+  for (const { source, volume, target, readOnly, shared, remote, subPath } of written) {
     const access = readOnly === true && { readOnly };
     if (volume === undefined) {
       mounts.push({
@@ -58,6 +59,7 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
         target: present(target, 'a mount of a directory has a target'),
         ...access,
         ...(shared === true && { shared }),
+        ...(remote === true && { remote }),
       });
     } else {
       volumes.push({
@@ -93,6 +95,8 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
   return mounts.flatMap((mount, at) => {
     if (mount === undefined) return [];
     const issues = isVolume(mount) ? volumeIssues(mount, service) : directoryIssues(mount, service);
+    if (mount['remote'] === true && (mount['shared'] !== true || mount['source'] === undefined))
+      issues.push({ path: ['remote'], message: 'it needs a source, and shared: true' });
     const place = mount[field];
     if (typeof place === 'string') {
       const earlier = places.get(normalPath(place));

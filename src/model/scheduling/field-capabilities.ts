@@ -57,6 +57,7 @@ type Field =
   | 'runtime'
   | 'wasi:http'
   | 'ports.proxyProtocol'
+  | 'mounts.remote'
   | 'container options';
 
 export const outerFields = Object.keys(fieldCapabilities) as OuterField[];
@@ -73,6 +74,7 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   runtime: 'level2',
   'wasi:http': 'level3',
   'ports.proxyProtocol': 'level3',
+  'mounts.remote': 'level4',
   'container options': 'level3',
 };
 
@@ -83,6 +85,7 @@ export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] 
   ...(isFirstRuntime(workload.runtime) ? [] : (['runtime'] as const)),
   ...(isComponent(workload) ? (['wasi:http'] as const) : []),
   ...(proxyProtocolPorts(workload) === undefined ? [] : (['ports.proxyProtocol'] as const)),
+  ...(workload.mounts?.some(({ remote }) => remote) === true ? (['mounts.remote'] as const) : []),
   ...(appOptionsOf(workload).length === 0 ? [] : (['container options'] as const)),
 ];
 

@@ -12,6 +12,10 @@ export const mountSchema = z.strictObject({
     .describe(
       'Any node will do, as with NFS or scratch space. Absent: a writable mount binds a replica to its node.',
     ),
+  remote: z
+    .literal(true)
+    .optional()
+    .describe('With `shared`: only nodes on which the source is on a network file system will do.'),
 });
 
 /** Entries in one list or map of options. */

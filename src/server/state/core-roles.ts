@@ -37,6 +37,7 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
     candidates: 'developer',
     values: 'developer',
     isNew: 'developer',
+    bindTo: 'developer',
   },
   'service.scale': { name: service, replicas: 'developer' },
   'service.undo': { name: service, revision: 'developer' },

@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../../client/index.ts';
+import type { ApplyOptions } from '../../../client/options.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { requestFor } from '../../../model/manifest/manifest.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
@@ -129,7 +130,7 @@ export class ApplyCommand extends FollowCommand {
 async function send(
   client: OrionClient,
   files: ManifestFiles,
-  { stderr, ...options }: { readonly dryRun?: boolean; readonly prune?: boolean; readonly stderr: Writable },
+  { stderr, ...options }: Pick<ApplyOptions, 'dryRun' | 'prune' | 'bindTo'> & { readonly stderr: Writable },
 ): Promise<ApplyResponse> {
   try {
     const { text, format } = requestFor(files.manifests);

@@ -1,0 +1,53 @@
+// The file systems that are mounted on this machine. Reading the table touches none of them, so one that hangs cannot block it.
+
+import { isWithin } from '../../src/model/security/privileges.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
+
+export interface FileSystem {
+  /** The kernel's number of the mount. */
+  readonly id: string;
+  readonly point: string;
+  /** Such as `ext4` or `fuse.sshfs`. */
+  readonly type: string;
+  /** Such as `/dev/sda1` or `nas:/photos`. */
+  readonly source: string;
+}
+
+const networkTypes =
+  /^(nfs4?|cifs|smb3|ceph|9p|virtiofs|vboxsf|afs|lustre|beegfs|gpfs|pvfs2|gfs2|ocfs2|davfs)$/;
+
+/** FUSE also serves local disks, as mergerfs does. So a type that is not listed counts as local, unless its source names a server. */
+const networkFuseTypes =
+  /^fuse\.(sshfs|rclone|glusterfs|ceph(-fuse)?|juicefs|seaweedfs|mfs|s3fs|s3ql|gcsfuse|goofys|geesefs|smbnetfs|vmhgfs-fuse)$/;
+const serverSource = /:\/\/|@[^/]+:|^mfs#|^(mountpoint-s3|blobfuse2?|ceph-fuse)$/;
+
+const isFuse = ({ type }: FileSystem): boolean => /^fuse(\.|$)/.test(type);
+
+export const isNetwork = (system: FileSystem): boolean =>
+  networkTypes.test(system.type) ||
+  networkFuseTypes.test(system.type) ||
+  (isFuse(system) && serverSource.test(system.source));
+
+/** Whether an access waits for a server or a daemon, and so may never return. */
+export const mayHang = (system: FileSystem): boolean =>
+  isNetwork(system) || isFuse(system) || system.type === 'autofs';
+
+/** Parses `/proc/self/mountinfo` (proc(5)). Empty on a system without it. */
+export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] =>
+  mountInfo.split('\n').flatMap((line) => {
+    const fields = line.split(' ');
+    const [id = '', , , , point] = fields;
+    const [type = '', source = ''] = fields.slice(fields.indexOf('-') + 1);
+    return point === undefined ? [] : { id, point: unescaped(point), type, source };
+  });
+
+/** The kernel escapes spaces in octal. */
+const unescaped = (path: string): string =>
+  path.replaceAll(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8)));
+
+/** `path` has no symbolic links. Of several mounts at one point, such as autofs and what it has mounted, the last is on top. */
+export const fileSystemOf = (path: string, table: readonly FileSystem[]): FileSystem | undefined =>
+  table
+    .filter(({ point }) => isWithin(path, [point]))
+    .toSorted((a, b) => a.point.length - b.point.length)
+    .at(-1);

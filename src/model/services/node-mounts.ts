@@ -1,0 +1,21 @@
+// Which sources of mounts an agent supplies or creates. A node must already have any other.
+
+import { normalPath } from './binding.ts';
+import type { Mount } from './container-schema.ts';
+
+const engineSockets = new Set(['/var/run/docker.sock', '/run/docker.sock', '/run/podman/podman.sock']);
+const timeZoneFiles = new Set(['/etc/timezone', '/etc/localtime']);
+
+/** A container gets the socket of its node's engine for it, wherever that is. */
+export const isEngineSocket = ({ source }: Mount): boolean => engineSockets.has(normalPath(source));
+
+/** Whether a container starts on any node with an engine, even if `mount` names a path that the node lacks. */
+export const isSupplied = (mount: Mount): boolean =>
+  mount.remote !== true && (isEngineSocket(mount) || timeZoneFiles.has(normalPath(mount.source)));
+
+/** A missing socket or device belongs to a daemon or driver that is not up yet. A directory in its place would block it. */
+const specialPath = /^\/(dev|proc|sys|run|var\/run)\/(?!media\/|shm\/)|\.sock(et)?$/;
+
+/** A shared source is never created: it may be a network file system that the node has not mounted. */
+export const isCreatable = ({ source, readOnly, shared }: Mount): boolean =>
+  readOnly !== true && shared !== true && !specialPath.test(normalPath(source));
