@@ -54,6 +54,7 @@ import {
 import { wasmSchema } from './services/wasm-schema.ts';
 import { rolloutKeepSchema } from './volumes/keep-schema.ts';
 import { nodePlacesSchema } from './volumes/place-schema.ts';
+import { volumeSettingsSchema } from './volumes/spec-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
 
@@ -264,6 +265,9 @@ export const serviceSpecSchema = z.strictObject({
   scale: scaleSchema.optional().describe('Scales the number of replicas by load.'),
   model: modelSchema.optional().describe('Offers it as a model on the routes that have `models`.'),
   metrics: metricsSchema.optional().describe('Where Prometheus scrapes its replicas, through the API.'),
+  imageVolumes: volumeSettingsSchema
+    .optional()
+    .describe('Of a container: `spec.imageVolumes` of its manifest. A change creates no revision.'),
 });
 
 export const serviceSchema = z.strictObject({

@@ -41,6 +41,7 @@ const fieldLevels = {
   namedFiles: 3,
   model: 3,
   wasm: 3,
+  imageVolumes: 4,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */

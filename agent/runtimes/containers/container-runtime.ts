@@ -65,6 +65,7 @@ import { PulledImages } from './pulled-images.ts';
 export class ContainerRuntime implements Runtime {
   readonly engine: Engine;
   readonly pulledImages: PulledImages;
+  readonly imageVolumes: ImageVolumes;
   readonly #options: RuntimeOptions;
   readonly #choice: EngineChoice;
   readonly #images: Images;
@@ -83,6 +84,7 @@ export class ContainerRuntime implements Runtime {
     this.#options = options;
     this.#choice = new EngineChoice({ directory, agentId, sockets, hasVolumes: () => volumes.hasAny });
     this.engine = engine;
+    this.imageVolumes = volumes;
     this.#images = images;
     this.#containers = new Containers(
       {

@@ -68,6 +68,13 @@ export class ImageVolumes {
     return names;
   }
 
+  /** The engine's volume in which replica `index` of `service` has kept `path` on this node. Undefined if it has none. Creates nothing. */
+  async find(service: string, index: number, path: string): Promise<string | undefined> {
+    const replica = `${service}-${index}`;
+    const name = this.#read(replica)[normalised(path)] ?? this.#nameOf(replica, normalised(path));
+    return (await this.#exists(name)) ? name : undefined;
+  }
+
   /** W3. `replica`: SERVICE-INDEX. Returns the volumes of the container. Later assignments get the first that was adopted for a path. */
   adopt(replica: string, { Mounts = [] }: ContainerState): VolumeNames {
     const names = Object.fromEntries(

@@ -59,7 +59,7 @@ export function previewProgram(
     dockerfile: spec.dockerfile && previewDockerfile(scope, spec.dockerfile),
     container: isContainer ? previewContainer(scope, name, spec) : undefined,
     volumes: spec.volumes?.map(({ volume, target, readOnly, subPath }) =>
-      allowed<VolumeMount>({ volume: scope.name(volume), target, readOnly, subPath }),
+      allowed<VolumeMount>({ volume: scope.name(volume), target, readOnly, subPath, fromImage: undefined }),
     ),
     dependsOn: dependencies?.map((one) => scope.name(one)),
     renamed: Object.fromEntries(

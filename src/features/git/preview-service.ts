@@ -35,6 +35,7 @@ export function previewService(
       wasm: spec.wasm,
       namedFiles: spec.namedFiles,
       onIsolation: spec.onIsolation,
+      imageVolumes: spec.imageVolumes && { copies: 0, keepBeforeRollout: 0 },
       ports,
       publish,
       replicas: isDisabled ? 0 : 1,

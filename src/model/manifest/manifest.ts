@@ -22,6 +22,7 @@ import { storedPlacement } from '../scheduling/placement.ts';
 import { storedFields, writtenFields } from '../security/secret-references.ts';
 import { normalPath } from '../services/binding.ts';
 import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
+import { withoutImageMounts } from '../services/image-volumes.ts';
 import { isExternalModel } from '../services/models.ts';
 import { rolloutDefaults } from '../services/rollout-policy.ts';
 import { scaleDefaults } from '../services/scaling.ts';
@@ -99,14 +100,18 @@ export function readManifests(
     issues.push(...ofForms, ...others.filter((issue) => !isReported(issue)));
     if (!parsed.success || issues.length > 0) continue;
     const { metadata, spec } = parsed.data;
-    const { routes = [], jobs = [] } = spec;
+    const { routes = [], jobs = [], imageVolumes } = spec;
     const sections = sectionsIn(spec);
     const inApp = <T extends ManifestService | ManifestJob>(member: T): T =>
       spec.together === true ? { ...member, spec: { ...member.spec, app: metadata.name } } : member;
+    const withSettings = (service: ManifestService): ManifestService =>
+      imageVolumes !== undefined && service.spec.runtime === 'container'
+        ? { ...service, spec: { ...service.spec, imageVolumes } }
+        : service;
     read.push({
       manifest: {
         owner: metadata.name,
-        services: spec.services.map(normalised).map(inApp),
+        services: spec.services.map(normalised).map(inApp).map(withSettings),
         ...(routes.length > 0 && { routes: routes.map(storedRoute) }),
         ...(jobs.length > 0 && { jobs: jobs.map(normalisedJob).map(inApp) }),
         ...(sections !== undefined && { sections }),
@@ -202,6 +207,7 @@ export function documentOf({ owner, services, routes, jobs, sections, commit }: 
       ...(jobs !== undefined && {
         jobs: jobs.map(({ name, labels, spec }) => ({ name, labels, ...askedInJob(spec) })),
       }),
+      ...imageVolumesFor(services),
       ...sections,
     },
   };
@@ -212,6 +218,14 @@ export const togetherFor = (
   members: readonly { readonly spec: Pick<ServiceSpec, 'app'> }[],
 ): { readonly together?: true } =>
   members.some(({ spec }) => spec.app !== undefined) ? { together: true } : {};
+
+/** `spec.imageVolumes` of a manifest that lists `members`. */
+export function imageVolumesFor(
+  members: readonly { readonly spec: Pick<ServiceSpec, 'runtime' | 'imageVolumes'> }[],
+): Pick<ServiceSpec, 'imageVolumes'> {
+  const imageVolumes = members.find(({ spec }) => spec.imageVolumes !== undefined)?.spec.imageVolumes;
+  return ownPart('imageVolumes', imageVolumes);
+}
 
 /** The fields of `spec` as a manifest has them. */
 export function askedIn(spec: ServiceSpec): object {
@@ -226,8 +240,9 @@ export function askedIn(spec: ServiceSpec): object {
     publish,
     stopped: _stopped,
     app: _app,
+    imageVolumes: _imageVolumes,
     ...rest
-  } = spec;
+  } = withoutImageMounts(spec);
   const fields = {
     ...withWrittenMounts(rest),
     stop: writtenStop(spec),

@@ -19,6 +19,7 @@ import { metricsSchema } from '../services/metrics-schema.ts';
 import { modelSchema } from '../services/model-schema.ts';
 import { resourceLimitsSchema } from '../services/resource-limits.ts';
 import { sourceSchema } from '../services/source-schema.ts';
+import { imageVolumesSchema } from '../volumes/manifest-schema.ts';
 import { manifestFileSchema } from './files.ts';
 import { manifestMountSchema } from './mounts.ts';
 import { manifestRouteSchema } from './route-schema.ts';
@@ -320,6 +321,11 @@ export const manifestSchema = z.strictObject({
         .max(limits.manifestServicesMax)
         .optional()
         .describe('Programs that run to completion: on demand, on a schedule or by a trigger.'),
+      imageVolumes: imageVolumesSchema
+        .optional()
+        .describe(
+          'Each VOLUME of an image that has no mount becomes a volume with these settings; `{}` for the defaults. Only for services with one replica.',
+        ),
       ...sectionShape,
     })
     .describe('The desired state.'),

@@ -3,7 +3,7 @@
 import type { Raw } from '../documents/raw.ts';
 import type { Job, Service } from '../objects.ts';
 import { inOrder } from './brief-service.ts';
-import { askedIn, askedInJob, documentOf, togetherFor } from './manifest.ts';
+import { askedIn, askedInJob, documentOf, imageVolumesFor, togetherFor } from './manifest.ts';
 
 /** `edit` gets the fields of the service or job, as a manifest has them. */
 export function singleManifest(object: Service | Job, edit = (fields: Raw): Raw => fields): object {
@@ -12,6 +12,10 @@ export function singleManifest(object: Service | Job, edit = (fields: Raw): Raw 
   const fields = edit(inOrder({ name, labels, ...(kind === 'Job' ? askedInJob(spec) : askedIn(spec)) }));
   return {
     ...documentOf({ owner, services: [] }),
-    spec: { ...togetherFor([object]), [kind === 'Job' ? 'jobs' : 'services']: [fields] },
+    spec: {
+      ...togetherFor([object]),
+      [kind === 'Job' ? 'jobs' : 'services']: [fields],
+      ...imageVolumesFor([object]),
+    },
   };
 }

@@ -14,6 +14,7 @@ export const fieldRoles: Readonly<
   mounts: 'mounts',
   // These can connect it to a privileged program, or give it a reserved secret (src/server/state/privileged.ts).
   volumes: 'developer',
+  imageVolumes: 'developer',
   app: 'developer',
   after: 'developer',
   secrets: 'developer',

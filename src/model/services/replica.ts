@@ -108,6 +108,7 @@ export function workloadOf(
     scale: _scale,
     metrics: _metrics,
     stopped: _stopped,
+    imageVolumes: _imageVolumes,
     model,
     ...workload
   } = spec;
@@ -128,6 +129,7 @@ type AroundWorkload =
   | 'scale'
   | 'metrics'
   | 'model'
+  | 'imageVolumes'
   | 'stopped';
 
 /**

@@ -15,7 +15,13 @@ export const volumeMountSchema = z.strictObject({
   subPath: z
     .string()
     .optional()
-    .describe('Mounts only this directory of the volume, and creates it if needed. Absent: all of it.'),
+    .describe(
+      'Mounts only this directory or file of the volume. A missing one is created as a directory. Absent: all of it.',
+    ),
+  fromImage: z
+    .literal(true)
+    .optional()
+    .describe('The cluster has added it for a VOLUME of the image. Manifests do not list it.'),
 });
 
 export const placedVolumesSchema = z

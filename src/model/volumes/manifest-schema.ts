@@ -1,10 +1,10 @@
-// An entry of `spec.volumes` in a manifest: a name, and the spec of the volume.
+// The settings of volumes in a manifest: `spec.imageVolumes`, and with a name an entry of `spec.volumes`.
 
 import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';
 import { nameSchema } from '../name-schema.ts';
 import { automaticFailover } from './policy.ts';
-import { automaticFailoverSchema, volumeSpecSchema } from './spec-schema.ts';
+import { automaticFailoverSchema, type VolumeSettings, volumeSettingsSchema } from './spec-schema.ts';
 
 const { afterSeconds, maxAgeSeconds } = automaticFailoverSchema.shape;
 
@@ -25,12 +25,9 @@ const failoverSchema = z
     'What happens when its node is down. `auto` is short for { afterSeconds: 60, maxAgeSeconds: 900 }. Default: manual.',
   );
 
-const backupSchema = z
-  .union([z.literal('off'), volumeSpecSchema.shape.backup.unwrap()], {
-    error: 'must be off, or { to: TARGET } with an optional schedule, keep and test',
-  })
-  .optional()
-  .describe('Off-site backups by restic, or `off`. Absent: the volume keeps the backups that it has.');
+const settingsShape = { ...volumeSettingsSchema.shape, failover: failoverSchema };
+
+export const imageVolumesSchema = z.strictObject(settingsShape).superRefine(checkSettings);
 
 export const listedVolumeSchema = z
   .strictObject({
@@ -39,26 +36,29 @@ export const listedVolumeSchema = z
       .boolean()
       .optional()
       .describe('It must exist already, and this manifest may write to it although another one created it.'),
-    ...volumeSpecSchema.shape,
-    failover: failoverSchema,
-    backup: backupSchema,
+    ...settingsShape,
   })
   .superRefine(({ name: _name, external, ...spec }, context) => {
-    const add = (path: (string | number)[], message: string | undefined): void => {
-      if (message !== undefined) context.addIssue({ code: 'custom', path, message });
-    };
+    const message = 'an external volume keeps its settings: set this in the manifest that created it';
     for (const field of external === true ? Object.keys(spec) : [])
-      add([field], 'an external volume keeps its settings: set this in the manifest that created it');
-    if (spec.copies === 0 && typeof spec.failover === 'object')
-      add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
-    for (const [at, path] of (spec.exclude ?? []).entries()) add(['exclude', at], excludeProblem(path));
-    if (typeof spec.backup !== 'object') return;
-    const { schedule, test } = spec.backup;
-    if (schedule !== undefined) add(['backup', 'schedule'], scheduleProblem(schedule));
-    if (test?.schedule !== undefined) add(['backup', 'test', 'schedule'], scheduleProblem(test.schedule));
+      context.addIssue({ code: 'custom', path: [field], message });
+    checkSettings(spec, context);
   });
 
 export type ListedVolume = z.infer<typeof listedVolumeSchema>;
+
+function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
+  const add = (path: (string | number)[], message: string | undefined): void => {
+    if (message !== undefined) context.addIssue({ code: 'custom', path, message });
+  };
+  if (spec.copies === 0 && typeof spec.failover === 'object')
+    add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
+  for (const [at, path] of (spec.exclude ?? []).entries()) add(['exclude', at], excludeProblem(path));
+  if (typeof spec.backup !== 'object') return;
+  const { schedule, test } = spec.backup;
+  if (schedule !== undefined) add(['backup', 'schedule'], scheduleProblem(schedule));
+  if (test?.schedule !== undefined) add(['backup', 'test', 'schedule'], scheduleProblem(test.schedule));
+}
 
 function excludeProblem(path: string): string | undefined {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');

@@ -79,4 +79,15 @@ export const volumeSpecSchema = z.strictObject({
   backup: backupSpecSchema.optional().describe('Off-site backups by restic. Absent: none.'),
 });
 
+/** As a manifest gives them. */
+export const volumeSettingsSchema = volumeSpecSchema.extend({
+  backup: z
+    .union([z.literal('off'), backupSpecSchema], {
+      error: 'must be off, or { to: TARGET } with an optional schedule, keep and test',
+    })
+    .optional()
+    .describe('Off-site backups by restic, or `off`. Absent: the volume keeps the backups that it has.'),
+});
+
+export type VolumeSettings = z.infer<typeof volumeSettingsSchema>;
 export type VolumeSpec = z.infer<typeof volumeSpecSchema>;

@@ -3,7 +3,7 @@
 // A1. Starting a service again keeps every value that the user does not override: replicas, variables, ports
 //     and later edits.
 
-import { askedIn, togetherFor } from '../../model/manifest/manifest.ts';
+import { askedIn, imageVolumesFor, togetherFor } from '../../model/manifest/manifest.ts';
 import { isHttpPort } from '../../model/network/port-schemes.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import type { Service } from '../../model/objects.ts';
@@ -67,12 +67,13 @@ export function startedService(
     ...(replicas !== undefined && { replicas }),
     env: { ...(program.fields['env'] as object | undefined), ...(kept['env'] as object | undefined), ...env },
   };
+  const members = existing === undefined ? [] : [existing];
   return {
     manifest: {
       apiVersion: 'orion/v1',
       kind: 'Config',
       metadata: { name },
-      spec: { ...togetherFor(existing === undefined ? [] : [existing]), services: [service] },
+      spec: { ...togetherFor(members), services: [service], ...imageVolumesFor(members) },
     },
     notes: [...program.notes, ...notes],
   };
