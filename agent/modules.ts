@@ -6,6 +6,7 @@ import { checksModule } from './checks/module.ts';
 import { gitModule } from './git/module.ts';
 import { Hooks } from './hooks/hooks.ts';
 import { ImageCleanup } from './images/cleanup.ts';
+import { imageModule } from './images/module.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { namedFileModule } from './llm/module.ts';
 import { LogStreams } from './logs/streams.ts';
@@ -63,6 +64,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const maskedLogs = maskedLogModule(host);
   const git = gitModule(host);
   checksModule(host);
+  imageModule(host);
   upgradeModule(host);
 
   const lifecycles: readonly Lifecycle[] = [

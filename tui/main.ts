@@ -239,6 +239,8 @@ class Tui {
         return feed?.loadRevisions(effect.service);
       case 'loss':
         return feed?.loadLoss(effect.node);
+      case 'apps':
+        return feed?.loadApps();
       case 'moves':
         return feed?.loadMoves();
       case 'usage':

@@ -329,12 +329,12 @@ export class OrionClient {
   }
 
   /** All apps, with whether each survives the loss of its machine. Peers before 0.4.0 respond with NOT_FOUND. */
-  async apps(options: ReadOptions = {}): Promise<readonly AppView[]> {
-    return (await this.#read<{ items: readonly AppView[] }>('/api/apps', { ...options })).items;
+  async apps(): Promise<readonly AppView[]> {
+    return (await this.#read<{ items: readonly AppView[] }>('/api/apps')).items;
   }
 
-  async app(name: string, options: ReadOptions = {}): Promise<AppView> {
-    return this.#read(`/api/apps/${encodeURIComponent(name)}`, { ...options });
+  async app(name: string): Promise<AppView> {
+    return this.#read(`/api/apps/${encodeURIComponent(name)}`);
   }
 
   /** The replica moves that would balance the nodes. */

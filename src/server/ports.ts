@@ -2,12 +2,27 @@
 // The server does not compile if no feature implements one of them (startup/start-features.ts).
 
 import type { Repository, Volume } from '../model/objects.ts';
+import type { ClusterView } from '../protocol/api/api.ts';
+import type { PlannedApp } from '../protocol/api/apps.ts';
 import type { Archives } from '../protocol/api/archives.ts';
-import type { PlannedVolume } from '../protocol/api/dry-run.ts';
+import type { PlannedReplica, PlannedVolume } from '../protocol/api/dry-run.ts';
 import type { NodeScores, ScoreQuestion } from '../protocol/plugin-messages.ts';
+import type { Turns } from './api/turns.ts';
 import type { VolumePlanner } from './control/control.ts';
 import type { GatewayRow } from './dispatcher/network.ts';
 import type { View } from './state/view.ts';
+
+/** The parts of the API's context that a plan needs. */
+export interface PlanningContext {
+  readonly controlPlane: { cluster(): ClusterView };
+  readonly turns: Turns;
+  readonly planner: {
+    readonly loss: (
+      node: string,
+      failovers: ReadonlyMap<string, string>,
+    ) => Generator<void, readonly PlannedReplica[]>;
+  };
+}
 
 export interface Ports {
   readonly archives: Archives;
@@ -21,6 +36,8 @@ export interface Ports {
   readonly lastPoll: (repository: string) => Repository['status']['poll'];
   /** Adds the reports of agents, which only the leader has, to a current row. Returns `volume` itself if there are none. */
   readonly addVolumeReports: (volume: Volume, view: View) => Volume;
+  /** Only the leader can plan this. */
+  readonly planAppLoss: (node: string, context: PlanningContext) => Promise<readonly PlannedApp[]>;
   /** `failovers` maps each service or job to the node to which its volumes would fail over. */
   readonly planVolumeLoss: (node: string) => {
     readonly volumes: readonly PlannedVolume[];

@@ -2,6 +2,7 @@
 
 import { addressRoutes } from '../../src/features/address/routes.ts';
 import { alertRoutes } from '../../src/features/alerts/routes.ts';
+import { appPorts, appRoutes } from '../../src/features/apps/routes.ts';
 import { archiveRoutes } from '../../src/features/archives/routes.ts';
 import { assistantRoutes } from '../../src/features/assistant/routes.ts';
 import { certificateRoutes } from '../../src/features/certificates/routes.ts';
@@ -63,7 +64,8 @@ export function buildTestApi(options: TestApiOptions): Api {
   } = options;
   const { backups = { list: async () => [] }, agents = noAgents } = options;
   const { federation = { memberLinks: unused, secret: () => undefined } } = options;
-  const ports = { archives, lastPoll: () => undefined, ...volumePorts({ view: controlPlane.view, states }) };
+  const appParts = { view: controlPlane.view, states, agents: noAgents, spareBytesOf: () => undefined };
+  const ports = { archives, lastPoll: () => undefined, ...volumePorts(appParts), ...appPorts(appParts) };
   const tunnels = { find: unused, open: unused, assertReachable: unused, attach: unused };
   return buildApi({
     routeTable,
@@ -84,6 +86,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     handlers: [
       ...addressRoutes({ probe: unused }),
       ...alertRoutes,
+      ...appRoutes(appParts),
       ...archiveRoutes(archives),
       ...assistantRoutes(unused, clock),
       ...backupRoutes({ replacementOf: unused }),

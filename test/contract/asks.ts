@@ -75,6 +75,7 @@ export function soundAsks(facts: {
     'post /api/services/{name}/stop': { ...named(service.name), body: {} },
     'post /api/services/{name}/start': { ...named(service.name), body: {} },
     'post /api/services/{name}/rollout': { ...named(service.name), body: { action: 'pause' } },
+    'get /api/apps/{name}': named(service.name),
     'get /api/watch': { headOfStreams: true },
     'get /api/nodes/{name}': named(nodeName),
     'delete /api/nodes/{name}': named(nodeName),

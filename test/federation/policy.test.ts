@@ -80,7 +80,7 @@ test.each([
 );
 
 /** Each has `GET /api/COLLECTION` and `GET /api/COLLECTION/NAME`. */
-const collections = `addresses alerts archives assignments backups backuptargets certificates channels clusters events hubs images jobs
+const collections = `addresses alerts apps archives assignments backups backuptargets certificates channels clusters events hubs images jobs
   modelusages nodes plugins queues releases repositories routes runs secrets services settings silences upgrades volumes`;
 
 /** What a link carries: paths below `/api/`, with `*` for a parameter. Adding one gives every hub a new right. */

@@ -27,6 +27,8 @@ import { viewOf } from './views.ts';
 
 /** Smaller terminals get only a notice. */
 const smallest = { width: 40, height: 8 };
+/** The pause between a response about the apps and the next request. */
+const appsPollMs = 3_000;
 
 export class Model {
   readonly #state: State;
@@ -36,6 +38,7 @@ export class Model {
   /** The layout predates the last key. */
   #isOld = false;
   #showsClusters = false;
+  #appsDueMs = -Infinity;
 
   constructor(options: ModelOptions, now: Now) {
     this.#state = new State(options, now);
@@ -50,6 +53,7 @@ export class Model {
     this.#take(input);
     this.#updateUsageQuery();
     this.#updateSummaries();
+    this.#updateApps(input);
     return this.#state.takeEffects();
   }
 
@@ -66,6 +70,15 @@ export class Model {
     if (isSameQuery(query, this.#query)) return;
     this.#query = query;
     this.#state.effect({ kind: 'usage', query });
+  }
+
+  /** Polls the apps while they are shown. It needs no timer, because stats arrive every second. */
+  #updateApps(input: Input): void {
+    const { place, world, now } = this.#state;
+    if (input.kind === 'apps') this.#appsDueMs = now.monotonicMs + appsPollMs;
+    if (place.view !== 'apps' || !world.listed || now.monotonicMs < this.#appsDueMs) return;
+    this.#appsDueMs = Infinity;
+    this.#state.effect({ kind: 'apps' });
   }
 
   #updateSummaries(): void {

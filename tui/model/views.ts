@@ -10,6 +10,7 @@ import { planView } from '../../src/views/pages/plan.ts';
 import { pulseView } from '../../src/views/pages/pulse.ts';
 import { revisionsView } from '../../src/views/pages/revisions.ts';
 import { topView } from '../../src/views/pages/top.ts';
+import { appsView } from './views/apps.ts';
 import { clustersView } from './views/clusters.ts';
 import { helpView } from './views/help.ts';
 import { logsView } from './views/logs.ts';
@@ -25,6 +26,7 @@ const unordered: readonly View[] = [
   listView('Peer'),
   timelineView,
   xrayView,
+  appsView,
   helpView(() => views),
   logsView,
   describeView,

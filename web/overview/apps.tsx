@@ -1,17 +1,21 @@
-// The user's apps: state, links and the protection of their data. Those that need attention come first.
+// The user's apps: state, links, backups, and whether they survive the loss of a machine. Those that need attention come first.
 
 import type { VNode } from 'preact';
+import type { AppView } from '../../src/protocol/api/apps.ts';
 import { type App, appsOf, severityOf } from '../../src/views/apps/apps.ts';
 import { endpointsIn } from '../../src/views/apps/endpoints.ts';
+import { obstacleText, readSurvival, survivalLine, survivalTone } from '../../src/views/apps/survival.ts';
+import { valueOf } from '../../src/views/model/response.ts';
 import { stateSpan, stateTones } from '../../src/views/model/states.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 import { useParam } from '../router.ts';
-import { may } from '../session/session.ts';
+import { client, may } from '../session/session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Panel } from '../ui/parts.tsx';
-import { Badge, capitalized, Link } from '../ui/text.tsx';
+import { Badge, capitalized, Link, withCode } from '../ui/text.tsx';
 import { Urls } from './links.tsx';
+import { usePlans } from './loss-plans.ts';
 
 const appsMax = 8;
 const servicesMax = 4;
@@ -20,7 +24,8 @@ export function Apps(): VNode {
   const { world } = store;
   const [extent, setExtent] = useParam('apps');
   const isAll = extent === 'all';
-  const apps = appsOf(world, endpointsIn(world)).toSorted(
+  const { plans } = usePlans(['apps'], () => readSurvival(client));
+  const apps = appsOf(world, endpointsIn(world), valueOf(plans.get('apps'))).toSorted(
     (a, b) => severityOf(stateTones[b.state]) - severityOf(stateTones[a.state]),
   );
   const toggle = (
@@ -43,10 +48,17 @@ export function Apps(): VNode {
   );
 }
 
-const AppRow = ({ name, services, state, urls, protection }: App): VNode => (
+const AppRow = ({ name, services, state, urls, data, view }: App): VNode => (
   <li data-row>
     <p class="row">
-      <Link to={{ kind: 'Service', name: services[0] ?? name }} text={name} />
+      <Link
+        to={
+          services[0] === undefined
+            ? { kind: 'Job', name: view?.status.jobs[0] ?? name }
+            : { kind: 'Service', name: services[0] }
+        }
+        text={name}
+      />
       {services.length > 1 &&
         services.slice(0, servicesMax).map((service) => (
           <a key={service} class="chip small" href={pathOf({ kind: 'Service', name: service })}>
@@ -57,8 +69,35 @@ const AppRow = ({ name, services, state, urls, protection }: App): VNode => (
     </p>
     <Badge {...stateSpan(state)} />
     {urls.length === 0 ? <span class="dim">Not published</span> : <Urls urls={urls} max={2} />}
-    <span class={protection.tone}>
-      <Icon name="disk" /> {capitalized(protection.text)}
+    <span class={data.tone}>
+      <Icon name="disk" /> {capitalized(data.text)}
     </span>
+    {view && <Survival {...view} />}
   </li>
 );
+
+const verdicts = {
+  yes: 'Survives its machine',
+  manual: 'Survives its machine after a manual failover',
+  no: 'Does not survive its machine',
+} as const;
+
+/** The verdict and the first obstacle. It unfolds to all obstacles, with their hints. */
+function Survival(app: AppView): VNode {
+  const { survives, obstacles } = app.status;
+  const [first] = obstacles;
+  const isEarly = survives === 'no' && survivalTone(app.status) !== 'bad';
+  return (
+    <details class="survival small">
+      <summary>
+        <span class={survivalTone(app.status)}>{verdicts[survives] + (isEarly ? ' yet' : '')}</span>
+        {first && <span class="dim">: {withCode(first.message)}</span>}
+      </summary>
+      {obstacles.length < 2 ? (
+        <p>{withCode(survivalLine(app))}</p>
+      ) : (
+        obstacles.map((one) => <p key={one.message}>{withCode(`${obstacleText(one)}.`)}</p>)
+      )}
+    </details>
+  );
+}

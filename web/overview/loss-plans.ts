@@ -1,25 +1,23 @@
-// The leader's plans for the loss of each node. They are requested again only when their inputs change, or after a failure.
+// The leader's plans for the loss of nodes. They are requested again only when their inputs change, or after a failure.
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { LossResponse } from '../../src/protocol/api/api.ts';
 import { absenceOf } from '../../src/views/kinds/peer.ts';
 import { fetched } from '../../src/views/live/failure-text.ts';
 import type { Fetched } from '../../src/views/model/response.ts';
 import type { World } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
-import { client } from '../session/session.ts';
 
 /** Between two rounds. It grows with the duration of a round, so that a busy cluster spends little time on plans. */
 const pauseMs = { min: 2_000, max: 15_000, perMs: 10 };
 
-interface Round {
-  readonly plans: ReadonlyMap<string, Fetched<LossResponse>>;
+interface Round<T> {
+  readonly plans: ReadonlyMap<string, Fetched<T>>;
   readonly wallMs: number;
 }
 
 /** Leaves out what changes in a quiet cluster: events, usage and the times of copies. */
 function inputsOf({ objects, cluster, stats }: World): string {
-  const versions = (['Service', 'Assignment', 'Node', 'Volume', 'Address'] as const).map((kind) =>
+  const versions = (['Service', 'Assignment', 'Job', 'Node', 'Volume', 'Address'] as const).map((kind) =>
     [...objects[kind].values()].reduce((sum, { metadata }) => sum + Number(metadata.resourceVersion), 0),
   );
   return JSON.stringify([
@@ -36,16 +34,19 @@ function inputsOf({ objects, cluster, stats }: World): string {
 }
 
 /** Needs no timer, because a visible tab renders every second. */
-export function useLossPlans(nodes: readonly string[]): Round & { readonly refresh: () => void } {
-  const [round, setRound] = useState<Round>({ plans: new Map(), wallMs: 0 });
+export function usePlans<T>(
+  keys: readonly string[],
+  ask: (key: string) => Promise<T>,
+): Round<T> & { readonly refresh: () => void } {
+  const [round, setRound] = useState<Round<T>>({ plans: new Map(), wallMs: 0 });
   const last = useRef({ inputs: '', nextMs: 0 }).current;
   useEffect(() => {
     const startMs = performance.now();
     if (startMs < last.nextMs) return;
-    const inputs = nodes.join() + inputsOf(store.world);
+    const inputs = keys.join() + inputsOf(store.world);
     if (inputs === last.inputs) return;
     Object.assign(last, { inputs, nextMs: Infinity });
-    const planning = nodes.map(async (node) => [node, await fetched(client.planLoss(node), 'page')] as const);
+    const planning = keys.map(async (key) => [key, await fetched(ask(key), 'page')] as const);
     void Promise.all(planning).then((plans) => {
       const endMs = performance.now();
       last.nextMs = endMs + Math.min(pauseMs.max, pauseMs.min + (endMs - startMs) * pauseMs.perMs);

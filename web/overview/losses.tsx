@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
+import { predicateOf } from '../../src/views/apps/survival.ts';
 import {
   addressText,
   answerTones,
@@ -14,9 +15,10 @@ import { type Fetched, valueOf } from '../../src/views/model/response.ts';
 import { formatBytes, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
+import { client } from '../session/session.ts';
 import { Empty, Panel } from '../ui/parts.tsx';
-import { Badge, capitalized, Time } from '../ui/text.tsx';
-import { useLossPlans } from './loss-plans.ts';
+import { Badge, capitalized, Time, withCode } from '../ui/text.tsx';
+import { usePlans } from './loss-plans.ts';
 
 const nodesMax = 12;
 const linesMax = 6;
@@ -32,7 +34,7 @@ export function Losses(): VNode {
     .map(({ metadata }) => metadata.name)
     .sort()
     .slice(0, nodesMax);
-  const { plans, wallMs, refresh } = useLossPlans(nodes);
+  const { plans, wallMs, refresh } = usePlans(nodes, (node) => client.planLoss(node));
   return (
     <Panel
       title="Can I lose a machine?"
@@ -81,10 +83,11 @@ export function Losses(): VNode {
 }
 
 function effectsOf(plan: LossResponse): Readonly<Record<string, readonly string[]>> {
-  const { placement, volumes = [], continuing = [], ending = [] } = plan;
+  const { placement, volumes = [], continuing = [], ending = [], apps } = plan;
   const moving = plan.quorum?.outcome === 'lost' ? [] : placement.filter(({ node }) => node !== null);
   const waiting = placement.filter((one) => !moving.includes(one));
   return {
+    ...(apps && { Apps: apps.map((app) => `${app.name} ${predicateOf(app)}`) }),
     Continues: continuing.length === 0 ? [] : [namesText(continuing, 12)],
     Moves: moving.map(({ service, index, node }) => `${service}/${index} to ${node}`),
     Waits: [
@@ -105,11 +108,5 @@ function effectsOf(plan: LossResponse): Readonly<Record<string, readonly string[
 function definitions(lines: readonly string[]): ComponentChildren {
   if (lines.length === 0) return <dd class="dim">nothing</dd>;
   const more = lines.length > linesMax ? [`and ${lines.length - linesMax} more`] : [];
-  return [...lines.slice(0, linesMax), ...more].map((line) => (
-    <dd>
-      {printable(line)
-        .split('`')
-        .map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>))}
-    </dd>
-  ));
+  return [...lines.slice(0, linesMax), ...more].map((line) => <dd>{withCode(line)}</dd>);
 }

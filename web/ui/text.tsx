@@ -22,6 +22,12 @@ export const spans = (line: Line): ComponentChildren =>
     ),
   );
 
+/** A message of the leader, which has commands between backticks. */
+export const withCode = (text: string): ComponentChildren =>
+  printable(text)
+    .split('`')
+    .map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>));
+
 export const Badge = ({ text, tone }: Span): VNode => <span class={`badge ${tone}`}>{printable(text)}</span>;
 
 export const Link = ({ to, text = to.name }: { readonly to: Ref; readonly text?: string }): VNode => (

@@ -98,6 +98,11 @@ export class ContainerRuntime implements Runtime {
     );
   }
 
+  /** False if the engine cannot be reached. */
+  async hasImage(image: string): Promise<boolean> {
+    return (await this.#images.find(image).catch(() => undefined)) !== undefined;
+  }
+
   async isInstalled(): Promise<boolean> {
     if (!hasProc) return false;
     try {

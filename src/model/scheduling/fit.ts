@@ -306,6 +306,7 @@ export const isCapacityFilter = (filter: object): boolean => capacityShortages.h
 
 /** Filters that a held replica has to pass only once its predecessor has exited. */
 const capacityFilters: readonly FitFilter[] = [isApart, hasCpu, hasMemory, hasPorts, hasGpus, hasGpuMemory];
+export const capacityFilterNames: ReadonlySet<string> = new Set(capacityFilters.map(({ name }) => name));
 const capacityShortages: ReadonlySet<object> = new Set([...capacityFilters, canBeTold]);
 const heldFilters = fitFilters.filter((filter) => !capacityFilters.includes(filter));
 

@@ -254,13 +254,16 @@ export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows
     : `its node ${node} is down: bring it back, or see \`orion describe volume ${name}\` for a failover or restore`;
 }
 
-/** X5 for a failover, which needs neither the former node nor an end of its replicas. Its users may preempt others. */
-export function misfitAfterFailover(app: App, to: string, rows: OperationRows): string | undefined {
+/** X5 for a failover, which needs neither the former node nor an end of its replicas. */
+export const misfitAfterFailover = (app: App, to: string, rows: OperationRows): string | undefined =>
+  misfitOfUsers(app, to, rows, rivalsAfterFailover(app, to, rows));
+
+/** The replicas on `to` that the members of `app` cannot preempt. */
+export function rivalsAfterFailover(app: App, to: string, rows: OperationRows): readonly Assignment[] {
   const priority = Math.min(...app.members.map((one) => effectivePriority(one, rows)));
-  const rivals = rivalsOf(app, rows.assignmentsOfNode(to)).filter(
+  return rivalsOf(app, rows.assignmentsOfNode(to)).filter(
     (one) => isAttempt(one) || effectivePriority(rows.get('service', one.spec.service), rows) >= priority,
   );
-  return misfitOfUsers(app, to, rows, rivals);
 }
 
 /** What a user must do before the members of `app` can start on `to` after a failover. They ignore a cordon until a deadline. */

@@ -9,6 +9,7 @@ import { manifestKinds } from '../../model/manifest/sections.ts';
 import { timestampSchema } from '../../model/metadata.ts';
 import { serviceSpecSchema } from '../../model/objects.ts';
 import { imageIdSchema } from '../../model/services/image-pin.ts';
+import { plannedApp } from './apps.ts';
 import { objectDiff, plannedAddress, plannedQuorum, plannedReplica, plannedVolume } from './dry-run.ts';
 import type { problemSchema } from './problem-schema.ts';
 
@@ -82,6 +83,7 @@ export const lossResponseSchema = z.strictObject({
     .readonly()
     .optional()
     .describe('the volumes that it has or holds a copy of; absent: none'),
+  apps: z.array(plannedApp).readonly().optional().describe('the apps that it affects; absent: not checked'),
   continuing: z
     .array(z.string())
     .readonly()

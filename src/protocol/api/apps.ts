@@ -18,14 +18,15 @@ const obstacle = z.strictObject({
       'no-node',
       'no-restart',
       'no-copy',
+      'cache',
       'stale-copy',
       'manual-failover',
       'pending',
     ])
     .describe(
-      'quorum: too few voters would be left; node-down: its data is unavailable already; directory, image-volume: data outside volumes; ' +
+      'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
         'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; ' +
-        'stale-copy: only a user may choose the copy; manual-failover: only the setting is missing; pending: it is still being set up.',
+        'cache: its volumes would start empty; stale-copy: only a user may choose the copy; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),
   message: z.string().describe('A short sentence, without a full stop.'),
   hint: z.string().exactOptional().describe('What removes the obstacle.'),

@@ -23,6 +23,7 @@ import {
   revisionListSchema,
   transferResponseSchema,
 } from './api.ts';
+import { appListSchema, appViewSchema } from './apps.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { repositoryPlanSchema } from './deploy.ts';
 import {
@@ -50,6 +51,8 @@ const responseSchemas = {
   ...mergeParts(features, 'responses'),
   RepositoryPlan: repositoryPlanSchema,
   ApplyAnswer: applyResponseSchema,
+  App: appViewSchema,
+  AppList: appListSchema,
   LossAnswer: lossResponseSchema,
   RebalanceAnswer: rebalanceResponseSchema,
   RevisionList: revisionListSchema,

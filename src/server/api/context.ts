@@ -63,7 +63,10 @@ export interface ApiContext {
   /** The entries of all routes. */
   readonly routeTable: readonly Route[];
   /** The routes of the core call these. A feature's routes get what they need from its `start`. */
-  readonly ports: Pick<Ports, 'archives' | 'lastPoll' | 'addVolumeReports' | 'planVolumeLoss'>;
+  readonly ports: Pick<
+    Ports,
+    'archives' | 'lastPoll' | 'addVolumeReports' | 'planVolumeLoss' | 'planAppLoss'
+  >;
   readonly log: Log;
   /** The TLS settings for requests to other peers; undefined in an insecure cluster. */
   readonly securityToPeers: () => Security | undefined;

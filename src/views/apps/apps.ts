@@ -1,9 +1,12 @@
-// Apps as users see them: the services of one manifest, with one state, their URLs and the protection of their data.
+// Apps as users see them: the services of one manifest, with one state, their URLs, their backups and the leader's word on their survival.
 
 import { groupBy } from '../../lib/group-by.ts';
+import { appNameOf } from '../../model/apps.ts';
+import { asService } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import type { AppView } from '../../protocol/api/apps.ts';
 import { type Span, span, type Tone } from '../model/cells.ts';
 import { stateIn } from '../model/service-state.ts';
 import type { State } from '../model/states.ts';
@@ -14,10 +17,15 @@ export interface App {
   readonly name: string;
   /** The first one needs attention most, or else serves clients. */
   readonly services: readonly string[];
-  /** That of its first service. */
+  /** That of its first service, or else of its first job. */
   readonly state: State;
   readonly urls: readonly string[];
+  /** The copies and backups that exist, as in the output of 0.3.0. */
   readonly protection: Span;
+  /** Its backups. Without `view`, its `protection`. */
+  readonly data: Span;
+  /** Undefined until the leader has responded, and for peers before 0.4.0. */
+  readonly view: AppView | undefined;
 }
 
 const severities: Readonly<Partial<Record<Tone, number>>> = { bad: 3, warn: 2, good: 1 };
@@ -25,8 +33,12 @@ const severities: Readonly<Partial<Record<Tone, number>>> = { bad: 3, warn: 2, g
 export const severityOf = (tone: Tone): number => severities[tone] ?? 0;
 
 /** By name. */
-export function appsOf(world: World, endpoints: Endpoints): readonly App[] {
-  const byOwner = groupBy([...world.services.values()], ({ metadata }) => metadata.owner ?? metadata.name);
+export function appsOf(
+  world: World,
+  endpoints: Endpoints,
+  views: ReadonlyMap<string, AppView> = new Map(),
+): readonly App[] {
+  const byOwner = groupBy([...world.services.values()], appNameOf);
   const rank = (service: Service): { name: string; word: State; weight: number } => {
     const { word, tone } = stateIn(world, service);
     // A finished migration says nothing about the app.
@@ -37,15 +49,26 @@ export function appsOf(world: World, endpoints: Endpoints): readonly App[] {
       weight: 2 * severity + Math.sign(endpoints.of(service).length),
     };
   };
-  return [...byOwner]
-    .map(([name, services]) => {
+  const jobs = groupBy([...world.objects.Job.values()], appNameOf);
+  // Only the leader lists the apps that have nothing but jobs.
+  const names = new Set([...byOwner.keys(), ...[...jobs.keys()].filter((name) => views.has(name))]);
+  return [...names]
+    .map((name) => {
+      const services = byOwner.get(name) ?? [];
       const ranked = services.map(rank).sort((a, b) => b.weight - a.weight || byName(a, b));
+      const protection = protectionOf(
+        services.length > 0 ? services : (jobs.get(name) ?? []).map(asService),
+        world,
+      );
+      const view = views.get(name);
       return {
         name,
         services: ranked.map((one) => one.name),
-        state: ranked[0]?.word ?? 'off',
+        state: ranked[0]?.word ?? jobs.get(name)?.[0]?.status.lastRun?.state ?? 'never ran',
         urls: endpoints.of(...services),
-        protection: protectionOf(services, world),
+        protection,
+        data: view === undefined ? protection : backupOf(view, world),
+        view,
       };
     })
     .sort(byName);
@@ -73,6 +96,17 @@ function protectionOf(services: readonly Service[], world: World): Span {
   if (!isCopied) return span(text, 'warn');
   if (volumes.some(({ status }) => status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
   return span(text, backup === 'backed up' ? 'good' : 'plain');
+}
+
+function backupOf({ status }: AppView, world: World): Span {
+  const volumes = status.volumes.flatMap((name) => world.objects.Volume.get(name) ?? []);
+  const hasOtherData = status.obstacles.some(({ kind }) => kind === 'directory' || kind === 'image-volume');
+  if (volumes.length === 0) return hasOtherData ? span('no backup', 'warn') : span('no stored data', 'dim');
+  if (volumes.some((one) => one.status.outage !== undefined)) return span('unavailable', 'bad');
+  const backup = backupText(volumes);
+  const text = hasOtherData && backup === 'backed up' ? 'partly backed up' : backup;
+  if (volumes.some((one) => one.status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
+  return span(text, text === 'backed up' ? 'good' : 'plain');
 }
 
 function backupText(volumes: readonly Volume[]): string {

@@ -1,51 +1,74 @@
-// Words for whether an app survives the loss of its machine. The leader decides that (src/features/apps/survival.ts).
+// Words for whether an app survives the loss of its machine. The leader finds the obstacles (src/features/apps/control/survival.ts).
 
-import type { AppLoss, AppView, Obstacle } from '../../protocol/api/apps.ts';
+import type { OrionClient } from '../../client/client.ts';
+import { isOrionError } from '../../lib/errors.ts';
+import type { AppLoss, AppView, Obstacle, PlannedApp, Survives } from '../../protocol/api/apps.ts';
+import type { Tone } from '../model/cells.ts';
 
-type Outcome = Pick<AppLoss, 'survives' | 'obstacles'>;
+/** More nodes than this are counted instead of named. */
+const namedNodesMax = 3;
+
+const tones = { yes: 'good', manual: 'warn', no: 'bad' } as const satisfies Record<Survives, Tone>;
 
 const isLasting = ({ isPassing }: Obstacle): boolean => isPassing !== true;
 
-/** Whether a failover by hand gets past it. */
-const needsOnlyUser = ({ kind }: Obstacle): boolean => kind === 'manual-failover' || kind === 'stale-copy';
+/** Whether `orion volume failover` gets past it. */
+const needsOnlyUser = ({ kind }: Obstacle): boolean =>
+  ['manual-failover', 'stale-copy', 'cache', 'node-down'].includes(kind);
+
+export function survivalWith(obstacles: readonly Obstacle[]): Survives {
+  if (obstacles.length === 0) return 'yes';
+  return obstacles.every(needsOnlyUser) ? 'manual' : 'no';
+}
 
 /** What holds once the passing obstacles have passed. */
-function outlookOf({ survives, obstacles }: Outcome): AppLoss['survives'] {
-  const lasting = obstacles.filter(isLasting);
-  if (lasting.length === obstacles.length) return survives;
-  if (lasting.length === 0) return 'yes';
-  return lasting.every(needsOnlyUser) ? 'manual' : 'no';
+export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
+  survivalWith(obstacles.filter(isLasting));
+
+/** An app that is still being set up is no cause for alarm. */
+export const survivalTone = ({ survives, obstacles }: Pick<AppLoss, 'survives' | 'obstacles'>): Tone =>
+  survives === 'no' && outlookOf(obstacles) !== 'no' ? 'warn' : tones[survives];
+
+export const obstacleText = ({ message, hint }: Obstacle): string =>
+  hint === undefined ? message : `${message}. To change that: ${hint}`;
+
+/** By name. Empty for peers before 0.4.0, which a hub reports as FORBIDDEN. */
+export async function readSurvival(client: OrionClient): Promise<ReadonlyMap<string, AppView>> {
+  try {
+    return new Map((await client.apps()).map((app) => [app.metadata.name, app]));
+  } catch (error) {
+    if (isOrionError(error, 'NOT_FOUND', 'FORBIDDEN')) return new Map();
+    throw error;
+  }
 }
 
 const listed = (names: readonly string[], word: string): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
 
-/** One sentence or two, such as "photos survives the loss of pi-1: it continues on pi-2 by itself." */
+/** One line, such as "photos survives the loss of pi-1: it continues on pi-2 by itself." */
 export function survivalLine({ metadata: { name }, status }: AppView): string {
-  const outlook = outlookOf(status);
-  const losses = status.losses.filter((loss) => outlookOf(loss) === outlook);
+  const outlook = outlookOf(status.obstacles);
+  const losses = status.losses.filter(({ obstacles }) => outlookOf(obstacles) === outlook);
   const nodes = losses.map(({ node }) => node);
-  const lost = nodes.length > 3 ? `any of ${nodes.length} nodes` : listed(nodes, 'or') || 'its machine';
-  return sentenceOf(name, lost, { ...status, to: losses.length === 1 ? (losses[0]?.to ?? []) : [] });
+  const lost = nodes.length > namedNodesMax ? `any of ${nodes.length} nodes` : listed(nodes, 'or');
+  const to = losses.length === 1 ? (losses[0]?.to ?? []) : [];
+  return `${name} ${predicateOf({ name, node: lost || 'a machine', to, obstacles: status.obstacles })}`;
 }
 
-function sentenceOf(name: string, lost: string, loss: Omit<AppLoss, 'node'>): string {
-  const outlook = outlookOf(loss);
-  const lasting = loss.obstacles.filter(isLasting);
-  const reasons = outlook === 'no' ? lasting.filter((one) => !needsOnlyUser(one)) : lasting;
+/** That line for one node, without the name at its start. */
+export function predicateOf({ name, node, to, obstacles }: Omit<PlannedApp, 'survives'>): string {
+  const outlook = outlookOf(obstacles);
+  const reasons = obstacles.filter((one) => isLasting(one) && (outlook !== 'no' || !needsOnlyUser(one)));
   const [first] = reasons;
-  const more = reasons.length > 1 ? ` (and ${reasons.length - 1} more: \`orion get app ${name}\`)` : '';
-  const hint = first?.hint === undefined ? '' : ` To change that: ${first.hint}.`;
-  if (outlook === 'no')
-    return `${name} does not survive the loss of ${lost}: ${first?.message}${more}.${hint}`;
-  const failover = `only after \`orion volume failover app/${name}\`: ${first?.message}${more}.${hint}`;
-  const where = loss.to.length === 0 || loss.to.length > 3 ? '' : ` on ${listed(loss.to, 'and')}`;
-  const passing = loss.obstacles.find((one) => !isLasting(one));
-  if (passing !== undefined && outlook !== loss.survives) {
-    const then = outlook === 'yes' ? `continue${where} by itself.` : `continue${where} ${failover}`;
-    return `${name} does not survive the loss of ${lost} yet: ${passing.message}. After that, it will ${then}`;
+  const more = reasons.length > 1 ? ` (and ${reasons.length - 1} more: see \`orion get app ${name}\`)` : '';
+  const why = first && `${obstacleText({ ...first, message: first.message + more })}.`;
+  if (outlook === 'no') return `does not survive the loss of ${node}: ${why}`;
+  const where = to.length === 0 || to.length > namedNodesMax ? '' : ` on ${listed(to, 'and')}`;
+  const how = outlook === 'yes' ? 'by itself.' : `only after \`orion volume failover app/${name}\`: ${why}`;
+  const passing = obstacles.find((one) => !isLasting(one));
+  if (passing !== undefined && outlook !== survivalWith(obstacles)) {
+    const now = survivalWith(obstacles) === 'no' ? '' : ' by itself';
+    return `does not survive the loss of ${node}${now} yet: ${passing.message}. Once it is set up, it will continue${where} ${how}`;
   }
-  return outlook === 'yes'
-    ? `${name} survives the loss of ${lost}: it continues${where} by itself.`
-    : `${name} survives the loss of ${lost} ${failover}`;
+  return `survives the loss of ${node}${outlook === 'yes' ? `: it continues${where}` : ''} ${how}`;
 }

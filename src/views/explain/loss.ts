@@ -41,6 +41,13 @@ export function verdictOf(plan: LossResponse): Verdict {
     ...(address?.outcome === 'lost' ? ['no node would hold the shared address'] : []),
   ];
   if (outages.length > 0) return { answer: 'no', reason: outages.join('; ') };
+  // The placement has no jobs or stopped services, and does not know of images that only one node has.
+  const stuck = (plan.apps ?? []).filter(({ obstacles }) => obstacles.some(({ kind }) => kind === 'no-node'));
+  const [noNode] = about(
+    stuck.map(({ name }) => `app/${name}`),
+    (names) => `${names} could run on no other node`,
+  );
+  if (noNode !== undefined) return { answer: 'no', reason: noNode };
   if (quorum?.outcome !== 'holds') return { answer: 'unknown', reason: 'the quorum could not be checked' };
   const losses = [
     ...about(volumesThat('failsOver'), (names) => `${names} would lose the writes since the last copy`),

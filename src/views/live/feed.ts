@@ -12,6 +12,7 @@ import { isOrionError } from '../../lib/errors.ts';
 import { type ObjectKind, thirdLevelKinds } from '../../model/kinds.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
+import { readSurvival } from '../apps/survival.ts';
 import { shownKinds } from '../kinds/list.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
 import { failureText, fetched } from './failure-text.ts';
@@ -226,6 +227,10 @@ export class Feed {
     void fetched(this.#client.planLoss(node)).then((response) =>
       this.#onInput({ kind: 'loss', node, response }),
     );
+  }
+
+  loadApps(): void {
+    void fetched(readSurvival(this.#client)).then((response) => this.#onInput({ kind: 'apps', response }));
   }
 
   loadMoves(): void {

@@ -1,6 +1,7 @@
 // The leader's plans for the loss of a node and for a rebalance, and their texts.
 
 import type { LossResponse } from '../../protocol/api/api.ts';
+import type { AppView } from '../../protocol/api/apps.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Text } from './cells.ts';
 import type { Fetched } from './response.ts';
@@ -13,6 +14,8 @@ export class Plans {
   /** By node. */
   readonly losses = new Map<string, Fetched<LossResponse>>();
   moves: Fetched<readonly PlannedMove[]>;
+  /** By name. */
+  apps: Fetched<ReadonlyMap<string, AppView>>;
 }
 
 /** `1 replica fits no other node`, and for each why. `carried`: services that the plan is wrong about, since they move with a volume. */

@@ -15,6 +15,7 @@ export const otherViewIds = [
   'why',
   'revisions',
   'plan',
+  'apps',
   'top',
   'schedule',
 ] as const;

@@ -1,7 +1,9 @@
 // Plan: where the replicas and volumes of a node would go without it. Those that fit nowhere come first.
 
 import type { LossResponse } from '../../protocol/api/api.ts';
+import type { PlannedApp } from '../../protocol/api/apps.ts';
 import type { PlannedReplica, PlannedVolume } from '../../protocol/api/dry-run.ts';
+import { survivalTone } from '../apps/survival.ts';
 import { answerTones, verdictOf } from '../explain/loss.ts';
 import { span, type Span } from '../model/cells.ts';
 import { type Ref, refOf } from '../model/refs.ts';
@@ -18,8 +20,9 @@ export const planView: View = {
   body: (context) => {
     const { world, subject } = context;
     const response = world.plans.losses.get(subject?.name ?? '');
-    const { placement = [], volumes = [] } = valueOf(response) ?? {};
+    const { placement = [], volumes = [], apps = [] } = valueOf(response) ?? {};
     const effects = [
+      ...apps.map(effectOnApp),
       ...placement.map((one) => effectOnReplica(one, context)),
       ...volumes.map(effectOnVolume),
     ];
@@ -52,6 +55,17 @@ function answerOf(plan: LossResponse | undefined): readonly Effect[] {
 
 const worstFirst = (a: Effect, b: Effect): number =>
   Number(b.outcome.tone === 'bad') - Number(a.outcome.tone === 'bad');
+
+function effectOnApp(app: PlannedApp): Effect {
+  const { name, survives, to, obstacles } = app;
+  const outcome = { yes: to.join(', ') || 'another node', manual: 'waits', no: 'nowhere' }[survives];
+  return {
+    name: `app/${name}`,
+    outcome: span(outcome, survivalTone(app)),
+    why: obstacles[0]?.message ?? '',
+    ref: undefined,
+  };
+}
 
 function effectOnReplica(
   { service, index, node, reason, app }: PlannedReplica,

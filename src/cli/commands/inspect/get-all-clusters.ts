@@ -15,6 +15,8 @@ export interface Listing<T> {
   readonly columns: readonly Column<T>[];
   /** The output of `-o json`. Default: the item. */
   readonly record?: (item: T) => object;
+  /** Lines below the table, if one item was asked for by its name. */
+  readonly details?: (item: T) => string;
 }
 
 interface Merged {

@@ -1,11 +1,14 @@
 // `orion get apps` and `orion get models`. These are not stored objects, so the CLI derives them from the services, as the dashboard does.
+// Whether an app survives comes from the leader.
 
 import type { OrionClient } from '../../../client/index.ts';
 import type { Collection } from '../../../model/kinds.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
+import { obstacleText, readSurvival, survivalLine, survivalTone } from '../../../views/apps/survival.ts';
 import { stateTones } from '../../../views/model/states.ts';
 import { World } from '../../../views/model/world.ts';
+import { printable } from '../../../views/text.ts';
 import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
 import { terminalTone } from '../../output/columns.ts';
 import type { Column } from '../../output/table.ts';
@@ -21,17 +24,46 @@ const appColumns: readonly Column<App>[] = [
     cell: ({ protection }) => protection.text,
     tone: ({ protection }) => terminalTone(protection.tone),
   },
+  {
+    title: 'SURVIVES',
+    cell: ({ view }) => view?.status.survives ?? '',
+    tone: ({ view }) => view && terminalTone(survivalTone(view.status)),
+  },
+  { title: 'NODES', cell: ({ view }) => view?.status.nodes.join(',') ?? '', isWide: true },
+  { title: 'VOLUMES', cell: ({ view }) => view?.status.volumes.join(',') ?? '', isWide: true },
+  { title: 'OBSTACLE', cell: obstacleCell, isMessage: true },
 ];
 
+function obstacleCell({ view }: App): string {
+  const [first, ...others] = view?.status.obstacles ?? [];
+  if (first === undefined) return '';
+  return others.length === 0 ? first.message : `${first.message} (and ${others.length} more)`;
+}
+
+function appDetails({ view }: App): string {
+  if (view === undefined) return '';
+  const { obstacles } = view.status;
+  const lines =
+    obstacles.length > 1
+      ? ['Obstacles:', ...obstacles.map((one) => `  - ${obstacleText(one)}.`)]
+      : [survivalLine(view)];
+  return `\n${lines.map(printable).join('\n')}\n`;
+}
+
 /** The output of `-o json`. */
-const appRecord = (app: App): object => ({ ...app, protection: app.protection.text });
+const appRecord = ({ data: _data, view, ...app }: App): object => ({
+  ...app,
+  protection: app.protection.text,
+  ...view,
+});
 
 export async function readApps(client: OrionClient): Promise<Listing<App>> {
   const [endpoints, world] = await Promise.all([
     readEndpoints(client),
-    readWorld(client, ['services', 'assignments', 'nodes', 'volumes']),
+    readWorld(client, ['services', 'assignments', 'nodes', 'volumes', 'jobs']),
   ]);
-  return { items: appsOf(world, endpoints), columns: appColumns, record: appRecord };
+  const items = appsOf(world, endpoints, await readSurvival(client));
+  return { items, columns: appColumns, record: appRecord, details: appDetails };
 }
 
 export async function readModels(client: OrionClient): Promise<Listing<ListedModel>> {

@@ -23,7 +23,7 @@ export class GetCommand extends KindCommand {
       `Kinds: ${kindNames.join(', ')}. \`apps\` sums up the services of each manifest, and \`models\` lists the models with today's usage. With -w the command ` +
       'also prints each change: a line of the table, or with -o json a line with `type` and `object`.',
     examples: [
-      ['Your apps, with their URLs and the protection of their data', '$0 get apps'],
+      ['Your apps, with their URLs and whether they survive the loss of a machine', '$0 get apps'],
       ['All services', '$0 get services'],
       ['One node in full', '$0 get node pi-1 -o yaml'],
       ['Watch the replicas on that node', '$0 get asg --field-selector spec.node=pi-1 -w'],
@@ -99,13 +99,15 @@ export class GetCommand extends KindCommand {
   ): Promise<void> {
     if (this.watch || Object.keys(this.selectors()).length > 0)
       throw new OrionError('USAGE', `${kind}s cannot be watched or selected: use orion get services`);
-    const { items, columns, record = (item) => item } = await read(this.client());
+    const { items, columns, record = (item) => item, details } = await read(this.client());
     const shown = items.filter((one) => name === undefined || one.name === name);
     if (name !== undefined && shown.length === 0)
       throw new OrionError('NOT_FOUND', `There is no ${kind} "${name}": see orion get ${kind}s.`);
     const records = shown.map(record);
     return this.show(name === undefined ? { items: records } : records[0], {
-      table: (_records, style) => renderTable(columns, shown, style),
+      table: (_records, style) =>
+        renderTable(columns, shown, style) +
+        (name === undefined || !style.hasTitles ? '' : shown.map((one) => details?.(one)).join('')),
       names: () => shown.map((one) => `${kind}/${one.name}`),
     });
   }

@@ -2,9 +2,11 @@
 
 import { Option } from 'clipanion';
 import type { LossResponse } from '../../../protocol/api/api.ts';
+import { predicateOf } from '../../../views/apps/survival.ts';
 import { addressText, namesText, quorumText, verdictOf } from '../../../views/explain/loss.ts';
 import { isUnavailable } from '../../../views/explain/volume-text.ts';
 import { plural } from '../../../views/model/wording.ts';
+import { printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -16,7 +18,7 @@ export class PlanCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Simulate the loss of a node, and change nothing.',
     details:
-      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. For each volume, says which writes would be lost and whether its services would wait. Also checks the quorum and the shared address. The answer is `no` if something would stay down until you act, and `mostly` if recent writes or some replicas would be lost. Exits with status 1 for `no`, and if a replica would fit on no node.',
+      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. For each volume, says which writes would be lost and whether its services would wait, and for each app, whether it survives. Also checks the quorum and the shared address. The answer is `no` if something would stay down until you act, and `mostly` if recent writes or some replicas would be lost. Exits with status 1 for `no`, and if a replica would fit on no node.',
     examples: [['Can pi-2 be switched off?', '$0 plan --lose pi-2']] as [string, string][],
   };
 
@@ -25,7 +27,7 @@ export class PlanCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const response = await this.client().planLoss(this.lose);
     const unplaced = response.placement.filter(({ node }) => node === null).length;
-    const { volumes = [] } = response;
+    const { volumes = [], apps = [] } = response;
     const unavailable = volumes.filter(isUnavailable).length;
     const summary = [
       unplaced === 0 ? 'every replica has a node' : `${unplaced} replica(s) fit no node`,
@@ -37,6 +39,7 @@ export class PlanCommand extends OutputCommand {
         [
           ...placement.map(placeText),
           ...volumeLines,
+          ...apps.map((app) => `${printable(`app/${app.name} ${predicateOf(app)}`)}\n`),
           `without ${this.lose}, ${summary}\n`,
           answerText(this.lose, response),
         ].join(''),

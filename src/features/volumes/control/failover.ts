@@ -33,7 +33,10 @@ export type Choice<Chosen> =
 const refusal = (reason: string): Choice<never> & { kind: 'refused' } => ({ kind: 'refused', reason });
 
 /** Waits while a holder has not reported: it may have the newest copy (A2). */
-function unreported(group: VolumeGroup, facts: VolumeFacts): Choice<never> | undefined {
+export function unreported(
+  group: VolumeGroup,
+  facts: VolumeFacts,
+): (Choice<never> & { kind: 'unreported' }) | undefined {
   const waiting = unreportedNodes(facts);
   const node = holdersOf(group).find(
     (one) => waiting.includes(one) || facts.view.nodes.get(one)?.status.state === 'unknown',
@@ -78,14 +81,24 @@ export function chooseManually(
   };
 }
 
+type AutomaticChoice = Choice<{
+  readonly candidate: Candidate;
+  readonly failover: Failover;
+  readonly lostSeconds: number;
+}>;
+
 /** The automatic failover of `group` if its owner's last sign of life is at `lastSignMs`. */
 export function chooseAutomatically(
   group: VolumeGroup,
   lastSignMs: number,
   facts: VolumeFacts,
-): Choice<{ readonly candidate: Candidate; readonly failover: Failover; readonly lostSeconds: number }> {
+): AutomaticChoice {
   const obstacle = obstacleToAutomatic(group, facts);
-  if (obstacle !== undefined) return refusal(obstacle);
+  return obstacle === undefined ? chooseCopy(group, lastSignMs, facts) : refusal(obstacle);
+}
+
+/** The part of that choice that depends on the copies. */
+export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: VolumeFacts): AutomaticChoice {
   const waiting = unreported(group, facts);
   if (waiting !== undefined) return waiting;
   const plan = planFailover(group, group.volumes[0]?.metadata.name ?? '', facts, true);

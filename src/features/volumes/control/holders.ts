@@ -15,6 +15,7 @@ import {
   copiesWanted,
   volumeEpoch,
   hasCurrentCopy,
+  isDown,
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
@@ -48,13 +49,31 @@ export class HolderPass {
     return [{ kind: 'volume.holders', volumes: volumes.map(volumeEpoch), holders }];
   }
 
+  /** The holders that `group` will have once those that are unfit or not up have been replaced. */
+  eventualHolders(group: VolumeGroup): readonly string[] {
+    const { nodes } = this.#facts.view;
+    const owner = nodes.get(group.node);
+    if (owner === undefined || owner.status.state === 'down' || !canCopy(owner)) return []; // H3
+    const up = holdersOf(group).filter((node) => node !== group.node && !isDown(node, this.#facts.view));
+    return this.#select(group, owner, up);
+  }
+
   #choose(group: VolumeGroup, owner: Node): readonly string[] {
     const { view, states } = this.#facts;
-    const wanted = copiesWanted(group);
-    const hasCopy = (node: string): boolean => hasCurrentCopy(group, node, states);
     const present = holdersOf(group).filter(
       (node) => node !== group.node && view.nodes.get(node) !== undefined,
     );
+    const chosen = this.#select(group, owner, present);
+    const isComplete =
+      chosen.length === copiesWanted(group) && chosen.every((node) => hasCurrentCopy(group, node, states));
+    return isComplete ? chosen : [...new Set([...chosen, ...present])]; // H2
+  }
+
+  /** Those of the `present` holders that stay, and the successors of the others. */
+  #select(group: VolumeGroup, owner: Node, present: readonly string[]): readonly string[] {
+    const { view, states } = this.#facts;
+    const wanted = copiesWanted(group);
+    const hasCopy = (node: string): boolean => hasCurrentCopy(group, node, states);
     const fits = (node: string): boolean => canRun(group, node, view);
     const isOutranked = (node: string): boolean => !fits(node) && this.#ranked(group, owner, []).some(fits);
     const staying = present
@@ -64,9 +83,7 @@ export class HolderPass {
     const added =
       staying.length < wanted ? this.#ranked(group, owner, present).slice(0, wanted - staying.length) : [];
     for (const node of added) this.#count(group, node);
-    const chosen = [...staying, ...added];
-    const isComplete = chosen.length === wanted && chosen.every(hasCopy);
-    return isComplete ? chosen : [...new Set([...chosen, ...present])]; // H2
+    return [...staying, ...added];
   }
 
   #mayStay(group: VolumeGroup, name: string): boolean {

@@ -16,7 +16,8 @@ export const nodeRoutes: readonly Handler[] = [
     const { name } = call.params;
     const view = await call.readView();
     const node = findObject(view, 'Node', name);
-    if (needsLeader(context, request, 'volume')) return call.forward();
+    const tables = ['volume', 'service', 'job'] as const;
+    if (tables.some((table) => needsLeader(context, request, table))) return call.forward();
     const cluster = await readLeaderView(context, call.readQuery().consistency);
     const quorum = cluster && quorumWithout(node, [...view.nodes.values()], cluster);
     const { volumes, failovers } = context.ports.planVolumeLoss(name);
@@ -24,6 +25,7 @@ export const nodeRoutes: readonly Handler[] = [
     const response: LossResponse = {
       placement,
       ...(volumes.length > 0 && { volumes }),
+      ...(call.isLeader() && { apps: await context.ports.planAppLoss(name, context) }),
       ...servicesWithout(name, view, { placement, quorum }),
       quorum,
       address: addressWithout(name, view),

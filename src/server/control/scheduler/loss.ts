@@ -6,7 +6,7 @@
 // L3. The plan is made in steps, between which rows may change.
 // L4. The replicas of an app go to one node, or none of them fits.
 // L5. A service whose volumes fail over must fit on their new node. A failover takes longer than a move, so other
-//     replicas of the same priority take their capacity first.
+//     replicas of the same priority take their capacity first. The services then follow in the order of their failovers.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
@@ -51,7 +51,12 @@ export function* planLoss(
   const planned: PlannedReplica[] = [];
   let pass = newPass();
   let evaluated = 0;
-  let queue = displacedOf([...gone], left);
+  const turns = new Map([...failovers.keys()].map((name, at) => [name, at]));
+  const turnOf = ({ spec }: Assignment): number => turns.get(spec.service) ?? -1;
+  let queue = displacedOf(
+    [...gone].sort((a, b) => turnOf(a) - turnOf(b)),
+    left,
+  ); // L5
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     if (planned.length >= controlLimits.dryRunReplicasMax) break; // L2
     evaluated += live.size;
@@ -80,6 +85,7 @@ export function* planLoss(
     for (const victim of stopped) gone.add(victim);
     queue = [...queue, ...displacedOf(stopped, left)].sort(byPriority); // L1
     pass = newPass();
+    evaluated += left.nodes.size + placed.length; // The new pass counts these again.
   }
   return planned;
 }

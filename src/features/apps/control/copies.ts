@@ -1,0 +1,190 @@
+// Whether the volumes of a unit fail over, and to which node. The choices of the controller and of `orion volume failover` decide
+// what holds now. The choice of holders adds where the copies will be.
+
+import { present } from '../../../lib/assert.ts';
+import type { Volume } from '../../../model/objects.ts';
+import { mountsVolume } from '../../../model/services/volumes.ts';
+import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { obstacleOnNode } from '../../../model/volumes/operations.ts';
+import { automaticFailoverOf, isCache } from '../../../model/volumes/policy.ts';
+import type { Obstacle } from '../../../protocol/api/apps.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
+import { namesText } from '../../../views/explain/loss.ts';
+import { isCopied, isDown } from '../../volumes/control/copies.ts';
+import { planFailover } from '../../volumes/control/failover-plan.ts';
+import { chooseAutomatically, chooseCopy, lastWriteOf, unreported } from '../../volumes/control/failover.ts';
+import { groupIn } from '../../volumes/control/groups.ts';
+import type { HolderPass } from '../../volumes/control/holders.ts';
+import type { SurvivalFacts } from './facts.ts';
+import { addMachineHint, isProtectable, pending, protectHint } from './hints.ts';
+import { awaitedPath, fitsOn, misfitsOn, openNodes } from './misfits.ts';
+import { appOfMember, isWanted, type Unit } from './units.ts';
+
+export interface Move {
+  /** The node to which its volumes fail over, now or once the passing obstacles have passed. */
+  readonly to: string | undefined;
+  readonly obstacles: readonly Obstacle[];
+  /** Why `orion volume failover` would be refused now. */
+  readonly refusal?: string | undefined;
+}
+
+const isReady = ({ status }: Volume): boolean => status.phase === 'ready';
+
+const volumesText = (volumes: readonly Volume[]): string =>
+  `the ${volumes.length === 1 ? 'volume' : 'volumes'} ${namesText(volumes.map(({ metadata }) => metadata.name))}`;
+
+const have = (volumes: readonly Volume[]): string =>
+  `${volumesText(volumes)} ${volumes.length === 1 ? 'has' : 'have'}`;
+
+/** Undefined if the unit has no volume on `node`, and will get none there. */
+export function planMove(
+  unit: Unit,
+  node: string,
+  holders: HolderPass,
+  facts: SurvivalFacts,
+): Move | undefined {
+  const own = unit.volumes.filter(({ status }) => (status.node ?? node) === node);
+  const ready = own.find(isReady);
+  // A volume that nothing is about to create follows the others.
+  const isDue = ({ metadata }: Volume): boolean =>
+    ready === undefined || unit.members.some((one) => isWanted(one) && mountsVolume(one.spec, metadata.name));
+  const due = own.filter((one) => !isReady(one) && isDue(one));
+  const current = ready && groupIn(facts.view, ready);
+  const group = { node, volumes: [...(current?.volumes ?? []), ...due], users: unit.members };
+  if (group.volumes.length === 0) return undefined;
+  const now = current && planNow(current, facts);
+  // A failover does not check images, nor the requirements of a stopped unit.
+  const { to, obstacles } =
+    now?.to === undefined
+      ? planLater(unit, group, holders, facts)
+      : { to: now.to, obstacles: misfitsOn(unit, [now.to], facts) };
+  const waiting = due.length > 0 ? [pending(`${have(due)} not been created yet`)] : [];
+  const all = [...settingObstacles(group, facts), ...waiting, ...(now?.obstacles ?? []), ...obstacles];
+  return { to, obstacles: [...all, ...cordonObstacles(unit, to, facts)], refusal: now?.refusal };
+}
+
+/** Only the services that run at a failover may start on a cordoned node. */
+function cordonObstacles(
+  { members }: Unit,
+  to: string | undefined,
+  { view }: SurvivalFacts,
+): readonly Obstacle[] {
+  const isStopped = members.some(({ spec }) => spec.stopped === true) && !members.some(isWanted);
+  if (!isStopped || view.nodes.get(to ?? '')?.spec.schedulable !== false) return [];
+  return [
+    {
+      kind: 'no-node',
+      message: `it is stopped, and ${to} with its copy is cordoned`,
+      hint: `run \`orion node uncordon ${to}\``,
+    },
+  ];
+}
+
+/** `to` is undefined if no failover would be accepted now. */
+function planNow(group: VolumeGroup, facts: SurvivalFacts): Move {
+  const waiting = unreported(group, facts);
+  if (waiting !== undefined) return { to: undefined, obstacles: [pending(waiting.reason)] };
+  const lastWriteMs = lastWriteOf(group, facts);
+  const choice = chooseAutomatically(group, lastWriteMs, facts);
+  if (choice.kind === 'chosen') return { to: choice.candidate.to, obstacles: [] };
+  const target = chooseTarget(planFailover(group, nameOf(group), facts, true));
+  if (typeof target === 'string') return { to: undefined, obstacles: [], refusal: target };
+  const to = target.node;
+  if (automaticFailoverOf(group.volumes, facts.view.level) === undefined) return { to, obstacles: [] };
+  if (isDown(group.node, facts.view)) return { to, obstacles: [nodeDown(group, choice.reason)] };
+  const copy = chooseCopy(group, lastWriteMs, facts);
+  if (copy.kind === 'chosen')
+    return { to, obstacles: [{ kind: 'manual-failover', message: choice.reason, isPassing: true }] };
+  const message = `the volume ${nameOf(group)} does not fail over by itself, because ${copy.reason}`;
+  return {
+    to,
+    obstacles: [{ kind: 'stale-copy', message, hint: `run \`orion volume copy ${nameOf(group)}\`` }],
+  };
+}
+
+const nameOf = ({ volumes }: VolumeGroup): string =>
+  present(volumes[0], 'a group has a volume').metadata.name;
+
+function nodeDown({ node, users }: VolumeGroup, reason: string): Obstacle {
+  const app = appOfMember(present(users[0], 'a unit has a member'));
+  return {
+    kind: 'node-down',
+    message: `${node} is down, and ${reason}`,
+    hint: `bring ${node} back, or run \`orion volume failover app/${app}\``,
+  };
+}
+
+/** What the specs of the volumes rule out. */
+function settingObstacles(group: VolumeGroup, { view }: SurvivalFacts): readonly Obstacle[] {
+  const { node, volumes, users } = group;
+  const isDisposable = (one: Volume): boolean => view.level >= 4 && isCache(one);
+  const hint = 'set `copies: 1` and `failover: auto`';
+  if (volumes.every(isDisposable))
+    return [{ kind: 'cache', message: `${have(volumes)} \`copies: 0\`, and would start empty`, hint }];
+  const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));
+  const manual = volumes.filter((one) => isCopied(one) && typeof one.spec.failover !== 'object');
+  const obstacles: Obstacle[] = [];
+  if (uncopied.length > 0)
+    obstacles.push({ kind: 'no-copy', message: `${have(uncopied)} \`copies: 0\``, hint });
+  if (manual.length === 0) return obstacles;
+  const message = `${have(manual)} \`failover: manual\``;
+  if (isDown(node, view)) return [...obstacles, nodeDown(group, message)];
+  const setting = users.some(isProtectable)
+    ? protectHint
+    : 'set `failover: auto`, in the manifest or in `x-orion`';
+  return [...obstacles, { kind: 'manual-failover', message, hint: setting }];
+}
+
+/** No failover would be accepted now. Says why, and whether the copies to come change that. */
+function planLater(unit: Unit, group: VolumeGroup, holders: HolderPass, facts: SurvivalFacts): Move {
+  const { node, volumes } = group;
+  const isUsable = (name: string): boolean =>
+    name !== node && obstacleOnNode(name, rowsOf(facts.view)) === undefined;
+  const others = openNodes(facts).filter(isUsable);
+  const copied = volumes.filter(isCopied);
+  if (copied.length === 0) return { to: undefined, obstacles: misfitsOn(unit, others, facts) };
+  const whole = copied.every(isReady)
+    ? planFailover({ ...group, volumes: copied }, nameOf(group), facts, true).targets.map((one) => one.node)
+    : [];
+  const coming = holders.eventualHolders(group).filter((one) => isUsable(one) && !whole.includes(one));
+  const sites = [...whole, ...coming];
+  if (sites.length === 0)
+    return { to: undefined, obstacles: [noCopy(group, copied, facts), ...misfitsOn(unit, others, facts)] };
+  const to = sites.find((one) => fitsOn(unit, one, facts));
+  const lacksCopy = to === undefined ? whole.length === 0 : !whole.includes(to);
+  const first = lacksCopy && copied.every(isReady) ? [firstCopy(group, to ?? sites[0], facts)] : [];
+  if (to !== undefined) return { to, obstacles: [...first, ...misfitsOn(unit, [to], facts)] };
+  const spare = others.find((one) => !sites.includes(one) && fitsOn(unit, one, facts));
+  // The holders are chosen again once that node has reported.
+  const awaited = spare === undefined ? undefined : awaitedPath(unit, spare, facts);
+  if (awaited !== undefined) return { to, obstacles: [...first, awaited] };
+  const misfits = misfitsOn(unit, sites, facts);
+  if (spare === undefined) return { to, obstacles: [...first, ...misfits] };
+  const hint = `raise \`copies\` of the volume ${nameOf(group)}, so that ${spare} has a copy, too`;
+  return { to, obstacles: [...first, ...misfits.map((one) => Object.assign({}, one, { hint }))] };
+}
+
+function noCopy({ node }: VolumeGroup, copied: readonly Volume[], { view }: SurvivalFacts): Obstacle {
+  const kind = 'no-copy';
+  if (isDown(node, view)) {
+    const hint = `bring ${node} back, or see \`orion describe volume ${copied[0]?.metadata.name}\` for a restore`;
+    return { kind, message: `${node} is down, and ${have(copied)} no copy on a node that is up`, hint };
+  }
+  const hint = view.nodes.size > 1 ? 'bring another node back, or free space on its disk' : addMachineHint;
+  return { kind, message: `no other node can keep a copy of ${volumesText(copied)}`, hint };
+}
+
+/** It passes, unless the owner reports why it cannot copy. */
+function firstCopy(group: VolumeGroup, to: string | undefined, { states }: SurvivalFacts): Obstacle {
+  const copied = group.volumes.filter(isCopied);
+  const message = `${have(copied)} no copy on ${to} yet`;
+  const warnings = states.current.get(group.node)?.warnings ?? [];
+  const failing = copied.find(({ metadata }) => warnings.some(({ uid }) => uid === metadata.uid));
+  if (failing === undefined) return { kind: 'no-copy', message, isPassing: true };
+  return {
+    kind: 'no-copy',
+    message,
+    hint: `fix the warning in \`orion describe volume ${failing.metadata.name}\``,
+  };
+}

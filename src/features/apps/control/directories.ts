@@ -1,0 +1,47 @@
+// Data outside of volumes, which stays on a lost node (src/model/services/binding.ts).
+
+import type { Service } from '../../../model/objects.ts';
+import { activeBindings, dataMountsOf, keptVolumesOf } from '../../../model/services/binding.ts';
+import type { Obstacle } from '../../../protocol/api/apps.ts';
+import { isProtectable, isProtected, protectHint } from './hints.ts';
+import { replicasOf, type Unit } from './units.ts';
+
+/** It has mounts that will bind it, and has not started yet. */
+export const willBind = (member: Service, unit: Unit): boolean =>
+  member.spec.everyNode !== true &&
+  member.status.bindings === undefined &&
+  dataMountsOf(member.spec).length > 0 &&
+  replicasOf(member, unit).every(({ status }) => status.data === undefined);
+
+export function directoryObstacles(unit: Unit, node: string): readonly Obstacle[] {
+  return unit.members.flatMap((member) => {
+    const { spec, metadata } = member;
+    const bindings = activeBindings(member).filter((one) => one.node === node);
+    const sources = bindings.length > 0 || willBind(member, unit) ? dataMountsOf(spec) : [];
+    // The agent has left out the sources that are sockets or devices.
+    const reported = sources.filter((source) => bindings.some(({ mounts }) => mounts.includes(source)));
+    return [
+      ...(reported.length > 0 ? reported : sources).map((source): Obstacle => ({
+        kind: 'directory',
+        message: `${source} is a directory of ${node}, and is not copied`,
+        hint: directoryHint(member),
+      })),
+      ...bindings
+        .flatMap((binding) => keptVolumesOf(spec, binding))
+        .map((path): Obstacle => ({
+          kind: 'image-volume',
+          message: `the image of ${metadata.name} keeps ${path} on ${node}, and it is not copied`,
+          hint: isProtectable(member) ? protectHint : `mount a volume at ${path}, and ${importHint}`,
+        })),
+    ];
+  });
+}
+
+const importHint = 'fill it with `orion volume import`';
+
+function directoryHint(member: Service): string {
+  if (isProtectable(member)) return protectHint;
+  return isProtected(member)
+    ? 'keep it on NFS or CIFS; or take it out of `x-orion.local`, make space for it on another node, and start the app again'
+    : `mount a volume in its place, and ${importHint}; or mark the mount \`shared\` if every node has this data`;
+}

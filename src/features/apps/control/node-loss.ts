@@ -1,0 +1,170 @@
+// What the loss of one node does to units.
+// L1. Each unit is checked alone first. The scheduler then plans all of them together, since they compete for capacity.
+// L2. A unit that needs a user, or a copy that is still to come, gets the capacity that the others leave.
+// L3. A service that keeps a replica on another node continues, even if the lost replica fits nowhere.
+
+import type { Service } from '../../../model/objects.ts';
+import { isJobMember } from '../../../model/scheduling/app.ts';
+import { isStep } from '../../../model/services/dependencies.ts';
+import { isEnded } from '../../../model/services/replica.ts';
+import type { Obstacle } from '../../../protocol/api/apps.ts';
+import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
+import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
+import { isDown } from '../../volumes/control/copies.ts';
+import type { HolderPass } from '../../volumes/control/holders.ts';
+import { unreportedNodes } from '../../volumes/control/survivors.ts';
+import { type Move, planMove } from './copies.ts';
+import { directoryObstacles } from './directories.ts';
+import type { SurvivalFacts } from './facts.ts';
+import { pending } from './hints.ts';
+import { awaitedPath, misfitsOn, openNodes } from './misfits.ts';
+import { isRunning, isWanted, replicasOf, type Unit } from './units.ts';
+
+export interface Outcome {
+  /** The nodes on which it continues. */
+  readonly to: readonly string[];
+  readonly obstacles: readonly Obstacle[];
+}
+
+/** `units`: those of the node. The result also has those of `all` that they would preempt. Yields after each step. */
+export function* planNodeLoss(
+  node: string,
+  { units, all }: { readonly units: readonly Unit[]; readonly all: ReadonlyMap<string, Unit> },
+  holders: HolderPass,
+  facts: SurvivalFacts,
+): Generator<void, ReadonlyMap<Unit, Outcome>> {
+  const moves = new Map<Unit, Move>();
+  for (const unit of units) {
+    moves.set(unit, planAlone(unit, node, holders, facts)); // L1
+    yield;
+  }
+  const isAutomatic = ({ obstacles }: Move): boolean => obstacles.length === 0;
+  const failing = [...moves].filter(
+    ([, { to, obstacles }]) => to !== undefined && outlookOf(obstacles) !== 'no',
+  );
+  const first = failing.filter(([, move]) => isAutomatic(move));
+  const later = failing.filter(([, move]) => !isAutomatic(move));
+  const automatic = yield* facts.planLoss(node, failoversOf(first));
+  const complete =
+    later.length === 0 ? automatic : yield* facts.planLoss(node, failoversOf([...first, ...later])); // L2
+  for (const { service } of automatic) {
+    const preempted = all.get(service);
+    if (preempted !== undefined && !moves.has(preempted))
+      moves.set(preempted, { to: undefined, obstacles: [] });
+  }
+  const outcomes = new Map<Unit, Outcome>();
+  for (const [unit, move] of moves) {
+    const placement = move.to === undefined || isAutomatic(move) ? automatic : complete;
+    const own = placement.filter(({ service }) => all.get(service) === unit);
+    outcomes.set(unit, outcomeOf(unit, { node, move, placement: own }, facts));
+  }
+  return outcomes;
+}
+
+const failoversOf = (moves: readonly (readonly [Unit, Move])[]): ReadonlyMap<string, string> =>
+  new Map(moves.flatMap(([{ members }, { to = '' }]) => members.map(({ metadata }) => [metadata.name, to])));
+
+function planAlone(unit: Unit, node: string, holders: HolderPass, facts: SurvivalFacts): Move {
+  const move: Move = planMove(unit, node, holders, facts) ?? {
+    to: undefined,
+    obstacles: misfitsOf(unit, node, facts),
+  };
+  const obstacles = [
+    ...directoryObstacles(unit, node),
+    ...move.obstacles,
+    ...unit.members.flatMap((member) => replicaObstacle(member, unit, node, facts) ?? []),
+  ];
+  const isUnexplained = move.refusal !== undefined && survivalWith(obstacles) !== 'no';
+  return {
+    to: move.to,
+    obstacles: isUnexplained ? [{ kind: 'no-node', message: move.refusal }, ...obstacles] : obstacles,
+  };
+}
+
+/** For a unit without volumes. */
+function misfitsOf(unit: Unit, node: string, facts: SurvivalFacts): readonly Obstacle[] {
+  if (unit.members.every((member) => keptNodes(member, unit, node, facts).length > 0)) return []; // L3
+  const others = openNodes(facts).filter((one) => one !== node);
+  return misfitsOn(unit, others, facts);
+}
+
+/** The other nodes on which `member` has a replica (L3). */
+function keptNodes(member: Service, unit: Unit, node: string, { view }: SurvivalFacts): readonly string[] {
+  return replicasOf(member, unit)
+    .filter((one) => isRunning(one) && one.status.state !== 'failed' && !isJobMember(member))
+    .map(({ spec }) => spec.node)
+    .filter((one) => one !== node && view.nodes.get(one)?.status.state === 'ready');
+}
+
+function replicaObstacle(
+  member: Service,
+  unit: Unit,
+  node: string,
+  facts: SurvivalFacts,
+): Obstacle | undefined {
+  if (!isWanted(member)) return undefined;
+  const { metadata, spec } = member;
+  const { name } = metadata;
+  const replicas = replicasOf(member, unit);
+  const isOnce = spec.restart === 'never' && replicas.some((one) => !isEnded(one) && one.spec.node === node);
+  if (isOnce && keptNodes(member, unit, node, facts).length === 0) {
+    if (isStep(spec) && !isDown(node, facts.view)) return pending(`the step ${name} has not ended yet`);
+    const hint = isDown(node, facts.view) ? `run \`orion restart ${name}\`` : 'set `restart: on-failure`';
+    return { kind: 'no-restart', message: `${name} has \`restart: never\`, and is not started again`, hint };
+  }
+  // The volumes of an image, and whether a registry has it, are known only after a start.
+  const hasStarted = replicas.some(
+    ({ status }) => status.data !== undefined || !['pending', 'starting'].includes(status.state),
+  );
+  if (hasStarted || isDown(node, facts.view)) return undefined;
+  return pending(`${name} has not started yet`);
+}
+
+/** Adds the scheduler's plan for the replicas of the unit (L1). */
+function outcomeOf(
+  unit: Unit,
+  {
+    node,
+    move,
+    placement,
+  }: { readonly node: string; readonly move: Move; readonly placement: readonly PlannedReplica[] },
+  facts: SurvivalFacts,
+): Outcome {
+  const { obstacles } = move;
+  if (outlookOf(obstacles) === 'no') return { to: [], obstacles };
+  // The scheduler has not planned a failover that has no target yet.
+  if (move.to === undefined && unit.volumes.some(({ status }) => status.node === node))
+    return { to: [], obstacles };
+  const to = new Set(move.to === undefined ? [] : [move.to]);
+  for (const member of unit.members) {
+    const planned = placement.filter(({ service }) => service === member.metadata.name);
+    const isPlanned = (index: number): boolean => planned.some((one) => one.index === index);
+    const undisturbed = { ...unit, replicas: unit.replicas.filter(({ spec }) => !isPlanned(spec.index)) };
+    const nodes = [
+      ...keptNodes(member, undisturbed, node, facts),
+      ...planned.flatMap((one) => one.node ?? []),
+    ];
+    if (planned[0] !== undefined && nodes.length === 0)
+      return { to: [], obstacles: [...obstacles, unplaced(planned[0], { node, unit }, facts)] };
+    for (const one of nodes) to.add(one);
+  }
+  return { to: [...to], obstacles };
+}
+
+function unplaced(
+  { service, reason }: PlannedReplica,
+  { node, unit }: { readonly node: string; readonly unit: Unit },
+  facts: SurvivalFacts,
+): Obstacle {
+  const [silent] = unreportedNodes(facts);
+  if (silent !== undefined) return pending(`${silent} has not reported yet`);
+  const [awaited] = openNodes(facts).flatMap((one) => awaitedPath(unit, one, facts) ?? []);
+  if (awaited !== undefined) return awaited;
+  // For a unit with data, the scheduler's reason has hints for the state after the loss.
+  const detail = unit.volumes.length === 0 && reason?.includes('`') === false ? ` (${reason})` : '';
+  return {
+    kind: 'no-node',
+    message: `no node has capacity for ${service} next to the other replicas of ${node}${detail}`,
+    hint: 'add a machine, reserve less, or raise its `priority`',
+  };
+}

@@ -1,0 +1,229 @@
+// Whether apps survive the loss of a machine. `orion get apps`, `orion plan --lose`, the end of a start and both UIs show this result.
+// Owns: the nodes that count for an app, the quorum, and the verdict. Does not own: any rule of placement or failover. It asks the
+// functions that the controllers use (node-loss.ts), and test/control/survival.test.ts compares it with what they then do.
+// S1. Every lasting obstacle is reported, also while others are passing: a caller may turn on automatic failover if none is lasting.
+// S2. It works in steps, between which rows may change.
+
+import { groupBy } from '../../../lib/group-by.ts';
+import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
+import type { Service } from '../../../model/objects.ts';
+import { needsOf } from '../../../model/scheduling/app.ts';
+import { volumeNamesOf } from '../../../model/services/volumes.ts';
+import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
+import { quorumWithout } from '../../../server/control/machine-loss.ts';
+import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
+import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
+import { survivalWith } from '../../../views/apps/survival.ts';
+import { groupsIn } from '../../volumes/control/groups.ts';
+import { HolderPass } from '../../volumes/control/holders.ts';
+import { willBind } from './directories.ts';
+import type { SurvivalFacts } from './facts.ts';
+import { addMachineHint } from './hints.ts';
+import { fitsOn, misfitsOn, openNodes } from './misfits.ts';
+import { type Outcome, planNodeLoss } from './node-loss.ts';
+import { appOfMember, asStarted, isRunning, isWanted, nodesOf, type Unit, unitOf } from './units.ts';
+
+interface SurveyedApp {
+  readonly name: string;
+  readonly members: readonly Service[];
+  readonly units: readonly Unit[];
+}
+
+interface Survey {
+  /** Sorted by name. */
+  readonly apps: readonly SurveyedApp[];
+  /** By the name of a member. */
+  readonly units: ReadonlyMap<string, Unit>;
+  /** The nodes whose loss concerns a unit. */
+  readonly homes: ReadonlyMap<Unit, readonly string[]>;
+  /** Why a unit fits no node even now. */
+  readonly unplaced: ReadonlyMap<Unit, readonly Obstacle[]>;
+  readonly holders: HolderPass;
+}
+
+/** All apps, or the one that is named `only`. */
+export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void, readonly AppView[]> {
+  const survey = yield* surveyOf(facts);
+  const apps = survey.apps.filter(({ name }) => name === (only ?? name));
+  const homesOf = ({ units }: SurveyedApp): readonly string[] =>
+    sorted(units.flatMap((unit) => survey.homes.get(unit) ?? []));
+  const outcomes = new Map<string, ReadonlyMap<Unit, Outcome>>();
+  for (const node of sorted(apps.flatMap(homesOf)))
+    outcomes.set(node, yield* outcomesWithout(node, survey, facts));
+  const quorums = new Map([...outcomes.keys()].map((node) => [node, quorumObstacles(node, facts)]));
+  return apps.map((app) => {
+    const nodes = homesOf(app);
+    const losses = nodes.map((node) => lossOf(app, node, outcomes.get(node), quorums.get(node)));
+    const found = [
+      ...losses.flatMap((loss) => loss.obstacles),
+      ...app.units.flatMap((unit) => survey.unplaced.get(unit) ?? []),
+    ];
+    const obstacles = ordered(
+      found.some(({ kind }) => kind === 'quorum') ? found : [...found, ...twoVoters(facts)],
+    );
+    const names = app.members.map(({ metadata }) => metadata.name);
+    return {
+      metadata: { name: app.name },
+      status: {
+        survives: survivalWith(obstacles),
+        obstacles,
+        nodes,
+        services: sorted(names.filter((name) => jobNameOf(name) === undefined)),
+        jobs: sorted(names.flatMap((name) => jobNameOf(name) ?? [])),
+        volumes: sorted(app.members.flatMap(({ spec }) => volumeNamesOf(spec))),
+        losses,
+      },
+    };
+  });
+}
+
+/** The apps that have something on `node`, that others would preempt, or that stop without a quorum. */
+export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void, readonly PlannedApp[]> {
+  const survey = yield* surveyOf(facts);
+  const outcomes = yield* outcomesWithout(node, survey, facts);
+  const quorum = quorumObstacles(node, facts);
+  const stops = ({ replicas }: Unit): boolean =>
+    quorum.length > 0 && replicas.some((one) => isRunning(one) && one.spec.onIsolation === 'stop');
+  return survey.apps
+    .filter(({ units }) => units.some((unit) => outcomes.has(unit) || stops(unit)))
+    .map((app) => Object.assign({ name: app.name }, lossOf(app, node, outcomes, quorum)));
+}
+
+function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
+  const { view, states, spareBytesOf } = facts;
+  const members = [...view.services.values(), ...[...view.table('job').values()].map(asService)];
+  const units = new Map<string, Unit>();
+  for (const member of members) {
+    if (units.has(member.metadata.name)) continue;
+    const unit = unitOf(member, view);
+    for (const { metadata } of unit.members) units.set(metadata.name, unit);
+  }
+  const apps = Array.from(groupBy(members, appOfMember), ([name, own]) => ({
+    name,
+    members: own,
+    units: [...new Set(own.flatMap(({ metadata }) => units.get(metadata.name) ?? []))],
+  })).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const homes = new Map([...new Set(units.values())].map((unit) => [unit, nodesOf(unit)]));
+  const unplaced = new Map<Unit, readonly Obstacle[]>();
+  const open = openNodes(facts);
+  for (const app of apps) {
+    const hasHome = app.units.some((unit) => homes.get(unit)?.length !== 0);
+    for (const unit of app.units) {
+      if (homes.get(unit)?.length !== 0 || needsOf(asStarted(unit), true).length === 0) continue;
+      const fitting = open.filter((node) => fitsOn(unit, node, facts));
+      // A job or a sleeping service that may start on several nodes, and keeps nothing there, depends on none of them.
+      const staysThere =
+        unit.volumes.length > 0 || unit.members.some((one) => isWanted(one) || willBind(one, unit));
+      if (fitting.length === 0) unplaced.set(unit, misfitsOn(unit, open, facts));
+      else if (fitting.length === 1 || staysThere || !hasHome)
+        homes.set(unit, forecastHome(unit, fitting, facts)); // S1
+      yield;
+    }
+  }
+  return {
+    apps,
+    units,
+    homes,
+    unplaced,
+    holders: new HolderPass(groupsIn(view), { view, states }, spareBytesOf),
+  };
+}
+
+/** The node on which the scheduler would place a unit that has none. */
+function forecastHome(
+  unit: Unit,
+  fitting: readonly string[],
+  { view, states }: SurvivalFacts,
+): readonly string[] {
+  const pass = new SchedulingPass({
+    view,
+    liveNodes: new Set(fitting),
+    reservations: [],
+    wallMs: states.wallMs(),
+  });
+  const decision = chooseNode(asStarted(unit), pass.sitesFor(unit));
+  return decision.kind === 'move' ? [decision.node] : fitting.slice(0, 1);
+}
+
+function outcomesWithout(
+  node: string,
+  { units: all, homes, holders }: Survey,
+  facts: SurvivalFacts,
+): Generator<void, ReadonlyMap<Unit, Outcome>> {
+  const units = [...homes].flatMap(([unit, nodes]) => (nodes.includes(node) ? [unit] : []));
+  return planNodeLoss(node, { units, all }, holders, facts);
+}
+
+function lossOf(
+  { units }: SurveyedApp,
+  node: string,
+  outcomes: ReadonlyMap<Unit, Outcome> | undefined,
+  quorum: readonly Obstacle[] = [],
+): AppLoss {
+  const own = units.flatMap((unit) => outcomes?.get(unit) ?? []);
+  const obstacles = ordered([...quorum, ...own.flatMap((one) => one.obstacles)]);
+  const isStuck = quorum.length > 0 || own.some(({ to }) => to.length === 0);
+  return {
+    node,
+    survives: survivalWith(obstacles),
+    to: isStuck ? [] : sorted(own.flatMap(({ to }) => to)),
+    obstacles,
+  };
+}
+
+function quorumObstacles(name: string, { view, cluster }: SurvivalFacts): readonly Obstacle[] {
+  const node = view.nodes.get(name);
+  if (node === undefined) return [];
+  const { outcome, left, need, voters } = quorumWithout(node, [...view.nodes.values()], cluster);
+  if (outcome === 'holds') return [];
+  if (outcome === 'unknown') {
+    const message = `the cluster has no quorum without ${name} if a voter runs on its machine`;
+    return [{ kind: 'quorum', message, hint: 'give each node the name of its peer, or have three voters' }];
+  }
+  return [
+    {
+      kind: 'quorum',
+      message: `the cluster has no quorum without ${name} (${left} of ${voters} voters left, ${need} needed)`,
+      hint:
+        voters < 3 ? threeVotersHint : 'have a working voter on three machines: see `orion cluster status`',
+    },
+  ];
+}
+
+const threeVotersHint = `${addMachineHint}, until there are three voters`;
+
+/** Two voters fail twice as often as one, so they are never enough, wherever they run. */
+const twoVoters = ({ cluster }: SurvivalFacts): readonly Obstacle[] =>
+  cluster.quorum.voters === 2
+    ? [
+        {
+          kind: 'quorum',
+          message: 'the cluster has no quorum without either of its two voters',
+          hint: threeVotersHint,
+        },
+      ]
+    : [];
+
+/** A user's own data comes first, and a setting last. */
+const kindOrder: readonly Obstacle['kind'][] = [
+  'directory',
+  'image-volume',
+  'no-node',
+  'no-copy',
+  'no-restart',
+  'quorum',
+  'pending',
+  'node-down',
+  'cache',
+  'stale-copy',
+  'manual-failover',
+];
+
+const rankOf = ({ kind, isPassing }: Obstacle): number =>
+  kindOrder.indexOf(kind) + (isPassing === true ? kindOrder.length : 0);
+
+/** Each once, and the lasting ones first. */
+const ordered = (obstacles: readonly Obstacle[]): readonly Obstacle[] =>
+  [...new Map(obstacles.map((one) => [one.message, one])).values()].sort((a, b) => rankOf(a) - rankOf(b));
+
+const sorted = (names: readonly string[]): readonly string[] => [...new Set(names)].sort();

@@ -1,0 +1,19 @@
+// Apps: whether each survives the loss of a machine. It has no state and no controller, and works only on request.
+
+import type { Feature } from '../../server/feature.ts';
+import { volumeFeedOf } from '../volumes/feed.ts';
+import { appPorts, appRoutes, appSpec } from './routes.ts';
+
+export const appFeature = {
+  spec: appSpec,
+  start: (host) => {
+    const { peer, agents, usage } = host;
+    const parts = {
+      view: peer.view,
+      states: volumeFeedOf(host).states,
+      spareBytesOf: (node: string) => usage.spareBytesOf(node),
+      agents,
+    };
+    return { routes: appRoutes(parts), ports: appPorts(parts) };
+  },
+} satisfies Feature;

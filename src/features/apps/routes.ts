@@ -1,0 +1,74 @@
+// `GET /api/apps`, `GET /api/apps/NAME`, and the apps in the plan for the loss of a node. Only the leader has the reports that they need.
+
+import { OrionError } from '../../lib/errors.ts';
+import { findImages, soughtImagesMax } from '../../protocol/agent/images.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { fresh, jsonResponse, type Spec, unavailable } from '../../server/api/spec/route.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
+import type { PlanningContext, Ports } from '../../server/ports.ts';
+import type { SurvivalFacts } from './control/facts.ts';
+import { localImagesIn } from './control/local-images.ts';
+import { planAppLoss, surveyApps } from './control/survival.ts';
+
+const reading = { method: 'get', access: 'readonly', linked: true, tag: 'services' } as const;
+
+export const appSpec = {
+  list: {
+    ...reading,
+    path: '/api/apps',
+    summary: 'List the apps, with whether each survives the loss of a machine',
+    description: 'The leader plans the loss of each node for this request. Nothing is changed.',
+    responses: { 200: fresh(jsonResponse('AppList', 'the apps')) },
+    errors: unavailable,
+  },
+  read: {
+    ...reading,
+    path: '/api/apps/{name}',
+    summary: 'Read whether an app survives the loss of a machine',
+    responses: { 200: fresh(jsonResponse('App', 'the app')) },
+    errors: ['NOT_FOUND', ...unavailable],
+  },
+} as const satisfies Spec;
+
+interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'spareBytesOf'> {
+  readonly agents: Pick<Agents, 'call'>;
+}
+
+export const appRoutes = (parts: AppParts): readonly Handler[] => [
+  handle(appSpec.list, async ({ context, reply, isLeader, forward, readView }) => {
+    if (!isLeader()) return forward();
+    await readView();
+    const items = await context.turns.run(surveyApps(await gatherFacts(parts, context)));
+    return sendJson(reply, 200, { items });
+  }),
+
+  handle(appSpec.read, async ({ context, reply, params: { name }, isLeader, forward, readView }) => {
+    if (!isLeader()) return forward();
+    await readView();
+    const [app] = await context.turns.run(surveyApps(await gatherFacts(parts, context), name));
+    if (app === undefined) throw new OrionError('NOT_FOUND', `There is no app "${name}".`);
+    return sendJson(reply, 200, app);
+  }),
+];
+
+export const appPorts = (parts: AppParts): Pick<Ports, 'planAppLoss'> => ({
+  planAppLoss: async (node, context) =>
+    context.turns.run(planAppLoss(node, await gatherFacts(parts, context))),
+});
+
+async function gatherFacts(
+  { agents, ...parts }: AppParts,
+  { controlPlane, planner }: PlanningContext,
+): Promise<SurvivalFacts> {
+  const sought = localImagesIn(parts.view).slice(0, soughtImagesMax);
+  const asked = sought.length === 0 ? [] : [...parts.view.nodes.values()];
+  const images = new Map<string, ReadonlySet<string>>();
+  await Promise.all(
+    asked.map(async ({ metadata: { name } }) => {
+      const response = await agents.call(name, findImages, { images: sought });
+      if (response !== undefined) images.set(name, new Set(response.images));
+    }),
+  );
+  return { ...parts, images, cluster: controlPlane.cluster(), planLoss: planner.loss };
+}

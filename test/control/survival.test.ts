@@ -1,0 +1,290 @@
+// Whether an app survives: the obstacles of single cases, and for random apps a comparison with what the controllers then do.
+// ORION_SURVIVAL_RUNS sets the number of stories.
+
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { SurvivalFacts } from '../../src/features/apps/control/facts.ts';
+import { planAppLoss, surveyApps } from '../../src/features/apps/control/survival.ts';
+import { present } from '../../src/lib/assert.ts';
+import type { AppView } from '../../src/protocol/api/apps.ts';
+import { planLoss } from '../../src/server/control/scheduler/loss.ts';
+import { survivalLine } from '../../src/views/apps/survival.ts';
+import { demoCluster } from '../tui/demo-cluster.ts';
+import { like } from '../wording.ts';
+import { applyingApp } from './app-world.ts';
+import { type CopyWorld, mounting } from './copy-world.ts';
+import { nodes } from './data-world.ts';
+import { finish } from './finish.ts';
+import { HintWorld } from './hint-world.ts';
+
+const numRuns = Number(process.env['ORION_SURVIVAL_RUNS'] ?? 40);
+
+type App = Parameters<CopyWorld['applyApp']>[0];
+
+interface Setup {
+  /** The machines with a voter. */
+  readonly voters?: readonly string[];
+  readonly images?: SurvivalFacts['images'];
+}
+
+function factsOf(world: CopyWorld, { voters = nodes, images = new Map() }: Setup = {}): SurvivalFacts {
+  const peer = present(demoCluster.peers[0], 'the demo has a peer');
+  const peers = voters.map((id) => ({ ...peer, id, api: 'http://127.0.0.1:1', raft: '127.0.0.1:2' }));
+  const quorum = { voters: peers.length, need: Math.floor(peers.length / 2) + 1, have: peers.length };
+  return {
+    ...world.facts,
+    images,
+    cluster: { ...demoCluster, peers, quorum },
+    spareBytesOf: (node) => world.spareBytes.get(node),
+    planLoss: (node, failovers) =>
+      planLoss(world.lab.state, node, {
+        liveNodes: world.control.liveNodes,
+        wallMs: world.lab.time,
+        failovers,
+      }),
+  };
+}
+
+const shopIn = (world: CopyWorld, setup?: Setup): AppView =>
+  present(finish(surveyApps(factsOf(world, setup), 'shop'))[0], 'the app exists');
+
+/** `no: directory no-copy?`, with a question mark for a passing obstacle. */
+function summaryOf({ status: { survives, obstacles } }: AppView): string {
+  const kinds = new Set(obstacles.map(({ kind, isPassing }) => (isPassing ? `${kind}?` : kind)));
+  return `${survives}: ${[...kinds].join(' ')}`.trim();
+}
+
+/** Only n1 has the label `home`. */
+async function emptyWorld(): Promise<CopyWorld> {
+  const { world } = await HintWorld.start();
+  world.connect('n1', { labels: { home: 'yes', 'orion/node': 'n1' } });
+  return world;
+}
+
+async function worldWith(app: App): Promise<CopyWorld> {
+  const world = await emptyWorld();
+  expect(world.applyApp(app)).toMatchObject({ kind: 'applied' });
+  await world.pass(6);
+  return world;
+}
+
+const automatic = { name: 'data', failover: { afterSeconds: 10 } };
+const db = mounting('data');
+const atHome = { placement: { labels: { home: 'yes' } } };
+const directory = { mounts: [{ source: '/srv/files', target: '/files' }] };
+
+test.each<[string, string, App]>([
+  ['no data', 'yes:', { services: { web: {} } }],
+  ['replicas on several nodes', 'yes:', { services: { web: { replicas: 3, placement: { apart: true } } } }],
+  ['every node', 'yes:', { services: { web: { everyNode: true, ...directory } } }],
+  ['every node, of which there is one', 'no: no-node', { services: { web: { everyNode: true, ...atHome } } }],
+  ['automatic failover', 'yes:', { volumes: [automatic] }],
+  ['the default volume', 'manual: manual-failover', {}],
+  ['a directory', 'no: directory', { services: { web: directory } }],
+  ['a volume of the image', 'no: image-volume', { services: { web: { image: 'volume:1' } } }],
+  ['a label', 'no: no-node manual-failover', { services: { db: { ...db, ...atHome } } }],
+  ['a single start', 'no: no-restart', { services: { web: { restart: 'never' } } }],
+  ['only a cache', 'manual: cache', { volumes: [{ name: 'data', copies: 0 }] }],
+  [
+    'a cache next to its data',
+    'yes:',
+    { services: { db: mounting('data', 'tmp') }, volumes: [automatic, { name: 'tmp', copies: 0 }] },
+  ],
+  ['only a backup', 'no: no-copy', { volumes: [{ name: 'data', copies: 0, backup: { to: 'nas' } }] }],
+  ['a job', 'yes:', { services: {}, jobs: { dump: {} } }],
+  ['a job for one node', 'no: no-node', { services: { web: {} }, jobs: { dump: atHome } }],
+])('an app with %s: %s', async (_name, summary, app) => {
+  expect(summaryOf(shopIn(await worldWith(app)))).toBe(summary);
+});
+
+test.each<[string, Setup, App, string]>([
+  ['nothing', {}, {}, 'no: manual-failover pending?'],
+  ['a label', {}, { services: { db: { ...db, ...atHome } } }, 'no: no-node manual-failover pending?'],
+  ['its voter', { voters: ['n1'] }, {}, 'no: quorum manual-failover pending?'],
+  ['a directory', {}, { services: { web: directory } }, 'no: directory pending?'],
+])('a lasting obstacle is known before the app is placed: %s', async (_name, setup, app, summary) => {
+  const world = await emptyWorld();
+  world.applyApp(app);
+  expect(summaryOf(shopIn(world, setup))).toBe(summary);
+});
+
+test.each([
+  [['n1'], 'no: quorum'],
+  [['n2'], 'yes:'],
+  [['n1', 'n2'], 'no: quorum'],
+  [['n2', 'n3'], 'no: quorum'],
+])('with voters on %j: %s', async (voters, summary) => {
+  expect(summaryOf(shopIn(await worldWith({ volumes: [automatic] }), { voters }))).toBe(summary);
+});
+
+test('the line follows an app from its first copy to the loss of its node', async () => {
+  const world = await emptyWorld();
+  for (const node of nodes) world.lagging.add(node);
+  world.applyApp({ volumes: [{ name: 'data', failover: { maxAgeSeconds: 20 } }] });
+  await world.pass(6);
+  expect(survivalLine(shopIn(world))).toEqual(
+    like('shop does not survive … n1 yet … data … no copy on n2 yet … on n2 by itself.'),
+  );
+  world.lagging.clear();
+  await world.pass(2);
+  expect(survivalLine(shopIn(world))).toBe('shop survives the loss of n1: it continues on n2 by itself.');
+  world.lagging.add('n2');
+  await world.pass(22);
+  expect(survivalLine(shopIn(world))).toEqual(
+    like('shop survives … only after `orion volume failover app/shop` … maxAgeSeconds is 20 …'),
+  );
+  world.kill('n1');
+  await world.pass(13);
+  expect(summaryOf(shopIn(world))).toBe('manual: node-down');
+  world.kill('n2');
+  await world.pass(13);
+  expect(summaryOf(shopIn(world))).toBe('no: no-copy');
+});
+
+test('a full disk on every other node is a lasting obstacle', async () => {
+  const world = await emptyWorld();
+  for (const node of nodes) world.spareBytes.set(node, -1);
+  world.applyApp({ volumes: [automatic] });
+  expect(summaryOf(shopIn(world))).toBe('no: no-copy pending?');
+});
+
+test('an image that no registry has must be on the other node', async () => {
+  const image = 'localhost/shop:1';
+  const world = await worldWith({ services: { db: { ...db, image } }, volumes: [automatic] });
+  const shopWith = (...found: string[]): AppView =>
+    shopIn(world, { images: new Map([['n2', new Set(found)]]) });
+  expect([shopWith(image), shopWith(), shopIn(world)].map(summaryOf)).toEqual([
+    'yes:',
+    'no: no-node',
+    'no: pending?',
+  ]);
+  expect(survivalLine(shopWith())).toContain(`orion image push ${image}`);
+});
+
+test('an app inherits the obstacles of another one that mounts its volume', async () => {
+  const world = await worldWith({ volumes: [automatic] });
+  const mounts = [{ volume: 'data', target: '/data', readOnly: true }, ...directory.mounts];
+  world.run(applyingApp({ reader: { mounts } }, { name: 'other' }));
+  await world.pass(4);
+  expect(finish(planAppLoss('n1', factsOf(world)))).toMatchObject([
+    { name: 'other', survives: 'no' },
+    { name: 'shop', survives: 'no', obstacles: [{ kind: 'directory', message: like('/srv/files … n1 …') }] },
+  ]);
+  expect(finish(planAppLoss('n3', factsOf(world)))).toEqual([]);
+});
+
+test('a failover that would leave the app without a node is refused, for the same reason', async () => {
+  const world = await worldWith({
+    services: { db: { ...db, placement: { labels: { 'orion/node': 'n1' } } } },
+    together: true,
+  });
+  expect(survivalLine(shopIn(world))).toEqual(
+    like('shop does not survive … lacks orion/node=n1) … --protect` …'),
+  );
+  world.kill('n1');
+  await world.pass(13);
+  expect(world.failOver()).toContain('lacks orion/node=n1');
+});
+
+const volumeSpecs = {
+  manual: {},
+  automatic: { failover: { afterSeconds: 10 } },
+  twice: { copies: 2, failover: { afterSeconds: 10 } },
+  strict: { failover: { afterSeconds: 10, maxAgeSeconds: 10 } },
+  cache: { copies: 0 },
+  onlyBackedUp: { copies: 0, backup: { to: 'nas' } },
+} as const;
+
+const rarely = <Value>(...values: Value[]): fc.Arbitrary<Value | undefined> =>
+  fc.oneof({ arbitrary: fc.constant(undefined), weight: 2 }, fc.constantFrom(...values));
+
+const troubles = rarely('down', 'cordoned', 'draining', 'small', 'unlabelled', 'lagging');
+
+const stories = fc.record({
+  volumes: fc.array(fc.constantFrom(...(Object.keys(volumeSpecs) as (keyof typeof volumeSpecs)[])), {
+    maxLength: 2,
+  }),
+  web: rarely<object>({ replicas: 2 }, directory, { image: 'volume:1' }, mounting('v0'), { priority: 1 }),
+  together: fc.boolean(),
+  hasJob: fc.boolean(),
+  isStopped: rarely(true),
+  /** Another app, which takes capacity. */
+  rival: rarely<object>(
+    { replicas: 2, resources: { cpu: 2 } },
+    { replicas: 3, resources: { cpu: 2 }, priority: -1 },
+  ),
+  troubles: fc.tuple(troubles, troubles),
+  /** The seconds between the troubles and the loss. */
+  seconds: fc.constantFrom(1, 13),
+});
+
+type Story = typeof stories extends fc.Arbitrary<infer Value> ? Value : never;
+
+async function stage(story: Story): Promise<CopyWorld> {
+  const { world } = await HintWorld.start();
+  const labels = { fit: 'yes' };
+  for (const node of nodes) world.connect(node, { labels });
+  const volumes = story.volumes.map((kind, at) => Object.assign({ name: `v${at}` }, volumeSpecs[kind]));
+  const common = { placement: { labels }, resources: { cpu: 1 } };
+  const data = mounting(...volumes.map(({ name }) => name));
+  const services = { db: { ...common, ...data }, web: { ...common, ...story.web } };
+  const result = world.applyApp({
+    services,
+    jobs: story.hasJob ? { dump: data } : {},
+    volumes,
+    // Stopped services reserve nothing, and are checked one by one unless they belong together.
+    together: story.together || story.isStopped === true,
+  });
+  expect(result).toMatchObject({ kind: 'applied' });
+  await world.pass(6);
+  if (story.rival) world.run(applyingApp({ rival: story.rival }, { name: 'rival', together: false }));
+  await world.pass(2);
+  for (const [at, trouble] of story.troubles.entries()) {
+    const node = `n${at + 2}`;
+    if (trouble === 'down') world.kill(node);
+    else if (trouble === 'cordoned') world.run({ kind: 'node.schedule', name: node, schedulable: false });
+    else if (trouble === 'draining') world.run({ kind: 'node.drain', name: node });
+    else if (trouble === 'small') world.connect(node, { labels, cpu: 1 });
+    else if (trouble === 'unlabelled') world.connect(node);
+    else if (trouble === 'lagging') world.lagging.add(node);
+  }
+  if (story.isStopped) for (const name of ['db', 'web']) world.run({ kind: 'service.stop', name });
+  await world.pass(story.troubles.includes('down') ? 13 : story.seconds);
+  return world;
+}
+
+test(
+  'an app comes up elsewhere if, and only if, that was predicted',
+  { timeout: 30_000 + numRuns * 2_000 },
+  async () => {
+    await fc.assert(
+      fc.asyncProperty(stories, async (story) => {
+        const world = await stage(story);
+        const app = shopIn(world);
+        const loss = app.status.losses.find(({ node }) => node === 'n1');
+        fc.pre(
+          loss !== undefined &&
+            app.status.obstacles.every(({ message }) =>
+              loss.obstacles.some((one) => one.message === message),
+            ),
+        );
+        const runs = (): boolean =>
+          ['db', 'web'].every((name) => world.where().some((one) => one.startsWith(`${name}@`)));
+        world.kill('n1');
+        await world.pass(25);
+        if (story.isStopped) for (const name of ['db', 'web']) world.run({ kind: 'service.start', name });
+        await world.pass(4);
+        const byItself = runs();
+        for (const name of app.status.volumes)
+          if (world.row(name).status.node === 'n1') world.failOver({}, name);
+        await world.pass(6);
+        const outcome = byItself ? 'yes' : runs() ? 'manual' : 'no';
+        // A copy that is still to come is not counted on, but may arrive.
+        if (app.status.obstacles.every(({ isPassing }) => isPassing !== true))
+          expect({ ...loss, survives: outcome }).toEqual(loss);
+        else expect(app.status.survives).not.toBe('yes');
+      }),
+      { numRuns },
+    );
+  },
+);

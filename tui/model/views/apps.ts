@@ -1,0 +1,53 @@
+// Apps: whether each survives the loss of its machine. It is a text, so that reasons and hints wrap on a narrow terminal.
+
+import type { AppView } from '../../../src/protocol/api/apps.ts';
+import { type App, appsOf } from '../../../src/views/apps/apps.ts';
+import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
+import { survivalTone } from '../../../src/views/apps/survival.ts';
+import { namesText } from '../../../src/views/explain/loss.ts';
+import { type Line, span } from '../../../src/views/model/cells.ts';
+import { valueOf } from '../../../src/views/model/response.ts';
+import { stateTones } from '../../../src/views/model/states.ts';
+import type { View, ViewContext } from '../../../src/views/model/view.ts';
+
+const indent = 5;
+
+export const appsView: View = {
+  id: 'apps',
+  title: 'Apps',
+  digit: '9',
+  aliases: ['app'],
+  description: 'whether each app survives the loss of its machine',
+  body: (context) => ({ kind: 'text', lines: linesOf(context), wrap: indent }),
+};
+
+function linesOf({ world }: ViewContext): readonly Line[] {
+  const response = world.plans.apps;
+  const apps = appsOf(world, endpointsIn(world), valueOf(response));
+  if (apps.length === 0) return [[span(' no apps', 'dim')]];
+  const width = Math.max(4, ...apps.map(({ name }) => name.length)) + 2;
+  return [
+    ...(response !== undefined && 'error' in response ? [[span(` ${response.error}`, 'bad')]] : []),
+    [span(` ${'NAME'.padEnd(width)}${'STATE'.padEnd(11)}${'SURVIVES'.padEnd(10)}DATA`, 'title')],
+    ...apps.flatMap((app) => [rowOf(app, width)].concat(obstacleLines(app.view))),
+  ];
+}
+
+const rowOf = ({ name, state, data, view }: App, width: number): Line => [
+  span(` ${name.padEnd(width)}`, 'strong'),
+  span(state.padEnd(11), stateTones[state]),
+  span((view?.status.survives ?? '-').padEnd(10), view === undefined ? 'dim' : survivalTone(view.status)),
+  data,
+  span(
+    view === undefined || view.status.nodes.length === 0 ? '' : `, on ${namesText(view.status.nodes)}`,
+    'dim',
+  ),
+];
+
+/** Obstacles that follow each other share their hint. */
+const obstacleLines = (view: AppView | undefined): readonly Line[] =>
+  (view?.status.obstacles ?? []).flatMap(({ message, hint, isPassing }, at, all) => {
+    const reason = [span(`   ${message}`, isPassing ? 'dim' : 'plain')];
+    if (hint === undefined || hint === all[at + 1]?.hint) return [reason];
+    return [reason, [span(' '.repeat(indent) + hint, 'accent')]];
+  });
