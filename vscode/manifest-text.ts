@@ -28,6 +28,7 @@ const placeholders: ParseOptions = {
   resolvePath: (path = '.') => posix.resolve('/project', path),
   readPage: () => '<html></html>',
   readSource: () => ({ digest: `sha256:${unknownDigest}`, bytes: 0 }),
+  readMounted: () => ({ digest: `sha256:${unknownDigest}`, bytes: 1 }),
   readDigest: () => unknownDigest,
   readEnvFile: () => ({}),
 };

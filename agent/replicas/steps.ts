@@ -7,6 +7,7 @@ import { hookStep } from '../hooks/hook-step.ts';
 import { namedFileStep } from '../llm/file-step.ts';
 import { logMarkStep, logRetentionStep } from '../logs/log-step.ts';
 import type { Modules } from '../modules.ts';
+import { fileArchiveStep } from '../mounts/file-archives.ts';
 import { earlyMountStep, mountStep } from '../mounts/mount-step.ts';
 import { proxyStep } from '../network/proxy-step.ts';
 import { filesStep, imageStep, namespaceStep, runtimeStep } from '../runtimes/runtime-step.ts';
@@ -22,7 +23,7 @@ import { recordRemovalStep, recordStep } from './record-step.ts';
 import type { ReplicaStep } from './step.ts';
 
 export function replicaSteps(
-  { directory, runtimes, logs, records, lease, names }: SharedParts,
+  { directory, runtimes, logs, records, lease, names, archives }: SharedParts,
   { sources, builds, files, volumes, keeper, hooks, pausing }: Modules,
   { ports, healthFiles }: { readonly ports: PortBook; readonly healthFiles: HealthFiles },
 ): readonly ReplicaStep[] {
@@ -34,6 +35,7 @@ export function replicaSteps(
     builds.step,
     imageStep(runtimes),
     namedFileStep(files),
+    fileArchiveStep(records, archives),
     volumes.earlyStep,
     earlyMountStep(mounts, (assigned) => volumes.areAway(assigned)),
     keeper.earlyStep,

@@ -77,9 +77,13 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
     const id = /^(.+)\.(run|run\.in|run\.user|log)$/.exec(basename(entry))?.[1];
     const isInUse = id !== undefined && running.has(id) && fs.lstatSync(entry).isFile();
     if (running.has(basename(entry, '.run.out'))) shareOutputDirectory(entry, user);
-    else if (!isInUse) takeTree(entry, 0o600);
+    else if (!isInUse && !(owner === 0 && isContainerDirectory(entry))) takeTree(entry, 0o600);
   }
 }
+
+/** The mounted files in it have their own owners and modes, on which a running container relies. */
+const isContainerDirectory = (path: string): boolean =>
+  path.endsWith('.run.files') && isDirectory(path) && fs.lstatSync(path).uid === 0;
 
 /** A directory that the user cannot search would turn "not found" into "permission denied". */
 const searchableScript = `for entry; do

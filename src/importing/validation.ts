@@ -17,6 +17,7 @@ export function validated<Draft extends ManifestDraft>(draft: Draft): Draft {
   try {
     parseManifests(JSON.stringify(documentOfDraft(draft)), 'json', {
       readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 0 }),
+      readMounted: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1 }),
       readEnvFile: () => ({}),
     });
     return draft;

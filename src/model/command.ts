@@ -118,6 +118,7 @@ export interface CommitContent {
   readonly manifests: readonly Manifest[];
   /** As in `manifest.apply`. */
   readonly candidates?: readonly SealedSecret[];
+  readonly fileKeys?: readonly SealedSecret[];
   /** The values of an imported Compose file. The leader omits the secrets that are unchanged. */
   readonly secrets: readonly SealedSecret[];
   readonly settings: readonly { readonly name: string; readonly data: string }[];
@@ -143,6 +144,8 @@ export type CommandBody =
       readonly prune: boolean;
       /** From level 3 on: a random value for each of `spec.secrets`, used if that secret does not exist. */
       readonly candidates?: readonly SealedSecret[];
+      /** From level 4 on: the new keys of mounted files. */
+      readonly fileKeys?: readonly SealedSecret[];
       /** From level 3 on: secrets and settings to store first. They belong to the owner of the first manifest. */
       readonly values?: {
         readonly secrets: readonly SealedSecret[];

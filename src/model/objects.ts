@@ -37,6 +37,7 @@ import { hookRunSchema, hooksSchema } from './services/hooks.ts';
 import { replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
 import { metricsSchema } from './services/metrics-schema.ts';
 import { modelSchema } from './services/model-schema.ts';
+import { mountedFilesSchema } from './services/mounted-files-schema.ts';
 import { digestsSchema, namedFilesSchema } from './services/named-file-schema.ts';
 import { resourceLimitsSchema } from './services/resource-limits.ts';
 import { rolloutPolicySchema } from './services/rollout-schema.ts';
@@ -146,6 +147,7 @@ const workloadShape = {
     .min(1)
     .optional()
     .describe('Volumes that it mounts. A manifest lists them in `mounts`.'),
+  mountedFiles: mountedFilesSchema,
   static: staticSchema.optional().describe('How the files of a static site are served.'),
   wasm: wasmSchema.optional().describe('Options of a WebAssembly component that serves HTTP.'),
   devices: devicesSchema,
@@ -672,7 +674,7 @@ export const sharedWithJobs = {
 const jobSchema = z.strictObject({
   ...objectHead('Job', 'Its name, labels and versions.'),
   spec: serviceSpecSchema
-    .pick({ ...sharedWithJobs, secrets: true, volumes: true, app: true })
+    .pick({ ...sharedWithJobs, secrets: true, volumes: true, mountedFiles: true, app: true })
     .extend(jobShape)
     .describe('The program, and when it runs.'),
   status: jobStatusSchema.describe('Its runs and ticks so far.'),

@@ -41,6 +41,7 @@ const fieldLevels = {
   namedFiles: 3,
   model: 3,
   wasm: 3,
+  mountedFiles: 4,
   imageVolumes: 4,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
@@ -58,6 +59,7 @@ const jobLevels = {
   renamed: 3,
   dependsOn: 3,
   dockerfile: 3,
+  mountedFiles: 4,
 } as const satisfies Partial<Record<keyof JobSpec, number>>;
 
 /** Older peers cannot compute the ticks of `@every`. */
@@ -145,6 +147,11 @@ export function levelOf(body: CommandBody): number {
   if (body.kind === 'token.create' && body.role === 'model') return modelKeyLevel;
   if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
   if ('emptied' in body) return emptiedLevel;
+  if (body.kind === 'deployment.start')
+    return Math.max(
+      ofKind,
+      levelOf({ kind: 'manifest.apply', manifests: body.content.manifests, prune: false }),
+    );
   if (body.kind !== 'manifest.apply') return ofKind;
   if (body.bindTo !== undefined) return bindToLevel;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));

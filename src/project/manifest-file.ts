@@ -20,6 +20,7 @@ import { checkoutRoot } from './checkout.ts';
 import { parseEnvFile } from './env-file.ts';
 import { textOfFile, textOfInput, unreadable } from './input-text.ts';
 import { jsonFile, manifestsIn, tomlFile } from './manifest-directory.ts';
+import type { Outgoing } from './mounted-archives.ts';
 import { SourceFiles } from './source-files.ts';
 
 /** What `-f` takes for standard input; paths in it are resolved against the working directory. */
@@ -84,6 +85,7 @@ export class ManifestFiles {
           readPage,
           replacePath: checkoutRoot() === undefined ? undefined : (given) => sentPath(given, path),
           readSource: (source, dockerfile) => archives.stand(source, directory, dockerfile),
+          readMounted: (name, exclude) => archives.mounted.pack(resolve(directory, name), exclude),
           readDigest: (name) => archives.digestOf(resolve(directory, name)),
           readEnvFile: (name) =>
             parseEnvFile(archives.variablesOf(resolve(directory, name)), join(directory, name)),
@@ -123,8 +125,18 @@ export class ManifestFiles {
     return new ManifestFiles(sources, this.#files, async () => (await this.again()).map(change));
   }
 
+  /** Those of sources. */
   get archives(): readonly PackedSource[] {
     return this.#files.archives;
+  }
+
+  get hasMountedFiles(): boolean {
+    return !this.#files.mounted.isEmpty;
+  }
+
+  /** The manifests to send, since `manifests` has the plain digests of mounted files. */
+  outgoing(cluster: { readonly isSecure: boolean }): Outgoing {
+    return this.#files.mounted.outgoing(this.manifests, cluster);
   }
 
   /** The named files to upload, by path. */

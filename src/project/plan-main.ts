@@ -16,9 +16,9 @@ await serveHelper(writePlan, (error) => ({
 
 async function writePlan(request: PlanRequest): Promise<string> {
   const directory = present(process.argv[2], 'the argument is a directory');
-  const { plan, files } = await planCommit(request);
+  const { plan, files, archives } = await planCommit(request);
   try {
-    for (const { source, read } of files.archives)
+    for (const { source, read } of archives)
       await writeFile(join(directory, `${source.digest.replace('sha256:', '')}.tar`), read(0));
     await writeFile(join(directory, 'plan.json'), JSON.stringify(plan), { mode: 0o600 });
     return '';

@@ -34,6 +34,7 @@ import { isContainer, type Program } from './detect/program.ts';
 import { type PublishedPort, startedService } from './detect/service.ts';
 import { composeFileIn } from './import/compose/file-names.ts';
 import { ManifestFiles } from './manifest-file.ts';
+import type { UploadedArchive } from './mounted-archives.ts';
 
 export interface PlanRequest {
   /** The checkout. */
@@ -55,6 +56,8 @@ export interface PlannedCommit {
   readonly plan: CommitPlan;
   /** The plan's manifests and archives. They read from the checkout, and the caller releases them. */
   readonly files: ManifestFiles;
+  /** The content of `plan.archives`. */
+  readonly archives: readonly UploadedArchive[];
 }
 
 interface Project {
@@ -80,18 +83,20 @@ export async function planCommit(request: PlanRequest): Promise<PlannedCommit> {
     }));
     if (files.manifests.every(isEmpty))
       throw new OrionError('INVALID', 'the manifest lists nothing to deploy');
-    const manifests = renderManifests(files.manifests);
+    const outgoing = files.outgoing(request.cluster);
+    const archives = [...files.archives, ...outgoing.archives];
+    const manifests = renderManifests(outgoing.manifests);
     assertPortable(manifests, root);
     const plan = {
       manifests,
-      archives: files.archives.map(({ source: { digest, bytes } }) => ({ digest, bytes })),
+      archives: archives.map(({ source: { digest, bytes } }) => ({ digest, bytes })),
       values: [...values],
       ...(basis && { basis }),
       notes: notes
         .slice(0, planLimits.notesMax)
         .map((note) => relative(note).slice(0, planLimits.noteCharsMax)),
     };
-    return { plan, files };
+    return { plan, files, archives };
   } catch (error) {
     project?.files.release();
     throw isOrionError(error) ? new OrionError(error.code, relative(error.message), { cause: error }) : error;

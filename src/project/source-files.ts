@@ -24,6 +24,7 @@ import {
 import type { FileUpload } from '../protocol/agent/named-files.ts';
 import { assertInCheckout, checkoutRoot, inCheckout } from './checkout.ts';
 import { textOfFile, unreadable } from './input-text.ts';
+import { MountedArchives } from './mounted-archives.ts';
 import { packageIn } from './project.ts';
 import { ignoreFiles } from './sent-files.ts';
 
@@ -33,6 +34,7 @@ type Place = Pick<SourceOptions, 'dockerfile'> &
 export class SourceFiles {
   /** The named files that manifests take `from` this machine, by path. */
   readonly named = new Map<string, FileUpload>();
+  readonly mounted = new MountedArchives();
   /** Sources by location, each with its placeholder (P1). */
   readonly #places = new Map<string, { readonly place: Place; readonly stand: Source }>();
   /** By placeholder digest. */
@@ -128,7 +130,7 @@ export class SourceFiles {
 
   /** Maps every file that was read or packed to a string that changes whenever the file does. */
   async versions(): Promise<ReadonlyMap<string, string>> {
-    const versions = new Map<string, string>();
+    const versions = new Map(this.mounted.versions());
     for (const file of this.#read) {
       const stats = statSync(file, { throwIfNoEntry: false });
       if (stats !== undefined) versions.set(file, versionOf(stats));

@@ -13,6 +13,7 @@ export const openRegistrar: Registrar = {
   join: refuse,
   renew: refuse,
   rotate: refuse,
+  openSecret: () => undefined,
   sealSecret: () => {
     throw new OrionError('CONFLICT', 'This cluster is open.');
   },

@@ -80,9 +80,14 @@ export class FollowRig {
     }),
   );
   readonly controller: GitController = new GitController({
-    peer: { view: this.state, propose: this.propose, proposeAsLeader: (_term, body) => this.propose(body) },
+    peer: {
+      readBarrier: async () => undefined,
+      view: this.state,
+      propose: this.propose,
+      proposeAsLeader: (_term, body) => this.propose(body),
+    },
     git: this.git,
-    archives: () => ({ ensure: async () => undefined }),
+    archives: () => ({ ensure: async () => undefined, sort: async (here) => ({ here, lost: [] }) }),
     bodies: createBodies(),
     registrar: { sealSecret },
     openSecret: ({ secret }) => this.state.security.secret(secret)?.data.trimEnd(),

@@ -67,7 +67,7 @@ export interface BodyOptions extends Omit<NetworkOptions, 'isHook'> {
   readonly ulimits: readonly Ulimit[];
   /** The workload's mounts, verified by mounts/guard.ts. */
   readonly mounts: readonly Mounted[];
-  /** Settings and secrets. */
+  /** Settings, secrets and mounted files. */
   readonly files: readonly Mounted[];
   /** For its label. */
   readonly command?: string | undefined;

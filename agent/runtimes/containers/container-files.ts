@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createOutput, hasOutput } from '../../replicas/output.ts';
-import { takeDirectory } from '../../users/ownership.ts';
+import { removeTree, takeDirectory } from '../../users/ownership.ts';
 import type { SystemUser } from '../../users/users.ts';
 import type { Mounted } from './body-part.ts';
 import { placeInContainer } from './container-body.ts';
@@ -34,7 +34,7 @@ export function writeContainerFiles(
 ): ContainerFiles {
   const { directory: folder, secretDirectory, workingDirectory } = places;
   const { files = [], usedSecrets } = workload;
-  fs.rmSync(folder, { recursive: true, force: true });
+  removeTree(folder);
   if (files.length > 0) fs.mkdirSync(folder, { mode: 0o700 });
   const mounted: Mounted[] = [];
   const mount = (from: string, path: string): string => {

@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
+import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import {
   answerMs,
   type Engine,
@@ -14,13 +15,16 @@ import {
 } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
+import { archiveDirectoryOf } from '../../mounts/file-archives.ts';
 import { MountGuard } from '../../mounts/guard.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
+import { removeTree } from '../../users/ownership.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
 import { AppNetworks } from './app-networks.ts';
+import type { Mounted } from './body-part.ts';
 import { bodyOf, labelNames, type Ulimit, type VolumeNames } from './container-body.ts';
 import { outputInContainer, shareWithEngine, writeContainerFiles } from './container-files.ts';
 import { type Listed, listContainers } from './container-list.ts';
@@ -309,7 +313,8 @@ export class Containers {
 
   removeFiles(assignmentId: string): void {
     this.#mountGuard.release(assignmentId);
-    fs.rmSync(this.#directoryOf(assignmentId), { recursive: true, force: true });
+    removeTree(this.#directoryOf(assignmentId));
+    fs.rmSync(archiveDirectoryOf(this.#options.runFileOf(assignmentId)), { recursive: true, force: true });
     fs.rmSync(this.positionFileOf(assignmentId), { force: true });
     fs.rmSync(this.#useFileOf(assignmentId), { force: true });
   }
@@ -446,6 +451,7 @@ export class Containers {
       runFile: this.#options.runFileOf(place),
       workingDirectory: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
     });
+    const mounted = [...files.mounted, ...(await this.#unpackFiles(assigned, place, base, files.mounted))];
     const ulimits = await this.#ulimitsOf(place);
     // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
     const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
@@ -472,18 +478,36 @@ export class Containers {
       serviceHosts: this.#options.names?.extraHosts(workload.renamed) ?? [],
       ulimits,
       mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
-      files: files.mounted,
+      files: mounted,
       command,
     });
     const path = await this.#engine.versioned(`/containers/create?name=${this.#nameOf(assigned, place)}`);
     const opening = secrets.writeRequest(assigned);
-    shareWithEngine(files, this.#engine.socket, this.#options.machine.user);
+    shareWithEngine({ ...files, mounted }, this.#engine.socket, this.#options.machine.user);
     const call = { kind: 'create', socket: this.#engine.socket, path, body, files: files.secrets } as const;
     const { Id, Warnings } =
       opening === undefined
         ? await this.#engine.ask<Made>({ method: 'POST', path, body })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
     return { container: Id, owners, warnings: [...ofNetwork, ...warnings, ...(Warnings ?? [])] };
+  }
+
+  async #unpackFiles(
+    assigned: Assigned,
+    place: string,
+    { facts, volumes }: Base,
+    files: readonly Mounted[],
+  ): Promise<readonly Mounted[]> {
+    const { workload } = assigned;
+    if (workload.mountedFiles === undefined) return [];
+    const { unpackMountedFiles } = await import('./mounted-files.ts');
+    const directories = Object.keys({ ...facts.Config?.Volumes, ...volumes, ...tmpfsOf(workload) });
+    return unpackMountedFiles(assigned, this.#options, {
+      directory: this.#directoryOf(place),
+      engineUser: fs.statSync(this.#engine.socket),
+      findUser: () => this.ownerOf(assigned),
+      others: [...(workload.mounts ?? []), ...files, ...directories.map((target) => ({ target }))],
+    });
   }
 
   async #gatewayOf({ workload }: Assigned, appNetwork: string | undefined): Promise<string | undefined> {

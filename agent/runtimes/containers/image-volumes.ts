@@ -119,7 +119,9 @@ const normalised = (path: string): string => posix.resolve('/', path);
 
 /** A mount of a parent directory covers nothing: engines mount a volume on top of it. */
 function uncovered({ workload }: Assigned, declared: readonly string[]): readonly string[] {
-  const covered = new Set(workload.mounts?.map(({ target }) => normalised(target)));
+  const covered = new Set(
+    [...(workload.mounts ?? []), ...(workload.mountedFiles ?? [])].map(({ target }) => normalised(target)),
+  );
   for (const path of Object.keys(tmpfsOf(workload))) covered.add(normalised(path));
   return [...new Set(declared.map(normalised))].filter((path) => !covered.has(path));
 }

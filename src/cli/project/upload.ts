@@ -6,8 +6,8 @@ import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { MiB } from '../../lib/limits.ts';
-import type { PackedSource } from '../../platform/tar/packed-source.ts';
 import type { ManifestFiles } from '../../project/manifest-file.ts';
+import type { UploadedArchive } from '../../project/mounted-archives.ts';
 import type { FileUpload } from '../../protocol/agent/named-files.ts';
 import { formatBytes } from '../../views/text.ts';
 import { isTerminal } from '../is-terminal.ts';
@@ -23,9 +23,9 @@ export async function uploadFiles(
   for (const [path, file] of files.namedFiles) await uploadNamedFile(client, { path, file }, stderr);
 }
 
-async function uploadArchive(
+export async function uploadArchive(
   client: OrionClient,
-  { source, read }: PackedSource,
+  { source, read }: UploadedArchive,
   stderr: Writable,
 ): Promise<void> {
   const { digest, bytes } = source;

@@ -7,6 +7,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import { archivesOf } from '../../model/services/mounted-files.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { RateLimiter } from '../../server/peer/rate-limiter.ts';
@@ -175,10 +176,14 @@ export class ArchiveController {
   }
 }
 
-function digestIn(row: RowChange['after']): string | undefined {
+function digestsIn(row: RowChange['after']): string {
   if (row?.kind === 'Release') return row.spec.digest;
-  return row?.kind === 'Service' ? row.spec.source?.digest : undefined;
+  return row?.kind === 'Service'
+    ? archivesOf(row.spec)
+        .map(({ digest }) => digest)
+        .join()
+    : '';
 }
 
 const namesOthers = ({ before, after }: RowChange): boolean =>
-  after?.kind === 'Image' || digestIn(after) !== digestIn(before);
+  after?.kind === 'Image' || digestsIn(after) !== digestsIn(before);

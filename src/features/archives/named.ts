@@ -1,6 +1,7 @@
 // The archives that the state refers to: those of services and their kept revisions, of jobs and their attempts, images and releases.
 
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
+import { archivesOf } from '../../model/services/mounted-files.ts';
 import { blobsOf } from '../../model/services/stored-image.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { usedImages } from '../../server/state/used-images.ts';
@@ -42,13 +43,13 @@ export class NamedArchives {
     const named = new Map<string, ArchiveName>();
     for (const service of this.#view.services.values()) {
       for (const { spec } of [service, ...this.#view.revisionsOf(service.metadata.name)]) {
-        if (spec.source !== undefined) named.set(spec.source.digest, spec.source);
+        for (const archive of archivesOf(spec)) named.set(archive.digest, archive);
       }
     }
     for (const job of this.#view.table('job').values()) {
       const attempts = this.#view.assignmentsOfService(serviceNameOf(job.metadata.name));
-      for (const { source } of [job.spec, ...attempts.map(({ spec }) => spec.workload)]) {
-        if (source !== undefined) named.set(source.digest, source);
+      for (const program of [job.spec, ...attempts.map(({ spec }) => spec.workload)]) {
+        for (const archive of archivesOf(program)) named.set(archive.digest, archive);
       }
     }
     for (const image of usedImages(this.#view))

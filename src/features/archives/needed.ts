@@ -1,6 +1,7 @@
 // The archives that the work of one node needs. Its agent can list and download no others.
 
 import { upgradeName } from '../../model/level.ts';
+import { archivesOf } from '../../model/services/mounted-files.ts';
 import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
@@ -26,7 +27,7 @@ const ofReplica = ({
 }: Pick<Assigned, 'workload'> & {
   readonly storedImage?: StoredImage | undefined;
 }): readonly ArchiveName[] => [
-  ...(workload.source === undefined ? [] : [workload.source]),
+  ...archivesOf(workload),
   ...(storedImage === undefined ? [] : blobsOf(storedImage)),
 ];
 
@@ -38,7 +39,12 @@ function ofBuilds(view: View, node: string): readonly ArchiveName[] {
   const bases = [...view.table('image').values()]
     .flatMap(({ spec }) => (spec.reference === undefined ? [] : spec.variants))
     .filter((variant) => variant.arch === arch);
-  return [...waiting.flatMap(({ spec }) => ofReplica(spec)), ...bases.flatMap(blobsOf)];
+  return [
+    ...waiting.flatMap(({ spec }) =>
+      ofReplica({ ...spec, workload: { ...spec.workload, mountedFiles: undefined } }),
+    ),
+    ...bases.flatMap(blobsOf),
+  ];
 }
 
 const ofRestoreTests = (view: View, node: string): readonly ArchiveName[] =>

@@ -265,7 +265,7 @@ export class Build {
 
 /** The replica without the variables, files and secrets that only its program needs. */
 function forBuilder({ metadata, spec: { service, index, revision, workload } }: Assignment): Assigned {
-  const { usedSecrets, files: _files, ...rest } = workload;
+  const { usedSecrets, files: _files, mountedFiles: _mountedFiles, ...rest } = workload;
   const needed = secretsOf(rest);
   const versions = Object.fromEntries(
     Object.entries(usedSecrets?.versions ?? {}).filter(([name]) => needed.has(name)),

@@ -37,9 +37,13 @@ export function startDeployment(
     putValues(overlay, owner, content) ??
     (preview ? refusedPreview(overlay, owner, manifests) : undefined);
   if (refusal !== undefined) return refusal;
-  const { candidates = [], notes } = content;
+  const { candidates = [], fileKeys = [], notes } = content;
   const prune = preview || repository.spec.prune;
-  const result = applyManifests(overlay, { kind: 'manifest.apply', manifests, candidates, prune }, sections);
+  const result = applyManifests(
+    overlay,
+    { kind: 'manifest.apply', manifests, candidates, fileKeys, prune },
+    sections,
+  );
   if (result.kind !== 'applied') return result;
   if (deploymentOf(repository, owner)?.retry === true) restartFailed(overlay, result.changes);
   if (preview) markPreview(overlay, repository, target);

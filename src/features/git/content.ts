@@ -13,6 +13,7 @@ import {
 import { programsIn } from '../../model/jobs/jobs.ts';
 import { commitUse } from '../../model/security/secret-uses.ts';
 import { archivesIn } from '../../server/api/resources/apply.ts';
+import { sealFileKeys } from '../../server/api/resources/file-keys.ts';
 import { candidatesFor } from '../../server/api/resources/secrets.ts';
 import { gitLimits } from './limits.ts';
 import { previewOf } from './preview-plan.ts';
@@ -46,12 +47,19 @@ export async function contentOf(
   const preview =
     target.preview &&
     previewOf(asked, { repository: planned.name, owner: target.owner, view: host.peer.view });
-  const { manifests, values } = preview ?? asked;
+  const { values, manifests: withSecrets } = preview ?? asked;
+  const { manifests, ...fileKeys } = await sealFileKeys(withSecrets, {
+    ...host,
+    view: host.peer.view,
+    archives: host.archives(),
+    catchUp: () => host.peer.readBarrier(),
+  });
   await host.archives().ensure(archivesIn({ manifests }), gitLimits.copyMs);
   const { notes, ...changed } = changedValues(host, target, values);
   return {
     manifests,
     ...candidatesFor(host.peer.view, host.registrar, manifests),
+    ...fileKeys,
     ...changed,
     notes: boundedMessage([...notes, ...(preview?.notes ?? []), ...plan.notes].join('\n'))
       .split('\n')

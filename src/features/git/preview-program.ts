@@ -61,6 +61,10 @@ export function previewProgram(
     volumes: spec.volumes?.map(({ volume, target, readOnly, subPath }) =>
       allowed<VolumeMount>({ volume: scope.name(volume), target, readOnly, subPath, fromImage: undefined }),
     ),
+    // A stored key would open the files of production.
+    mountedFiles: spec.mountedFiles?.filter(
+      ({ files: { key }, target }) => key === undefined || scope.omit(`the stored files for ${target}`, key),
+    ),
     dependsOn: dependencies?.map((one) => scope.name(one)),
     renamed: Object.fromEntries(
       [...scope.services.keys(), ...volumeNamesOf(spec)].map((one) => [one, scope.name(one)]),

@@ -18,9 +18,9 @@ export interface GitHost extends Pick<
   FeatureHost,
   'bodies' | 'registrar' | 'openSecret' | 'clock' | 'random' | 'log'
 > {
-  readonly peer: Pick<ControlPlane, 'view' | 'propose' | 'proposeAsLeader'>;
+  readonly peer: Pick<ControlPlane, 'view' | 'propose' | 'proposeAsLeader' | 'readBarrier'>;
   readonly git: Pick<GitCalls, 'canUse' | 'list' | 'prepare' | 'report'>;
-  readonly archives: () => Pick<Archives, 'ensure'>;
+  readonly archives: () => Pick<Archives, 'ensure' | 'sort'>;
 }
 
 /** A failure of the network, the server or a node. It says nothing about a commit. */

@@ -131,7 +131,13 @@ class Forms {
       env: this.#pairs,
       envFile: (file, at) => (Array.isArray(file) ? file : this.#text(file, at)),
       labels: this.#pairs,
-      mounts: (mounts, at) => this.#each(mounts, at, { volume: this.#text, subPath: this.#text }),
+      mounts: (mounts, at) =>
+        this.#each(mounts, at, {
+          volume: this.#text,
+          subPath: this.#text,
+          files: this.#text,
+          exclude: (paths, place) => (Array.isArray(paths) ? this.#words(paths, place) : paths),
+        }),
       files: (files, at) =>
         this.#each(files, at, {
           setting: this.#text,

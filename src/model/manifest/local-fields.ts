@@ -1,12 +1,14 @@
-// `source`, `envFile` and `files[].from` refer to local files. The CLI replaces them with what they refer to before the
-// manifest is validated.
+// `source`, `envFile`, `files[].from` and `mounts[].files` refer to local files. The CLI replaces them with what they refer to
+// before the manifest is validated.
 
 import { isOrionError, type Issue } from '../../lib/errors.ts';
 import type { SourceDocument } from '../documents/document.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { dockerfileSchema } from '../services/dockerfile-schema.ts';
+import type { MountedArchive } from '../services/mounted-files-schema.ts';
 import type { Source } from '../services/source-schema.ts';
 import { normalDigest } from './files.ts';
+import { manifestMountSchema } from './mounts.ts';
 import { issueAt, programsOf } from './rules.ts';
 import { hasOwnFiles } from './workload-rules.ts';
 
@@ -14,6 +16,8 @@ import { hasOwnFiles } from './workload-rules.ts';
 export interface LocalReader {
   /** The archive of a directory or git repository. `dockerfile`: it is the context of this file. */
   readonly readSource?: ((source: string, dockerfile?: string) => Source) | undefined;
+  /** The archive of a file or directory to mount. */
+  readonly readMounted?: ((path: string, exclude: readonly string[]) => MountedArchive) | undefined;
   readonly readEnvFile?: ((path: string) => Readonly<Record<string, string>>) | undefined;
   /** The SHA-256 of a file that is to be uploaded. */
   readonly readDigest?: ((path: string) => string) | undefined;
@@ -46,6 +50,10 @@ export function resolveLocalFields(document: SourceDocument, reader: LocalReader
       const problem = isRaw(file) ? resolveFrom(file, reader) : undefined;
       if (problem !== undefined) issues.push(issueAt(document, [...path, 'files', at, 'from'], problem));
     }
+    for (const [at, mount] of (Array.isArray(service['mounts']) ? service['mounts'] : []).entries()) {
+      const problem = isRaw(mount) ? resolveMounted(mount, reader) : undefined;
+      if (problem !== undefined) issues.push(issueAt(document, [...path, 'mounts', at, 'files'], problem));
+    }
     const files = typeof envFile === 'string' ? [envFile] : envFile;
     if (readEnvFile === undefined || !isRaw(env) || !Array.isArray(files)) continue;
     if (!files.every((file) => typeof file === 'string')) continue;
@@ -74,6 +82,23 @@ function resolveFrom(file: Record<string, unknown>, { readDigest }: LocalReader)
       return `its SHA-256 is ${actual}: correct or remove sha256`;
     file['sha256'] = actual;
     delete file['from'];
+    return undefined;
+  } catch (error) {
+    if (!isOrionError(error)) throw error;
+    return error.message;
+  }
+}
+
+/** Replaces the path in `files` and `exclude` with an archive, or returns why it cannot. */
+function resolveMounted(mount: Record<string, unknown>, { readMounted }: LocalReader): string | undefined {
+  const { files } = mount;
+  if (readMounted === undefined || typeof files !== 'string') return undefined;
+  if (files === '') return 'it is empty: write the path of a local file or directory';
+  const exclude = manifestMountSchema.shape.exclude.safeParse(mount['exclude']);
+  if (!exclude.success) return 'it was not read, because exclude is invalid';
+  try {
+    mount['files'] = readMounted(files, exclude.data ?? []);
+    delete mount['exclude'];
     return undefined;
   } catch (error) {
     if (!isOrionError(error)) throw error;

@@ -342,7 +342,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
 function normalisedJob(job: z.infer<typeof manifestJobSchema>): ManifestJob {
   const { name, labels, spec } = normalised({ ...job, replicas: 1, ports: [], restart: 'never' });
   const shared = Object.entries(spec).filter(
-    ([key]) => key === 'secrets' || key === 'volumes' || Object.hasOwn(sharedWithJobs, key),
+    ([key]) => ['secrets', 'volumes', 'mountedFiles'].includes(key) || Object.hasOwn(sharedWithJobs, key),
   );
   return { name, labels, spec: { ...(Object.fromEntries(shared) as JobSpec), ...storedJobFields(job) } };
 }

@@ -1,5 +1,5 @@
-// `mounts` of a service or job. A manifest lists directories of the node and volumes together. They are stored apart, because
-// released clients expect a `source` in each of `mounts`.
+// `mounts` of a service or job. A manifest lists directories of the node, volumes and local files together. They are stored apart,
+// because released clients expect a `source` in each of `mounts`.
 
 import { z } from 'zod';
 import { present } from '../../lib/assert.ts';
@@ -8,6 +8,8 @@ import { nameSchema } from '../name-schema.ts';
 import type { ServiceSpec } from '../objects.ts';
 import { normalPath } from '../services/binding.ts';
 import { type Mount, mountSchema } from '../services/container-schema.ts';
+import { mountedArchiveSchema } from '../services/mounted-files-schema.ts';
+import { mountedFileLimits } from '../services/mounted-files.ts';
 import { type VolumeMount, volumeMountSchema } from '../services/volume-schema.ts';
 import { volumeVariableOf } from '../services/volumes.ts';
 import type { RuleIssue } from './service-rules.ts';
@@ -20,19 +22,27 @@ const mountPathSchema = textSchema.refine((path) => /^(?!.*\/\.\.(\/|$))\/[^,]*$
   message: 'an absolute path, without .. and without commas',
 });
 
+const isBelow = (path: string): boolean =>
+  !path.startsWith('/') && !path.split('/').includes('..') && normalPath(path) !== '/';
+
 const subPathSchema = textSchema
   .max(1_024)
-  .refine(
-    (path) => /^[^/,][^,]*$/.test(path) && !path.split('/').includes('..') && normalPath(path) !== '/',
-    {
-      message: 'a relative path within the volume, without .. and without commas',
-    },
-  )
+  .refine((path) => isBelow(path) && !path.includes(','), {
+    message: 'a relative path within the volume, without .. and without commas',
+  })
   .transform((path) => normalPath(path).slice(1));
 
 export const manifestMountSchema = z.strictObject({
   source: describedAs(mountSchema.shape.source, mountPathSchema.optional()),
   volume: describedAs(volumeMountSchema.shape.volume, nameSchema.optional()),
+  files: z
+    .union([z.string(), mountedArchiveSchema], { error: 'the path of a local file or directory' })
+    .optional()
+    .describe('A local file or directory of up to 16 MiB, which the cluster stores and mounts read-only.'),
+  exclude: z
+    .array(textSchema.refine(isBelow, { message: 'a relative path within files, without ..' }))
+    .optional()
+    .describe('Paths within `files` whose content is not sent.'),
   target: describedAs(
     volumeMountSchema.shape.target,
     mountPathSchema
@@ -45,15 +55,18 @@ export const manifestMountSchema = z.strictObject({
   subPath: describedAs(volumeMountSchema.shape.subPath, subPathSchema.optional()),
 });
 
-type Stored = Pick<ServiceSpec, 'mounts' | 'volumes'>;
+type Stored = Pick<ServiceSpec, 'mounts' | 'volumes' | 'mountedFiles'>;
 
 /** `written` has passed {@link mountIssues}. */
 export function storedMounts(written: readonly z.infer<typeof manifestMountSchema>[]): Stored {
   const mounts: Mount[] = [];
   const volumes: VolumeMount[] = [];
-  for (const { source, volume, target, readOnly, shared, remote, subPath } of written) {
+  const mountedFiles: Stored['mountedFiles'] = [];
+  for (const { source, volume, files, target, readOnly, shared, remote, subPath } of written) {
     const access = readOnly === true && { readOnly };
-    if (volume === undefined) {
+    if (typeof files === 'object') {
+      mountedFiles.push({ files, target: normalPath(present(target, 'a mount of files has a target')) });
+    } else if (volume === undefined) {
       mounts.push({
         source: present(source, 'a mount has a source or a volume'),
         target: present(target, 'a mount of a directory has a target'),
@@ -70,18 +83,25 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
       });
     }
   }
-  return { ...(mounts.length > 0 && { mounts }), ...(volumes.length > 0 && { volumes }) };
+  return {
+    ...(mounts.length > 0 && { mounts }),
+    ...(volumes.length > 0 && { volumes }),
+    ...(mountedFiles.length > 0 && { mountedFiles }),
+  };
 }
 
 /** The reverse: `spec` with one list. */
-export function withWrittenMounts({ volumes, ...spec }: Stored): object {
-  return volumes === undefined ? spec : { ...spec, mounts: [...volumes, ...(spec.mounts ?? [])] };
+export function withWrittenMounts({ volumes = [], mountedFiles = [], ...spec }: Stored): object {
+  const mounts = [...volumes, ...(spec.mounts ?? []), ...mountedFiles];
+  return mounts.length === 0 ? spec : { ...spec, mounts };
 }
 
 /** Whether the runtime shows mounts at a `target`. The others run on the file system of the node. */
 const hasTargets = (runtime: unknown): boolean => runtime === 'container' || runtime === 'wasm';
 
 const isVolume = (mount: Raw | undefined): boolean => mount?.['volume'] !== undefined;
+
+const hasFiles = (mount: Raw | undefined): boolean => mount?.['files'] !== undefined;
 
 export function mountIssues(service: Raw): readonly RuleIssue[] {
   const mounts = (Array.isArray(service['mounts']) ? service['mounts'] : []).map((one) =>
@@ -90,17 +110,22 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
   if (mounts.filter(isVolume).length > volumeMountsMax) {
     return [{ path: ['mounts'], message: `at most ${volumeMountsMax} mounts may be volumes` }];
   }
+  if (mounts.filter(hasFiles).length > mountedFileLimits.mountsMax)
+    return [{ path: ['mounts'], message: `at most ${mountedFileLimits.mountsMax} mounts may have files` }];
   const field = hasTargets(service['runtime']) ? 'target' : 'volume';
   const places = new Map<string, Raw>();
   return mounts.flatMap((mount, at) => {
     if (mount === undefined) return [];
-    const issues = isVolume(mount) ? volumeIssues(mount, service) : directoryIssues(mount, service);
+    const issuesOf = hasFiles(mount) ? filesIssues : isVolume(mount) ? volumeIssues : directoryIssues;
+    const issues = issuesOf(mount, service);
+    if (mount['exclude'] !== undefined && typeof mount['files'] !== 'string')
+      issues.push({ path: ['exclude'], message: 'it needs a local path in files' });
     if (mount['remote'] === true && (mount['shared'] !== true || mount['source'] === undefined))
       issues.push({ path: ['remote'], message: 'it needs a source, and shared: true' });
     const place = mount[field];
     if (typeof place === 'string') {
       const earlier = places.get(normalPath(place));
-      if (earlier !== undefined && (isVolume(mount) || isVolume(earlier)))
+      if (earlier !== undefined && [mount, earlier].some((one) => isVolume(one) || hasFiles(one)))
         issues.push({ path: [field], message: `another mount has this ${field}` });
       places.set(normalPath(place), mount);
     }
@@ -108,8 +133,24 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
   });
 }
 
+function filesIssues(mount: Raw, { runtime }: Raw): RuleIssue[] {
+  const { files, target, readOnly } = mount;
+  const issues: RuleIssue[] = Object.keys(manifestMountSchema.shape)
+    .filter((field) => !['files', 'exclude', 'target', 'readOnly'].includes(field))
+    .filter((field) => mount[field] !== undefined)
+    .map((field) => ({ path: [field], message: 'a mount with files cannot have it' }));
+  const add = (field: string, message: string): number => issues.push({ path: [field], message });
+  if (typeof runtime === 'string' && runtime !== 'container')
+    add('files', 'only containers mount files: send them with the program, as source');
+  else if (typeof files === 'string') add('files', 'only the CLI reads local files: use orion apply -f');
+  if (target === undefined) add('target', 'it is required');
+  if (readOnly === false) add('readOnly', 'files are always read-only: to write, mount a volume');
+  return issues;
+}
+
 function directoryIssues({ source, target, subPath }: Raw, { runtime }: Raw): RuleIssue[] {
-  if (source === undefined) return [{ path: [], message: 'exactly one of source and volume is needed' }];
+  if (source === undefined)
+    return [{ path: [], message: 'exactly one of source, volume and files is needed' }];
   if (typeof runtime === 'string' && !hasTargets(runtime)) {
     const message =
       'only services with runtime container or wasm mount directories of the node: use the path itself, or a volume';
@@ -127,7 +168,7 @@ function volumeIssues(
 ): RuleIssue[] {
   const issues: RuleIssue[] = [];
   const add = (field: string, message: string): number => issues.push({ path: [field], message });
-  if (source !== undefined) add('source', 'exactly one of source and volume is needed');
+  if (source !== undefined) add('source', 'exactly one of source, volume and files is needed');
   if (shared === true) add('shared', 'a volume is on one node: for shared storage, mount its path as source');
   if (everyNode === true)
     add('volume', 'a volume is on one node: with everyNode, mount a directory as source');

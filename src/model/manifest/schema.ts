@@ -152,7 +152,9 @@ export const manifestServiceSchema = z.strictObject({
   mounts: z
     .array(manifestMountSchema)
     .optional()
-    .describe('Volumes, and for containers and WebAssembly programs also directories of the node.'),
+    .describe(
+      'Volumes, and for containers and WebAssembly programs also directories of the node. Containers also mount local files.',
+    ),
   static: stored.static,
   wasm: stored.wasm,
   entry: describedAs(stored.entry, textSchema.min(1).optional()),

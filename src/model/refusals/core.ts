@@ -25,6 +25,9 @@ export const coreRefusals = {
   ),
   'not-found': (kind: string, name: string) => `There is no ${kind} "${name}".`,
   'limit-reached': (kind: string, max: number) => `A cluster has at most ${max} ${toNoun(kind)}s.`,
+  'too-many-file-keys': (max: number) =>
+    `A cluster keeps at most ${max} versions of mounted files: mount directories instead of single files, or delete services.`,
+  'file-key-missing': () => 'The manifest mounts encrypted files that this cluster cannot open.',
   'other-owner': (kind: string) =>
     `A ${toNoun(kind)} belongs to another owner: rename it, or delete that one.`,
   'in-use': reworded(
@@ -238,6 +241,8 @@ export const coreRefusals = {
     `Changing the ${toNoun(kind)} "${name}" needs the role admin.`,
   'admin-setting': (name: string) => `The setting "${name}" configures the cluster. ${needsAdmin}`,
   'admin-secret': (name: string, user: Phrase) => `The secret "${name}" belongs to ${user}. ${needsAdmin}`,
+  'admin-files': (name: string) =>
+    `"${name}" would mount the stored files of a privileged service or job. ${needsAdmin}`,
   'cluster-itself': () => 'the cluster itself',
   'controls-restic': (target: string) =>
     `The backup target "${target}" and its secrets control restic, which runs as root. ${needsAdmin}`,

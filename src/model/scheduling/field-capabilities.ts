@@ -43,6 +43,7 @@ const essentialCapabilities = {
   renamed: 'level3',
   dockerfile: 'level3',
   namedFiles: 'level3',
+  mountedFiles: 'level4',
 } as const satisfies Partial<Record<keyof Workload, Capability>>;
 
 type OuterField = keyof typeof fieldCapabilities;

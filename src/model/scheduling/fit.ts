@@ -448,9 +448,13 @@ export function freeWithout(free: FreeCapacity, assignment: Assignment): FreeCap
 /** Size of an assignment's names and numbers, in addition to its workload. */
 const aboutBytes = 512;
 
+/** Size of the sealed key of one mount with files. */
+const fileKeyBytes = 512;
+
 const toldBytesOf = (workload: ServiceSpec | Workload): number =>
   specBytesOf(workload) +
   aboutBytes +
+  fileKeyBytes * (workload.mountedFiles?.length ?? 0) +
   // Unknown before the replica is placed.
   ('usedSecrets' in workload ? (workload.usedSecrets?.bytes ?? 0) : 0);
 

@@ -21,6 +21,8 @@ export const fieldRoles: Readonly<
   dockerfile: 'developer',
   model: 'developer',
   triggers: 'developer',
+  // It can name the files of a privileged program (src/server/state/file-protection.ts).
+  mountedFiles: 'developer',
   // It preempts no privileged service.
   priority: 'developer',
   // These run in the container, or as the user of services.

@@ -1,5 +1,6 @@
 // The names of the cluster's own keys. They are sealed like secrets, but have no Secret object, and their names have a slash, which
-// no name of a user has. Only `KeptTexts` opens them; proxies get those of certificates (U3 of secret-uses.ts).
+// no name of a user has. Only `KeptTexts` opens them; proxies get those of certificates, and agents those of
+// mounted files (U3 of secret-uses.ts).
 
 import { namePattern } from '../names.ts';
 
@@ -14,6 +15,11 @@ export const linkKeySecret = 'federation/key';
 
 /** The private key of a certificate for routes. */
 export const certificateSecret = (certificate: string): string => `certificate/${certificate}`;
+
+/** The key of an archive of mounted files, by its id. */
+export const fileKeySecret = (key: string): string => `files/${key}`;
+
+export const isFileKeySecret = (name: string): boolean => name.startsWith(fileKeySecret(''));
 
 export type OwnKey = typeof accountSecret | typeof localCasSecret | typeof linkKeySecret;
 

@@ -2,12 +2,12 @@
 //
 // U1. Peers decrypt or pass on a secret only for a `SecretUse`, and only this file creates one.
 // U2. A function here that takes a stored object also belongs in the table of src/server/state/secret-users.ts.
-// U3. No purpose but `certificate` reaches a key of the cluster itself (own-secrets.ts), and its name never comes from a user.
+// U3. Only the purposes `certificate` and `files` reach keys of the cluster itself (own-secrets.ts), each those with its own prefix.
 
 import { secretsIn } from '../channels.ts';
 import type { BackupTarget, Channel, JobSpec, Route, ServiceSpec, Workload } from '../objects.ts';
 import { partsOf } from '../services/reference-parts.ts';
-import { certificateSecret } from './own-secrets.ts';
+import { certificateSecret, fileKeySecret } from './own-secrets.ts';
 
 interface PurposeFacts {
   /** The processes that get the plain text. */
@@ -22,6 +22,8 @@ export const secretPurposes = {
   model: { recipient: 'proxy', isReserving: false },
   route: { recipient: 'proxy', isReserving: false },
   certificate: { recipient: 'proxy', isReserving: false },
+  /** The key of mounted files. */
+  files: { recipient: 'agent and peer', isReserving: false },
   /** The token selects the account that receives all logs. */
   otel: { recipient: 'agent and peer', isReserving: true },
   assistant: { recipient: 'peer', isReserving: true },
@@ -77,7 +79,10 @@ export const repositoryUse = (spec: {
 }): SecretUse | undefined =>
   field(spec.role === 'admin' ? 'adminRepository' : 'repository', 'credentials')(spec.credentials);
 
-/** Only this use reaches a key of the cluster itself (U3). */
+/** U3. */
+export const fileKeyUse = (key: string): SecretUse => use('files', 'mounts', fileKeySecret(key));
+
+/** U3. */
 export const certificateUse = (certificate: string): SecretUse =>
   use('certificate', '', certificateSecret(certificate));
 

@@ -15,7 +15,10 @@ import type { Binding, ReplicaData } from './data-schema.ts';
 import { isHeld, isReady } from './replica.ts';
 import { sharesVolume } from './volumes.ts';
 
-type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'image' | 'dockerfile' | 'container'>;
+type Storage = Pick<
+  ServiceSpec,
+  'mounts' | 'volumes' | 'mountedFiles' | 'image' | 'dockerfile' | 'container'
+>;
 type Bindable = Pick<Service, 'spec' | 'status'>;
 
 /** Only the agent can see what a path is. Until it has reported, these paths count as sockets or devices. */
@@ -37,11 +40,13 @@ export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
 
 /** The image volumes in `data` that replicas of `spec` still use. */
 export function keptVolumesOf(
-  { container, image, dockerfile, mounts = [], volumes = [] }: Storage,
+  { container, image, dockerfile, mounts = [], volumes = [], mountedFiles = [] }: Storage,
   { imageVolumes }: ReplicaData,
 ): string[] {
   if ((image ?? dockerfile) === undefined) return [];
-  const targets = new Set([...mounts, ...volumes].map(({ target = '' }) => normalPath(target)));
+  const targets = new Set(
+    [...mounts, ...volumes, ...mountedFiles].map(({ target = '' }) => normalPath(target)),
+  );
   for (const path of Object.keys(tmpfsOf({ container }))) targets.add(normalPath(path));
   return imageVolumes.filter((path) => !targets.has(normalPath(path)));
 }

@@ -24,16 +24,23 @@ const ivBytes = 12;
 const tagBytes = 16;
 
 /** The data can be opened only with the same `purpose`. */
-export function seal(key: Uint8Array, data: Uint8Array, purpose: string): Sealed {
+export const seal = (key: Uint8Array, data: Uint8Array, purpose: string): Sealed =>
+  sealBytes(key, data, purpose).toString('base64url');
+
+/** As {@link seal}, without the encoding. */
+export function sealBytes(key: Uint8Array, data: Uint8Array, purpose: string): Buffer {
   const iv = randomBytes(ivBytes);
   const cipher = createCipheriv('aes-256-gcm', key, iv);
   cipher.setAAD(Buffer.from(purpose));
-  return Buffer.concat([iv, cipher.update(data), cipher.final(), cipher.getAuthTag()]).toString('base64url');
+  return Buffer.concat([iv, cipher.update(data), cipher.final(), cipher.getAuthTag()]);
 }
 
 /** Throws FORBIDDEN when it was sealed with another key, for another purpose, or was altered. */
-export function unseal(key: Uint8Array, sealed: Sealed, purpose: string): Buffer {
-  const bytes = Buffer.from(sealed, 'base64url');
+export const unseal = (key: Uint8Array, sealed: Sealed, purpose: string): Buffer =>
+  unsealBytes(key, Buffer.from(sealed, 'base64url'), purpose);
+
+/** As {@link unseal}, for the result of {@link sealBytes}. */
+export function unsealBytes(key: Uint8Array, bytes: Buffer, purpose: string): Buffer {
   try {
     const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(0, ivBytes), {
       authTagLength: tagBytes,

@@ -9,6 +9,7 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { CommandResult, Origin } from '../../model/command.ts';
 import type { OrionObject } from '../../model/objects.ts';
+import type { SecretUse } from '../../model/security/secret-uses.ts';
 import type { MachineRole, SealedSecret } from '../../model/security/security.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
 import type { TunnelTarget } from '../../protocol/agent/tunnel.ts';
@@ -103,6 +104,8 @@ export interface Registrar {
   ): Promise<RenewResponse>;
   /** Encrypts a secret for the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
+  /** Undefined if this peer cannot decrypt it. */
+  openSecret(use: SecretUse): string | undefined;
   rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
 }
 

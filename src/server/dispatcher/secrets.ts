@@ -3,8 +3,9 @@
 
 import { isOrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import { type SecretUse, workloadUses } from '../../model/security/secret-uses.ts';
+import { fileKeyUse, type SecretUse, workloadUses } from '../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
+import { fileKeysOf } from '../../model/services/mounted-files.ts';
 import { passOnKey } from '../../platform/pki/secrets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { ClusterSecurity } from '../security/cluster-security.ts';
@@ -46,8 +47,9 @@ export const secretDelivery =
   (deliver: Deliver): WithSecrets =>
   (node, assigned) => {
     const { workload } = assigned;
-    if (workload.usedSecrets === undefined || assigned.desired === 'stopped') return assigned;
-    const secrets = workloadUses(workload).flatMap((use) => {
+    const uses = [...workloadUses(workload), ...fileKeysOf(workload).map(fileKeyUse)];
+    if (uses.length === 0 || assigned.desired === 'stopped') return assigned;
+    const secrets = uses.flatMap((use) => {
       const secret = deliver(node, use);
       return secret === undefined ? [] : [[use.secret, secret] as const];
     });

@@ -13,7 +13,7 @@ export const sealedFor = (
   { security }: Pick<View, 'security'>,
   { secret, purpose }: SecretUse,
 ): SealedSecretRow | undefined =>
-  isOwnName(secret) && purpose !== 'certificate' ? undefined : security.secret(secret);
+  isOwnName(secret) && purpose !== 'certificate' && purpose !== 'files' ? undefined : security.secret(secret);
 
 /** Undefined if there is none, or this peer lacks the key. */
 export function openSealed(

@@ -19,6 +19,7 @@ import { randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
+import type { SecretUse } from '../../model/security/secret-uses.ts';
 import {
   type CredentialRow,
   type JoinedMachine,
@@ -54,6 +55,7 @@ import type {
 import type { SecretKey } from '../../protocol/api/secrets.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
+import { openSealed, sealedFor } from './own-secret.ts';
 import { plainMachines } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
 import { isGood } from './validity.ts';
@@ -110,6 +112,11 @@ export class Registrar {
     const key = this.#secretKey();
     if (key === undefined) throw new OrionError('CONFLICT', keepsNoSecrets('converting'));
     return sealSecretFor(key, name, secret);
+  }
+
+  openSecret(use: SecretUse): string | undefined {
+    const { controlPlane, security } = this.#options;
+    return openSealed(sealedFor(controlPlane.view, use), security);
   }
 
   /** The key to which service secrets are sealed. */

@@ -8,6 +8,7 @@ import { isReserving } from '../../model/security/secret-uses.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { dashboardProtection } from './dashboard-protection.ts';
+import { reasonForFiles } from './file-protection.ts';
 import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
 import type { ObjectRow } from './row.ts';
 import { same } from './same.ts';
@@ -92,7 +93,8 @@ function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges
     inheritanceOf(after.metadata)?.mounts.some((one) => covers(one, mount)),
   );
   const privilege = privileges.ofSpec(after, inherited);
-  return privilege === undefined ? reasonForApp(before, after, privileges) : needsAdmin(after, privilege);
+  if (privilege !== undefined) return needsAdmin(after, privilege);
+  return reasonForApp(before, after, privileges) ?? reasonForFiles(before, after, privileges);
 }
 
 /** The leader moves and restarts a whole app once a member does not fit its node (src/model/scheduling/app.ts, G4). */

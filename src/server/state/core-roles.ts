@@ -35,6 +35,7 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
     manifests: 'developer',
     prune: 'developer',
     candidates: 'developer',
+    fileKeys: 'developer',
     values: 'developer',
     isNew: 'developer',
     bindTo: 'developer',

@@ -105,6 +105,7 @@ export class Overlay {
   readonly #written: TableName[] = [];
   /** The resulting revisions, oldest first, of each service whose revisions this entry writes. */
   #revisions: Map<string, readonly RevisionRow[]> | undefined;
+  #deletedRevisions: RevisionRow[] | undefined;
   /** Names whose status `seal` recomputes (O4). */
   #touched: { readonly services: Set<string>; readonly nodes: Set<string> } | undefined;
   /** A copy, made on first use. */
@@ -314,6 +315,12 @@ export class Overlay {
   /** `row`: one of `revisionsOf`. */
   deleteRevision(row: RevisionRow): void {
     (this.#revisions ??= new Map()).set(row.service, this.#otherRevisions(row));
+    (this.#deletedRevisions ??= []).push(row);
+  }
+
+  /** Those that this entry has deleted. */
+  get deletedRevisions(): readonly RevisionRow[] {
+    return this.#deletedRevisions ?? [];
   }
 
   #otherRevisions({ service, revision }: RevisionRow): readonly RevisionRow[] {

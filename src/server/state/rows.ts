@@ -7,7 +7,7 @@ export interface Rows extends Pick<
   View,
   'level' | 'assignmentsOfService' | 'assignmentsOfNode' | 'revisionsOf' | 'membersOf'
 > {
-  readonly security: Pick<SecurityView, 'cluster'>;
+  readonly security: Pick<SecurityView, 'cluster' | 'secret'>;
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined;
   /** Sorted by name. */
   all<Name extends TableName>(table: Name): readonly RowOf[Name][];

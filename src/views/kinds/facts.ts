@@ -70,6 +70,10 @@ export function workloadFacts(spec: Workload): readonly Fact[] {
       title: 'Files',
       value: [
         ...(spec.files ?? []).map(({ setting, path }) => `${path} from setting/${setting}`),
+        ...(spec.mountedFiles ?? []).map(
+          ({ files, target }) =>
+            `${target} from an upload (${formatBytes(files.bytes)}${files.key === undefined ? '' : ', encrypted'})`,
+        ),
         ...(spec.namedFiles ?? []).map(
           ({ name, sha256, url = 'an upload' }) => `${name} from ${url} (${sha256.slice(0, 12)})`,
         ),

@@ -5,8 +5,11 @@ import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../../client/index.ts';
 import type { ApplyOptions } from '../../../client/options.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { programsIn } from '../../../model/jobs/jobs.ts';
 import { requestFor } from '../../../model/manifest/manifest.ts';
+import { mountedArchivesOf } from '../../../model/services/mounted-files.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
+import type { Outgoing } from '../../../project/mounted-archives.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { printable } from '../../../views/text.ts';
 import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
@@ -15,7 +18,7 @@ import { objectName } from '../../kinds.ts';
 import { renderDryRun } from '../../output/dry-run.ts';
 import { messageFor } from '../../output/hints.ts';
 import type { Views } from '../../output/output.ts';
-import { uploadFiles } from '../../project/upload.ts';
+import { uploadArchive, uploadFiles } from '../../project/upload.ts';
 import { FollowCommand } from './follow-command.ts';
 import { onceLevelRises } from './rising-level.ts';
 import { changedServices } from './trace-ids.ts';
@@ -133,14 +136,34 @@ async function send(
   { stderr, ...options }: Pick<ApplyOptions, 'dryRun' | 'prune' | 'bindTo'> & { readonly stderr: Writable },
 ): Promise<ApplyResponse> {
   try {
-    const { text, format } = requestFor(files.manifests);
-    if (options.dryRun !== true) await onceLevelRises(client, () => uploadFiles(client, files, stderr));
-    return await onceLevelRises(client, () => client.apply(text, { format, ...options }));
+    const isSecure = files.hasMountedFiles && (await client.security()).mode === 'locked';
+    const outgoing = files.outgoing({ isSecure });
+    const { text, format } = requestFor(outgoing.manifests);
+    const apply = (more?: { readonly dryRun: true }): Promise<ApplyResponse> =>
+      onceLevelRises(client, () => client.apply(text, { format, ...options, ...more }));
+    if (options.dryRun !== true) {
+      const mounted = isSecure ? changedArchives(outgoing, await apply({ dryRun: true })) : outgoing.archives;
+      await onceLevelRises(client, () => uploadFiles(client, files, stderr));
+      for (const archive of mounted) await uploadArchive(client, archive, stderr);
+    }
+    return await apply();
   } catch (error) {
     if (!isOrionError(error) || error.issues.length === 0) throw error;
     const lines = [messageFor(error), ...error.issues.map((issue) => files.describeIssue(issue))];
     throw new OrionError(error.code, lines.join('\n'), { issues: error.issues, cause: error });
   }
+}
+
+/** An encrypted archive has a new digest each time, so only a dry run shows which of them the cluster needs. */
+function changedArchives(
+  { manifests, archives }: Outgoing,
+  { changes }: ApplyResponse,
+): Outgoing['archives'] {
+  const changed = new Set(changes.flatMap(({ name, action }) => (action === 'unchanged' ? [] : name)));
+  const needed = manifests
+    .flatMap(programsIn)
+    .flatMap(({ name, spec }) => (changed.has(name) ? mountedArchivesOf(spec) : []));
+  return archives.filter(({ source }) => needed.some(({ digest }) => digest === source.digest));
 }
 
 /** As {@link send}, and releases the files. */

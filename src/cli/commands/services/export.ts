@@ -167,5 +167,11 @@ function remarksOf({ kind, metadata: { name }, spec }: Workload, index: number):
       text: `These files are in the cluster. To send others, write ${origin} here.`,
     });
   }
+  if (spec.mountedFiles !== undefined) {
+    remarks.push({
+      path: [...path, 'mounts'],
+      text: 'The mounted files are in the cluster. To send others, write their local path as files.',
+    });
+  }
   return remarks;
 }

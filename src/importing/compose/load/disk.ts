@@ -18,6 +18,8 @@ export interface Disk {
   readonly contentAt: (path: string) => 'nothing' | 'empty' | 'files';
   /** Sorted, and without git's files. Does not follow links. */
   readonly filesBelow: (directory: string) => readonly string[];
+  /** Why a mount with `files: path` would fail, such as "it is larger than 16 MiB". `exclude` is relative to `path`. The walk is bounded. */
+  readonly whyNotSent: (path: string, exclude: readonly string[]) => string | undefined;
   /** `source` and Dockerfile of a build in `directory`, or why it cannot be built. */
   readonly buildIn: (
     directory: string,

@@ -5,10 +5,12 @@ import { homedir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { projectLimits } from '../../../importing/compose/load/budget.ts';
 import type { Disk } from '../../../importing/compose/load/disk.ts';
+import { messageOf } from '../../../lib/errors.ts';
 import { decodeText } from '../../../lib/text-encoding.ts';
 import { assertInCheckout, checkoutRoot, leavesCheckout } from '../../checkout.ts';
 import { dockerfileIn } from '../../detect/dockerfile.ts';
 import { textOfFile, unreadable } from '../../input-text.ts';
+import { listMounted } from '../../mounted-entries.ts';
 import { textOf } from '../../project.ts';
 import { isTooBroad } from '../../sent-files.ts';
 import { pathFor } from '../directory-program.ts';
@@ -24,6 +26,7 @@ export const localDisk = (): Disk => ({
   smallTextAt,
   contentAt,
   filesBelow,
+  whyNotSent,
   buildIn,
 });
 
@@ -78,6 +81,15 @@ function filesBelow(directory: string): readonly string[] {
       return entry.isDirectory() ? filesBelow(path) : [path];
     })
     .toSorted();
+}
+
+function whyNotSent(path: string, exclude: readonly string[]): string | undefined {
+  try {
+    listMounted(resolve(path), exclude);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
 }
 
 function buildIn(directory: string, named: string | undefined): ReturnType<Disk['buildIn']> {

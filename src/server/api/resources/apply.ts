@@ -8,6 +8,7 @@ import type { CommandBody, CommandResult, Manifest } from '../../../model/comman
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
 import { releasedManifest } from '../../../model/manifest/released-form.ts';
+import { archivesOf } from '../../../model/services/mounted-files.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/writers.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
@@ -23,6 +24,7 @@ import { type BodyText, bodyTextOf, flag, leftMs } from '../request.ts';
 import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
+import { sealFileKeys } from './file-keys.ts';
 import { candidatesFor } from './secrets.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
@@ -57,12 +59,22 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
   const preconditions = call.readPreconditions();
   const { body, ...more } = await read();
   const parsed = await context.bodies.manifests(body);
-  const manifests = view.level < 3 ? parsed.map(releasedManifest) : parsed;
+  const { manifests, ...fileKeys } = await sealFileKeys(
+    view.level < 3 ? parsed.map(releasedManifest) : parsed,
+    {
+      view: context.unredactedView,
+      registrar: context.registrar,
+      openSecret: (use) => context.registrar.openSecret(use),
+      archives: context.ports.archives,
+      catchUp: () => context.controlPlane.readBarrier(),
+    },
+  );
   const command: ApplyCommand = {
     kind: 'manifest.apply',
     manifests,
     prune,
     ...candidatesFor(view, context.registrar, manifests),
+    ...fileKeys,
     ...preconditions,
     ...more,
   };
@@ -84,7 +96,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
 
 /** Lists each archive once. */
 export function archivesIn({ manifests }: Pick<ApplyCommand, 'manifests'>): readonly ArchiveName[] {
-  const sources = manifests.flatMap(programsIn).flatMap(({ spec }) => spec.source ?? []);
+  const sources = manifests.flatMap(programsIn).flatMap(({ spec }) => archivesOf(spec));
   return [...new Map(sources.map((source) => [source.digest, source])).values()];
 }
 

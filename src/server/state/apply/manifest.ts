@@ -18,6 +18,7 @@ import { updateSupervision } from './assignment.ts';
 import { takeLeftData } from './binding.ts';
 import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
+import { storeFileKeys } from './file-keys.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { refusedModels } from './models.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
@@ -52,7 +53,7 @@ export function applyManifests(
   const unmet = unmetForOne(overlay, command) ?? refusedAsNew(overlay, command);
   if (unmet !== undefined) return unmet;
   const changes: ObjectChange[] = [];
-  for (const applySection of [storeValues, ...sectionAppliers]) {
+  for (const applySection of [storeValues, storeFileKeys, ...sectionAppliers]) {
     const result = applySection(overlay, command);
     if (result.kind === 'refused') return result;
     changes.push(...result.changes);

@@ -8,6 +8,7 @@ import type { CommandRoles } from '../command-roles.ts';
 import type { Applier, Appliers, FeatureState, SectionApplier } from '../feature.ts';
 import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
+import { dropUnusedFileKeys } from './file-keys.ts';
 
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
@@ -31,4 +32,5 @@ export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): 
 
 export function afterCommand(overlay: Overlay): void {
   for (const state of states) state.afterCommand?.(overlay);
+  dropUnusedFileKeys(overlay);
 }

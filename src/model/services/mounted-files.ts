@@ -1,0 +1,48 @@
+// Mounted files: a local file or directory that the cluster stores as an archive, and mounts read-only into containers.
+// Loads without zod.
+//
+// M1. In a secure cluster, the client encrypts the archive with a random key. So its digest says nothing about the content.
+// M2. The request carries that key and the digest of the plain archive as `secret`. The peer seals both like a secret, and only their
+//     name, `key`, enters the spec (src/server/api/resources/file-keys.ts). So they are rotated, backed up and delivered like secrets.
+// M3. If a program already mounts the same content, the peer keeps that archive and key, and the program is unchanged.
+
+import { MiB } from '../../lib/limits.ts';
+
+export const mountedFileLimits = {
+  /** Content of the files of one mount. */
+  contentBytesMax: 16 * MiB,
+  /** Files, directories and links of one mount. */
+  entriesMax: 10_000,
+  /** The content with its headers and padding. Clients and agents hold one archive in memory. */
+  archiveBytesMax: 32 * MiB,
+  /** Such mounts of one service or job. */
+  mountsMax: 64,
+  /** Keys in the state. A rotation seals them all again in one command. */
+  keysMax: 5_000,
+} as const;
+
+/**
+ * In the mode of an entry: it belonged to the user who packed it, and others could not read it. It is the sticky bit, which has no
+ * meaning in a read-only mount.
+ */
+export const ownerMark = 0o1000;
+
+interface Archive {
+  readonly digest: string;
+  readonly bytes: number;
+}
+
+interface Mounting<Files> {
+  readonly mountedFiles?: readonly { readonly files: Files }[] | undefined;
+}
+
+export const mountedArchivesOf = <Files>({ mountedFiles = [] }: Mounting<Files>): readonly Files[] =>
+  mountedFiles.map(({ files }) => files);
+
+/** With that of its `source`. */
+export const archivesOf = (
+  spec: Mounting<Archive> & { readonly source?: Archive | undefined },
+): readonly Archive[] => [...(spec.source === undefined ? [] : [spec.source]), ...mountedArchivesOf(spec)];
+
+export const fileKeysOf = (spec: Mounting<{ readonly key?: string | undefined }>): readonly string[] =>
+  mountedArchivesOf(spec).flatMap(({ key }) => key ?? []);
