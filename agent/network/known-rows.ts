@@ -14,6 +14,7 @@ import {
   namesKey,
   type NetworkRowOf,
   type NetworkRows,
+  networksKey,
 } from '../../src/model/network/network-rows.ts';
 import { addressName } from '../../src/model/network/shared-address.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
@@ -73,6 +74,10 @@ export class KnownRows {
 
   service(name: string): NetworkRowOf['service'] | undefined {
     return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
+  }
+
+  get shared(): NetworkRowOf['networks'] | undefined {
+    return this.#rows.get(networksKey) as NetworkRowOf['networks'] | undefined;
   }
 
   get address(): NetworkRowOf['address'] | undefined {

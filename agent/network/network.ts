@@ -81,6 +81,7 @@ export class Network implements Lifecycle {
   /** The ids of replicas that are not ready, but have open requests. */
   #busy: readonly string[] = [];
   #told = '';
+  #reportedNetworks = '';
   #isSending = false;
   #isAwaitingCertificate = false;
   #idle: NodeJS.Timeout | undefined;
@@ -118,7 +119,8 @@ export class Network implements Lifecycle {
         if (this.#isAwaitingCertificate) this.#decide();
       }),
     ];
-    options.names?.update(this.#rows.named); // Before any replica starts.
+    options.runtimes.container.networks.onChange = () => this.#onEngineNetworks();
+    this.#followNames(); // Before any replica starts.
     options.on(['network', 'network.secrets'], (message) => this.#onMessage(message));
   }
 
@@ -183,8 +185,22 @@ export class Network implements Lifecycle {
     }
   }
 
+  #followNames(): void {
+    const { names, runtimes } = this.#options;
+    const { networks } = runtimes.container;
+    if (this.#rows.version !== undefined) networks.follow(this.#rows.shared);
+    names?.update(this.#rows.named, networks.bridges);
+    names?.share(this.#rows.shared);
+  }
+
+  #onEngineNetworks(): void {
+    this.#followNames();
+    if (String(this.#options.runtimes.container.networks.joinable) !== this.#reportedNetworks)
+      this.#sendReport();
+  }
+
   #onRows(): void {
-    this.#options.names?.update(this.#rows.named);
+    this.#followNames();
     const { members } = this.#rows;
     if (isDeepStrictEqual(members, this.#members)) return;
     this.#members = members;
@@ -239,6 +255,7 @@ export class Network implements Lifecycle {
   close(): void {
     clearTimeout(this.#idle);
     clearInterval(this.#logTimer);
+    this.#options.runtimes.container.networks.onChange = undefined;
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#link.close();
     this.#rows.close();
@@ -360,7 +377,9 @@ export class Network implements Lifecycle {
       .slice(0, limits.proxyProblemsMax)
       .map((one) => one.slice(0, limits.proxyProblemChars));
     const proxy = { ...this.#proxy, ...(problems.length > 0 && { problems }) };
-    send({ type: 'proxy', proxy, build: this.#build });
+    const engineNetworks = [...this.#options.runtimes.container.networks.joinable];
+    this.#reportedNetworks = String(engineNetworks);
+    send({ type: 'proxy', proxy, build: this.#build, ...(engineNetworks.length > 0 && { engineNetworks }) });
   }
 
   #boundLog(): void {

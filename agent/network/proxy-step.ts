@@ -21,11 +21,19 @@ const expectsNames = ({ workload: { level, run }, urls }: Assigned): boolean =>
 
 export const proxyStep = (
   names: Pick<ServiceNames, 'isEnabled' | 'settled' | 'isRouted'> | undefined,
+  isInRows: (service: string) => boolean = () => true,
 ): ReplicaStep => ({
   name: 'proxy',
   async run({ replica, refreshUrls, isWanted, waitFor }) {
     if (replica.assigned.urls !== undefined) {
       await waitFor('the proxy of its node', untilReached(refreshUrls, isWanted));
+    }
+    const { isShared, service } = replica.assigned;
+    if (isShared === true && !isInRows(service)) {
+      await waitFor(
+        'its shared networks',
+        untilReady(() => isInRows(service), isWanted),
+      );
     }
     if (names === undefined) return;
     if (expectsNames(replica.assigned)) {

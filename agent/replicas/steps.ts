@@ -43,7 +43,7 @@ export function replicaSteps(
     // The old replica has stopped, if it had to.
     volumes.step,
     keeper.step,
-    proxyStep(names),
+    proxyStep(names, (service) => runtimes.container.networks.has(service)),
     namespaceStep(runtimes),
     portStep(ports),
     filesStep(runtimes),

@@ -18,6 +18,7 @@ import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { sharesLoopback } from '../../src/model/network/client-source.ts';
 import { proxyProtocolPorts } from '../../src/model/network/published-ports.ts';
+import { exposedPortsOf } from '../../src/model/network/shared-networks.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import type { Replica, ReplicaRecord } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -236,13 +237,17 @@ export class Supervisor {
 
   /** Replicas with ports, for the proxy. */
   get serving(): readonly ServingReplica[] {
-    return [...this.#units.values()].flatMap(({ replica: { assigned }, status: { state, ready, ports } }) => {
+    return [...this.#units.values()].flatMap((unit) => {
+      const { assigned } = unit.replica;
+      const { state, ready } = unit.status;
       const { assignmentId: id, service, index, revision, workload } = assigned;
-      if (workload.ports.length === 0) return [];
+      const { address, exposed } = this.#runtimeOf(unit).endpointOf?.(assigned) ?? {};
+      if (workload.ports.length === 0 && address === undefined) return [];
+      const ports = { ...unit.status.ports, ...exposedPortsOf(exposed) };
       const isReady = state === 'running' && ready !== false;
       const proxyProtocol = proxyProtocolPorts(workload);
       const marksOutside = (workload.level !== undefined && sharesLoopback(workload)) || undefined;
-      return [{ id, service, index, revision, isReady, ports, proxyProtocol, marksOutside }];
+      return [{ id, service, index, revision, isReady, ports, proxyProtocol, marksOutside, address }];
     });
   }
 
@@ -754,6 +759,8 @@ export class Supervisor {
     if (unit.output !== undefined) unit.status = { ...unit.status, ...unit.output };
     const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
     if (image !== undefined) unit.status = { ...unit.status, image };
+    const { exposed = [] } = this.#runtimeOf(unit).endpointOf?.(replica.assigned) ?? {};
+    if (exposed.length > 0) unit.status = { ...unit.status, exposed: [...exposed] };
     unit.status = withWarnings(unit.status, this.#runtimeOf(unit).warningsOf?.(replica.assigned));
     this.#options.onStatus(unit.status);
   }

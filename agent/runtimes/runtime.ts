@@ -48,7 +48,7 @@ export interface RuntimeOptions {
   readonly isSecure?: () => boolean;
   /** The agent's directory. */
   readonly directory: string;
-  /** `imageOf` or `imageVolumesOf` has changed for a replica that runs. */
+  /** `imageOf`, `imageVolumesOf`, `endpointOf` or `warningsOf` has changed for a replica that runs. */
   readonly onReport: (assignmentId: string) => void;
   /** See lease.ts. */
   readonly leaseFile: string;
@@ -63,6 +63,14 @@ export interface RuntimeOptions {
   readonly archives: Pick<ArchiveClient, 'read'>;
   /** Absent: this agent provides none. */
   readonly names?: Pick<ServiceNames, 'extraHosts' | 'routedUrls'> | undefined;
+}
+
+/** How other apps reach a container on a shared network. */
+export interface Endpoint {
+  /** On the network of its app. */
+  readonly address: string;
+  /** The ports of its image, such as `5432/tcp`. */
+  readonly exposed: readonly string[];
 }
 
 /** The resource usage of all processes of a start. */
@@ -214,6 +222,8 @@ export interface Runtime {
   imageVolumesOf?(assigned: Assigned): readonly string[];
   /** The image of a replica that was started or found. */
   imageOf?(assigned: Assigned): ReplicaImage | undefined;
+  /** Undefined unless it runs on a shared network. */
+  endpointOf?(assigned: Assigned): Endpoint | undefined;
   /** What a start is missing although the service asks for it, such as a memory limit that the kernel does not support. */
   warningsOf?(assigned: Assigned): readonly string[];
   /** What a start has to wait for, such as "the container of vpn". Undefined if nothing. Polled. */

@@ -217,6 +217,8 @@ export const proxyLimits = {
   firstBytesMs: 50,
   /** Between two tries to listen on a port that is in use, in milliseconds. */
   listenRetryMs: 5_000,
+  /** How long routes leave their ports to a user's own proxy that has stopped. */
+  returnMs: 9_000,
   /** How long proxies speak both plain text and TLS after their agent got its first credentials, in milliseconds: others get theirs meanwhile. */
   conversionMs: 60_000,
   /** Between two reports of traffic, in milliseconds. */

@@ -462,8 +462,13 @@ export type CommandBody =
       readonly node: string;
       readonly reports: readonly AssignmentReport[];
     })
-  /** Where the proxy of a node listens, and what it cannot serve. */
-  | (Fenced & { readonly kind: 'node.proxy'; readonly node: string; readonly proxy: NodeProxy })
+  /** Where the proxy of a node listens, and what it cannot serve. From level 4 on, also the networks of its engine. */
+  | (Fenced & {
+      readonly kind: 'node.proxy';
+      readonly node: string;
+      readonly proxy: NodeProxy;
+      readonly engineNetworks?: readonly string[];
+    })
   /** How a run of a hook ended on `node`. Ignored if the run is not there, or not on this node. */
   | (Fenced & {
       readonly kind: 'hook.end';

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { limits } from '../lib/limits.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
+import { stackFactsOf, stackFactsSchema, type StackSource } from './network/stack-facts.ts';
 import { type Node, type Service, serviceSchema } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
@@ -27,6 +28,7 @@ export const clusterFactsSchema = z.object({
   mountSources: z.array(z.string()),
   /** The published and fixed ports of all services. */
   takenPorts: z.array(z.int()).optional(),
+  stacks: stackFactsSchema.optional(),
 });
 
 export type ClusterFacts = z.infer<typeof clusterFactsSchema>;
@@ -67,14 +69,17 @@ export function clusterFactsOf(
     readonly services: readonly Service[];
     readonly settings: readonly Named[];
     readonly volumes: readonly Named[];
+    readonly stacks?: StackSource | undefined;
   },
 ): ClusterFacts {
   const namesOf = (objects: readonly Named[]): string[] =>
     objects.map(({ metadata }) => metadata.name).filter((name) => name.startsWith(app.slice(0, prefixChars)));
   const services = cluster.services.filter(({ metadata }) => metadata.owner === app);
   const service = services.find(({ metadata }) => metadata.name === app);
+  const stacks = cluster.stacks && stackFactsOf(cluster.stacks, cluster.services, cluster.nodes ?? []);
   return {
     isSecure: cluster.isSecure,
+    ...(stacks && { stacks }),
     ...(!mayHaveEngine(cluster.nodes ?? []) && { lacksEngine: true }),
     ...(service !== undefined && { service }),
     settings: namesOf(cluster.settings),

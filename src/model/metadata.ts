@@ -48,3 +48,6 @@ export const conditionSchema = z.strictObject({
 
 export type Metadata = z.infer<typeof metadataSchema>;
 export type Condition = z.infer<typeof conditionSchema>;
+
+/** Marks what `orion start` or a commit has imported from a file (src/project/detect/origin.ts). */
+export const importLabel = 'imported-from';

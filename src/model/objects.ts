@@ -17,6 +17,12 @@ import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
 import { portSchema, publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
+import {
+  engineNetworksSchema,
+  exposedPortsSchema,
+  networkNamesSchema,
+  networksSchema,
+} from './network/shared-network-schema.ts';
 import { appNodeSchema } from './scheduling/app-schema.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
 import { nodePathsSchema } from './scheduling/path-schema.ts';
@@ -233,6 +239,7 @@ export const serviceSpecSchema = z.strictObject({
     .record(z.string(), publishedPortSchema)
     .optional()
     .describe('Ports on which every node serves it, by name. A manifest lists them in `ports`.'),
+  networks: networksSchema,
   health: healthSchema.optional().describe('How agents check its replicas.'),
   everyNode: z
     .boolean()
@@ -301,6 +308,7 @@ export const serviceSchema = z.strictObject({
         .describe('With `everyNode`: the nodes that its placement permits.'),
       bindings: bindingsSchema,
       appNode: appNodeSchema,
+      networkNames: networkNamesSchema,
       pushedImage: pushedImageSchema,
       volumes: placedVolumesSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
@@ -430,6 +438,7 @@ const nodeSchema = z.strictObject({
         .describe(
           'Services that may start despite its cordon, because a failed move or a restore stopped them.',
         ),
+      engineNetworks: engineNetworksSchema,
       proxy: nodeProxySchema
         .optional()
         .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),
@@ -476,6 +485,7 @@ export const replicaReportShape = {
     .optional()
     .describe('progressing: its download, pull or build advances; done: it is held, and ready to start.'),
   image: replicaImageSchema.optional().describe('The image of its container.'),
+  exposed: exposedPortsSchema,
   data: replicaDataSchema
     .optional()
     .describe('Data that it keeps on its node. Present once a replica with mounts or an image has started.'),

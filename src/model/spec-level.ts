@@ -43,6 +43,7 @@ const fieldLevels = {
   wasm: 3,
   mountedFiles: 4,
   imageVolumes: 4,
+  networks: 4,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */

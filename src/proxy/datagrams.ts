@@ -17,15 +17,16 @@ export interface DatagramReader {
   onClose(isFailure: boolean): void;
 }
 
-/** Connects to a local port from the address `source`. */
+/** Connects to a port of this machine, or of a container on it, from the address `source`. */
 export async function openDatagrams(
   port: number,
   source: string,
   reader: DatagramReader,
+  host = '127.0.0.1',
 ): Promise<Datagrams> {
   const socket = createSocket('udp4');
   socket.bind(0, source);
-  socket.connect(port, '127.0.0.1');
+  socket.connect(port, host);
   await once(socket, 'connect');
   let isOpen = true;
   const close = (isFailure: boolean): void => {

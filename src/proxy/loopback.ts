@@ -8,6 +8,7 @@
 
 import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { isExposedPort } from '../model/network/shared-networks.ts';
 import { proxyHeaderOf } from '../platform/net/proxy-protocol.ts';
 import type { Replica } from './backends.ts';
 import { openPlain, openPooled } from './connect.ts';
@@ -58,6 +59,7 @@ export class Loopback {
   /** The replica may listen on only IPv4 or only IPv6. */
   async open(replica: Replica, name: string, flow: Flow): Promise<Socket> {
     const port = portOf(replica, name);
+    if (isExposedPort(name)) return this.#connect(this.#addressOf(replica), port, undefined, flow);
     const isOutside = this.#isOutside(replica, flow);
     let socket: Socket;
     try {
@@ -83,8 +85,16 @@ export class Loopback {
   }
 
   openDatagrams(replica: Replica, name: string, flow: Flow, reader: DatagramReader): Promise<Datagrams> {
-    const source = this.#isOutside(replica, flow) ? outsideSource : '127.0.0.1';
-    return openDatagrams(portOf(replica, name), source, reader);
+    const port = portOf(replica, name);
+    if (isExposedPort(name)) return openDatagrams(port, '0.0.0.0', reader, this.#addressOf(replica));
+    return openDatagrams(port, this.#isOutside(replica, flow) ? outsideSource : '127.0.0.1', reader);
+  }
+
+  /** The engine does not publish a port that only the image exposes. */
+  #addressOf({ id }: Replica): string {
+    const address = this.#local.replica(id)?.address;
+    if (address === undefined) throw new Error('the address of its container is not known yet');
+    return address;
   }
 
   #isOutside({ id }: Replica, { origin }: Flow): boolean {

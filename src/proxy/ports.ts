@@ -9,11 +9,12 @@
 // P5. A proxy that replaces another one gets its listening sockets (replacement.ts), and opens none of them itself meanwhile.
 // P6. The routed address of a service serves only that same address as a source. The machine's own clients have it
 //     (agent/network/names/rules.ts), and the kernel drops it on packets from elsewhere.
+// P7. A patient claim takes a port from another program only after that has left it free for a while, and so survives its restart.
 
 import { proxyLimits } from '../lib/limits.ts';
 import { wildcardOf } from '../model/network/listening-address.ts';
 import { isRoutedAddress } from '../model/network/service-address.ts';
-import { describeHolder } from '../platform/net/port-holder.ts';
+import { describeHolder, listenersOn } from '../platform/net/port-holder.ts';
 
 export interface Place {
   /** `any`: every address of this machine; `loopback`: 127.0.0.1 and ::1; or one address, which may be `0.0.0.0` or `::`. */
@@ -25,6 +26,8 @@ export interface Claim<Take> extends Place {
   /** For messages, such as `service web`. */
   readonly owner: string;
   readonly take: Take;
+  /** P7. Only for TCP. */
+  readonly isPatient?: () => boolean;
 }
 
 interface ListeningSocket {
@@ -58,6 +61,8 @@ interface Listening<Listener> {
   /** The result of the last attempt; undefined while it is in flight. */
   result: 'open' | { readonly code: string | undefined } | undefined;
   problem: string | undefined;
+  /** P7: since when the other program has been gone. */
+  freeSinceMs?: number | undefined;
 }
 
 export class Ports<Take, Listener extends ListeningSocket> {
@@ -183,8 +188,20 @@ export class Ports<Take, Listener extends ListeningSocket> {
   openMissing(): void {
     for (const port of this.#claims.keys()) this.#adjust(port);
     for (const [key, listening] of this.#listening) {
-      if (listening.socket === undefined && !this.#expected.has(key)) this.#open(key, listening);
+      if (listening.socket !== undefined || this.#expected.has(key)) continue;
+      if (!this.#waitsForReturn(listening)) this.#open(key, listening);
     }
+  }
+
+  /** P7. */
+  #waitsForReturn(listening: Listening<Listener>): boolean {
+    const { port, result } = listening;
+    if (typeof result !== 'object' || result.code !== 'EADDRINUSE') return false;
+    const claims = [...(this.#claims.get(port)?.values() ?? [])].flat();
+    if (!claims.some(({ isPatient }) => isPatient?.())) return false;
+    const nowMs = performance.now();
+    listening.freeSinceMs = listenersOn(port).length > 0 ? undefined : (listening.freeSinceMs ?? nowMs);
+    return nowMs - (listening.freeSinceMs ?? nowMs) < proxyLimits.returnMs;
   }
 
   #open(key: string, listening: Listening<Listener>, inherited?: Listener): void {
@@ -251,7 +268,11 @@ function explainListening({ error, address, port, owner, protocol }: Refused): s
   switch (error.code) {
     case 'EADDRINUSE': {
       const holder = (protocol === 'TCP' ? describeHolder(port) : undefined) ?? 'another program';
-      return `${what}: ${holder} listens there. Stop that program, or choose another port.`;
+      const hint =
+        owner === 'routes'
+          ? 'They take over once it has stopped'
+          : 'Stop that program, or choose another port';
+      return `${what}: ${holder} listens there. ${hint}.`;
     }
     case 'EACCES':
       return `${what}: this user may not open ports below 1024. Run the agent as root, or allow it with \`sysctl net.ipv4.ip_unprivileged_port_start=${port}\`.`;

@@ -1,9 +1,9 @@
-// Images of PostgreSQL, Redis and Gitea for tests without a registry. Each has the real program, and the variables, paths and
+// Images of PostgreSQL, Redis, Gitea, Caddy and Traefik for tests without a registry. Each has the real program, and the variables, paths and
 // user that the official image documents.
 //
 //   loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
 //
-// PostgreSQL is that of this machine. `.ci/install` puts Redis and Gitea below ORION_TEST_PROGRAMS.
+// PostgreSQL is that of this machine. `.ci/install` puts the others below ORION_TEST_PROGRAMS.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -33,6 +33,8 @@ export interface TestImage {
 const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 const redisRoot = join(programs, 'redis');
 const giteaProgram = join(programs, 'gitea/bin/gitea');
+const caddyProgram = join(programs, 'caddy/usr/bin/caddy');
+const traefikProgram = join(programs, 'traefik/bin/traefik');
 const postgresRoot = '/usr/lib/postgresql';
 const postgresVersion = fs.existsSync(postgresRoot)
   ? fs.readdirSync(postgresRoot).toSorted().at(-1)
@@ -122,6 +124,19 @@ exec "$@"`,
     'CMD ["gitea","web"]',
   ],
 };
+
+/** An image with one program, which runs as root. */
+const imageOf = (name: string, program: string): TestImage => ({
+  isAvailable: fs.existsSync(program),
+  user: { name, id: 1_000, home: '/tmp' },
+  volumes: [],
+  programs: { [`/usr/local/bin/${name}`]: program },
+  entry: `case "$1" in -*) set -- ${name} "$@" ;; esac\nexec "$@"`,
+  config: ['ENV PATH=/usr/local/bin:/bin', 'EXPOSE 80'],
+});
+
+export const caddyImage = imageOf('caddy', caddyProgram);
+export const traefikImage = imageOf('traefik', traefikProgram);
 
 /** Makes `image` known to `engine` under `name`. */
 export function loadImage(engine: Pick<LabEngine, 'cli'>, image: TestImage, name: string): void {

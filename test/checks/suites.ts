@@ -133,9 +133,15 @@ export const groups: readonly Stage[] = [
   ]),
 
   group('apps', [
-    needing('gitea haproxy podman postgres redis restic', tests('apps-podman', ['test/apps/'], 2)),
+    needing(
+      'caddy compose gitea haproxy podman postgres redis restic traefik',
+      tests('apps-podman', ['test/apps/'], 2),
+    ),
     ...['docker', 'docker-containerd'].map((engine) =>
-      needing('docker gitea haproxy podman postgres redis restic', onDocker(engine, 'apps', 2)),
+      needing(
+        'caddy compose docker gitea haproxy podman postgres redis restic traefik',
+        onDocker(engine, 'apps', 2),
+      ),
     ),
     needing('podman', tests('builds-podman', ['test/builds/'])),
     ...['docker', 'docker-containerd'].map((engine) =>

@@ -7,7 +7,7 @@ import { clusterFactsOf } from '../../src/model/commit-plan.ts';
 import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import { effectOf } from '../editor/review.ts';
 import { store } from '../live/store.ts';
-import { client, state } from '../session/session.ts';
+import { client, may, state } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 import { problemsOf } from '../ui/form.tsx';
 
@@ -66,7 +66,7 @@ function send(
 }
 
 export function plan(isSecure: boolean): void {
-  const { services, settings, objects } = store.world;
+  const { services, settings, objects, cluster } = store.world;
   void run({ kind: 'planning' }, async () => {
     const proposal = await proposalOf(attempt.value.form, {
       planRepository: (app, body) => client.repository(app).plan(body),
@@ -76,6 +76,13 @@ export function plan(isSecure: boolean): void {
           services: [...services.values()].filter(({ metadata }) => metadata.owner !== app),
           settings: [...settings.values()],
           volumes: [...objects.Volume.values()],
+          nodes: [...objects.Node.values()],
+          stacks: {
+            level: cluster?.level?.active,
+            isAdmin: may('admin'),
+            routes: [...objects.Route.values()],
+            peers: cluster?.peers,
+          },
         }),
     });
     return { kind: 'planned', proposal, response: await send(proposal, { dryRun: true }) };

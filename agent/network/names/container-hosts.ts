@@ -5,18 +5,28 @@
 
 import * as fs from 'node:fs';
 import { isErrno } from '../../../src/lib/errors.ts';
+import type { SharedNetworks } from '../../../src/model/network/shared-network-schema.ts';
+import { memberOf } from '../../../src/model/network/shared-networks.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
 import { agentLimits } from '../../limits.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { listContainers } from '../../runtimes/containers/container-list.ts';
 import { type Hosts, writeHosts } from './hosts-file.ts';
 import { renamedHosts } from './renamed-hosts.ts';
+import { sharedHosts } from './shared-hosts.ts';
+
+interface Written {
+  readonly hosts: Hosts;
+  readonly shared: SharedNetworks | undefined;
+  /** Its names on shared networks. */
+  readonly seen: Hosts;
+}
 
 export class ContainerHosts {
   readonly #engine: Engine;
   readonly #agentId: string;
   /** The hosts last written to each container, by its id. */
-  #written = new Map<string, Hosts>();
+  #written = new Map<string, Written>();
 
   constructor(engine: Engine, agentId: string) {
     this.#engine = engine;
@@ -24,15 +34,26 @@ export class ContainerHosts {
   }
 
   /** Throws the first failure, after it has tried every container. */
-  async update(hosts: Hosts): Promise<void> {
-    const written = new Map<string, Hosts>();
+  async update(hosts: Hosts, shared?: SharedNetworks): Promise<void> {
+    const written = new Map<string, Written>();
     const failures: unknown[] = [];
     for (const { Id, State, Labels } of await listContainers(this.#engine, this.#agentId)) {
       if (State !== 'running') continue;
       try {
         const renamed = JSON.parse(Labels[labelNames.renamed] ?? '{}') as Record<string, string>;
-        if (this.#written.get(Id) !== hosts) await this.#write(Id, renamedHosts(hosts, renamed));
-        written.set(Id, hosts);
+        const before = this.#written.get(Id);
+        if (before?.hosts === hosts && before.shared === shared) {
+          written.set(Id, before);
+          continue;
+        }
+        // A hook keeps the names that it was created with, and a restore test has none.
+        const service = labelNames.command in Labels ? '' : (Labels[labelNames.service] ?? '');
+        const seen = sharedHosts(shared, service);
+        const member = shared && memberOf(shared, service);
+        const isShared = (name: string): boolean =>
+          before?.seen.has(name) === true || member?.ownNames.includes(name.toLowerCase()) === false;
+        await this.#write(Id, new Map([...renamedHosts(hosts, renamed), ...seen]), isShared);
+        written.set(Id, { hosts, shared, seen });
       } catch (error) {
         if (!isStatus(error, 404) && !isErrno(error, 'ENOENT')) failures.push(error); // Otherwise it is gone.
       }
@@ -41,7 +62,7 @@ export class ContainerHosts {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #write(container: string, hosts: Hosts): Promise<void> {
+  async #write(container: string, hosts: Hosts, isShared: (name: string) => boolean): Promise<void> {
     const { HostsPath: path } = await this.#engine.ask<{ readonly HostsPath?: string }>({
       path: `/containers/${container}/json`,
     });
@@ -52,7 +73,7 @@ export class ContainerHosts {
     try {
       const found = fs.fstatSync(file);
       const isOwn = found.isFile() && (uid === 0 || found.uid === uid); // C2
-      if (isOwn && found.size <= agentLimits.hostsFileBytesMax) writeHosts(file, hosts);
+      if (isOwn && found.size <= agentLimits.hostsFileBytesMax) writeHosts(file, hosts, undefined, isShared);
     } finally {
       fs.closeSync(file);
     }

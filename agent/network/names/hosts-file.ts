@@ -15,15 +15,18 @@ export type Hosts = ReadonlyMap<string, string>;
 /** Any user can lock the machine's file, so the agent writes it anyway after this long. */
 const lockSeconds = 2;
 
+const noName = (_name: string): boolean => false;
+
 /**
  * `text` with exactly `hosts` as its own lines. These end with the comment `mark`. Without a mark, every name of a service counts:
- * engines copy them without comments.
+ * engines copy them without comments. `isShared` says which other names are its own.
  */
-export function withHosts(text: string, hosts: Hosts, mark?: string): string {
+export function withHosts(text: string, hosts: Hosts, mark?: string, isShared = noName): string {
   const missing = new Map(hosts);
   const kept = text.split(/(?<=\n)/).filter((line) => {
-    const [, address = '', name = '', comment] = /^(\S+)\s+(\S+\.orion)\s*(?:# (\S+)\s*)?$/.exec(line) ?? [];
-    if (!isRoutedAddress(address) || (mark !== undefined && comment !== mark)) return true;
+    const [, address = '', name = '', comment] = /^(\S+)\s+(\S+)\s*(?:# (\S+)\s*)?$/.exec(line) ?? [];
+    const isOwn = isRoutedAddress(address) && (name.endsWith('.orion') || isShared(name));
+    if (!isOwn || (mark !== undefined && comment !== mark)) return true;
     const isCurrent = hosts.get(name) === address;
     if (isCurrent) missing.delete(name);
     return isCurrent;
@@ -34,9 +37,9 @@ export function withHosts(text: string, hosts: Hosts, mark?: string): string {
 }
 
 /** Updates a file that was just opened for reading and writing. */
-export function writeHosts(file: number, hosts: Hosts, mark?: string): void {
+export function writeHosts(file: number, hosts: Hosts, mark?: string, isShared = noName): void {
   const before = fs.readFileSync(file, 'latin1');
-  const after = withHosts(before, hosts, mark);
+  const after = withHosts(before, hosts, mark, isShared);
   if (after === before) return;
   const write = (text: string): boolean =>
     fs.writeSync(file, text.padEnd(before.length, '\n'), 0, 'latin1') >= text.length; // H2

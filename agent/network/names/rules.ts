@@ -23,7 +23,7 @@ const localInterfaces = ['lo', 'docker0', 'podman*', 'cni-podman*', 'orion*'];
 const closedPort = 1;
 
 /** The body of a table. Engines translate addresses at priority -100, and the first translation wins. */
-export function rulesOf(services: ServicePorts): string {
+export function rulesOf(services: ServicePorts, bridges: readonly string[] = []): string {
   const hooks = ['prerouting', 'output'].map(
     (hook) => `
 chain translate_${hook} { type nat hook ${hook} priority -120; jump translate; }
@@ -44,7 +44,7 @@ ${hooks.join('')}
 chain guard {
   type filter hook prerouting priority -300
   ip daddr != ${routedRange} return
-  ${localInterfaces.map((name) => `iifname "${name}" return`).join('\n  ')}
+  ${[...localInterfaces, ...bridges].map((name) => `iifname "${name}" return`).join('\n  ')}
   drop
 }
 chain source { type nat hook input priority 90; ip daddr ${routedRange} snat to ip daddr; }

@@ -17,40 +17,22 @@ import {
   routedAddressOf,
   routedUrl,
 } from '../../../src/model/network/service-address.ts';
+import type { SharedNetworks } from '../../../src/model/network/shared-network-schema.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { agentLimits } from '../../limits.ts';
+import { Updater } from '../updater.ts';
 import type { Hosts } from './hosts-file.ts';
 import type { MachineNames } from './machine-names.ts';
 import { renamedHosts } from './renamed-hosts.ts';
 import { rulesOf, type ServicePorts } from './rules.ts';
+import { sharedHosts } from './shared-hosts.ts';
 
 interface ServiceNamesOptions {
   readonly machine: Pick<MachineNames, 'route' | 'writeHosts' | 'remove'>;
-  readonly updateContainers: (hosts: Hosts) => Promise<void>;
+  readonly updateContainers: (hosts: Hosts, shared: SharedNetworks | undefined) => Promise<void>;
   /** Called when `isRouted` or `problem` has changed. */
   readonly onChange: () => void;
   readonly log: Log;
-}
-
-/** Runs `work` as in S2. It must not reject. */
-class Updater {
-  readonly #work: () => Promise<void>;
-  #isQueued = false;
-  /** Resolves when the requests so far are done. */
-  done = Promise.resolve();
-
-  constructor(work: () => Promise<void>) {
-    this.#work = work;
-  }
-
-  request(): void {
-    if (this.#isQueued) return;
-    this.#isQueued = true;
-    this.done = this.done.then(() => {
-      this.#isQueued = false;
-      return this.#work();
-    });
-  }
 }
 
 export class ServiceNames {
@@ -62,6 +44,7 @@ export class ServiceNames {
   #wanted: { readonly rules: string; readonly hosts: Hosts } | undefined;
   /** The names whose rules are loaded. */
   #hosts: Hosts = new Map();
+  #shared: SharedNetworks | undefined;
   #isEnabled = false;
   #isRouted: boolean | undefined;
   #problem: string | undefined;
@@ -93,9 +76,19 @@ export class ServiceNames {
     return this.#machine.done;
   }
 
-  /** For a container with its own network, as `HOST:IP`. With the node's network, engines copy the machine's hosts file. */
-  extraHosts(renamed?: Workload['renamed']): readonly string[] {
-    return [...renamedHosts(this.#hosts, renamed)].map(([name, address]) => `${name}:${address}`);
+  /**
+   * For a container with its own network, as `HOST:IP`. With the node's network, engines copy the machine's hosts file.
+   * With `service`, also the names on its shared networks.
+   */
+  extraHosts(renamed?: Workload['renamed'], service?: string): readonly string[] {
+    const shared = this.#isRouted === true ? sharedHosts(this.#shared, service) : [];
+    return [...renamedHosts(this.#hosts, renamed), ...shared].map(([name, address]) => `${name}:${address}`);
+  }
+
+  share(shared: SharedNetworks | undefined): void {
+    if (shared === this.#shared || this.#isClosed) return;
+    this.#shared = shared;
+    if (this.#isRouted === true) this.#containers.request();
   }
 
   /** The URLs of services for a container with its own network. Empty if it cannot reach them. */
@@ -104,12 +97,12 @@ export class ServiceNames {
     return Object.fromEntries(Object.entries(urls).map(([service, url]) => [service, routedUrl(url)]));
   }
 
-  /** `named`: undefined while the cluster does not use names. */
-  update(named: ServicePorts | undefined): void {
+  /** `named`: undefined while the cluster does not use names. `bridges`: further interfaces with containers. */
+  update(named: ServicePorts | undefined, bridges: readonly string[] = []): void {
     if (this.#isClosed) return;
     this.#isEnabled = named !== undefined;
     const services: ServicePorts = named ?? new Map();
-    const rules = services.size === 0 ? undefined : rulesOf(services);
+    const rules = services.size === 0 ? undefined : rulesOf(services, bridges);
     if (rules === this.#wanted?.rules && this.#isRouted !== undefined) return;
     const hosts = new Map([...services.keys()].map((name) => [hostOfService(name), routedAddressOf(name)]));
     this.#wanted = rules === undefined ? undefined : { rules, hosts };
@@ -166,7 +159,7 @@ export class ServiceNames {
   async #updateContainers(): Promise<void> {
     const { updateContainers, log } = this.#options;
     try {
-      await updateContainers(this.#hosts);
+      await updateContainers(this.#hosts, this.#isRouted === true ? this.#shared : undefined);
       this.#areContainersBehind = false;
     } catch (error) {
       if (!this.#areContainersBehind)

@@ -39,8 +39,8 @@ export function createNames(options: NamesOptions): ServiceNames | undefined {
   const containers = new ContainerHosts(new Engine(() => recordedEngine(directory)), agentId);
   return new ServiceNames({
     machine,
-    updateContainers: async (hosts) => {
-      if (hasContainers() && recordedEngine(directory) !== undefined) await containers.update(hosts);
+    updateContainers: async (hosts, shared) => {
+      if (hasContainers() && recordedEngine(directory) !== undefined) await containers.update(hosts, shared);
     },
     onChange,
     log,

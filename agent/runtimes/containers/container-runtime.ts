@@ -32,6 +32,7 @@ import {
   type AttachOptions,
   type BesideEnd,
   type BesideOptions,
+  type Endpoint,
   type Found,
   type Handle,
   type HookCommand,
@@ -52,6 +53,7 @@ import { hasTerminal } from './container-body.ts';
 import { type ContainerRun, type NamespaceOwner, readRun, writeRun } from './container-run.ts';
 import { Containers } from './containers.ts';
 import { EngineChoice } from './engine-choice.ts';
+import { EngineNetworks } from './engine-networks.ts';
 import { attachInContainer, outputOf, runInContainer } from './exec.ts';
 import { imageCheckOf } from './image-defaults.ts';
 import type { ImageCopy } from './image-files.ts';
@@ -66,6 +68,7 @@ export class ContainerRuntime implements Runtime {
   readonly engine: Engine;
   readonly pulledImages: PulledImages;
   readonly imageVolumes: ImageVolumes;
+  readonly networks: EngineNetworks;
   readonly #options: RuntimeOptions;
   readonly #choice: EngineChoice;
   readonly #images: Images;
@@ -86,11 +89,13 @@ export class ContainerRuntime implements Runtime {
     this.engine = engine;
     this.imageVolumes = volumes;
     this.#images = images;
+    this.networks = new EngineNetworks(engine, options);
     this.#containers = new Containers(
       {
         engine,
         images,
         volumes,
+        beforeStart: ({ service, assignmentId }) => this.networks.prepare(service, assignmentId),
         ownersOf: (assigned) => this.#ownersOf(assigned),
         endOf: (container) => [...this.#live.values()].find((one) => one.container === container)?.over,
       },
@@ -108,8 +113,10 @@ export class ContainerRuntime implements Runtime {
     try {
       const state = await this.#choice.probe();
       this.#problem = state.kind === 'unusable' ? state.problem : undefined;
-      if (state.kind === 'usable') await this.#containers.takeOver();
-      return state.kind === 'usable';
+      if (state.kind !== 'usable') return false;
+      await this.#containers.takeOver();
+      void this.networks.scan();
+      return true;
     } catch (error) {
       this.#problem = messageOf(error);
       return false;
@@ -146,6 +153,7 @@ export class ContainerRuntime implements Runtime {
       this.#choice.keep(this.engine.socket);
       const begin = (run: ContainerRun): void => writeRun(this.#options.runFileOf(assignmentId), run);
       const run = await this.#containers.run(assigned, ports, begin);
+      if (this.networks.has(assigned.service)) void this.networks.scan();
       const live = this.#watch(assigned, run);
       // In a later turn: the caller learns of the start before it learns of the end.
       void live.over.then(() => setImmediate(() => onExit(live.handle)));
@@ -183,7 +191,11 @@ export class ContainerRuntime implements Runtime {
   }
 
   warningsOf({ assignmentId }: Assigned): readonly string[] {
-    return this.#live.get(assignmentId)?.run.warnings ?? [];
+    return [...(this.#live.get(assignmentId)?.run.warnings ?? []), ...this.networks.warningsOf(assignmentId)];
+  }
+
+  endpointOf({ assignmentId }: Assigned): Endpoint | undefined {
+    return this.networks.endpointOf(assignmentId);
   }
 
   /** A container waits for those whose namespaces it joins (C6). */
@@ -397,6 +409,7 @@ export class ContainerRuntime implements Runtime {
   remove(assigned: Assigned): void {
     const { assignmentId } = assigned;
     this.release(assigned);
+    this.networks.forget(assignmentId);
     this.#live.get(assignmentId)?.drop();
     this.#live.delete(assignmentId);
     this.#options.secrets.remove(assigned);

@@ -65,6 +65,8 @@ interface Parts {
   readonly engine: Engine;
   readonly images: Images;
   readonly volumes: ImageVolumes;
+  /** Called for a replica whose container was created. */
+  readonly beforeStart: (assigned: Assigned) => Promise<void>;
   /** C6 of container-runtime.ts. Throws if one does not run. */
   readonly ownersOf: (assigned: Assigned) => readonly NamespaceOwner[];
   /** Resolves when a replica's container has ended and its log is complete. Undefined for any other. */
@@ -82,6 +84,7 @@ export class Containers {
   readonly #images: Images;
   readonly #volumes: ImageVolumes;
   readonly #networks: AppNetworks;
+  readonly #beforeStart: Parts['beforeStart'];
   readonly #ownersOf: Parts['ownersOf'];
   readonly #endOf: Parts['endOf'];
   /** By id. Docker refuses a second removal while one is in flight. */
@@ -93,11 +96,12 @@ export class Containers {
   #adoption: Promise<void> | undefined;
   #isPruned = false;
 
-  constructor({ engine, images, volumes, ownersOf, endOf }: Parts, options: RuntimeOptions) {
+  constructor({ engine, images, volumes, beforeStart, ownersOf, endOf }: Parts, options: RuntimeOptions) {
     this.#engine = engine;
     this.#images = images;
     this.#volumes = volumes;
     this.#networks = new AppNetworks(engine, options.agentId);
+    this.#beforeStart = beforeStart;
     this.#ownersOf = ownersOf;
     this.#endOf = endOf;
     this.#options = options;
@@ -138,6 +142,7 @@ export class Containers {
     new LogPositionFile(this.positionFileOf(assignmentId)).begin();
     fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
     try {
+      await this.#beforeStart(assigned);
       await this.#start(container, inputOf(workload));
       const logPath = await this.#logPathOf(container);
       const process = await this.#identify(assigned, container);
@@ -340,7 +345,7 @@ export class Containers {
       {},
     );
     if (hasOutput(workload)) variables['ORION_OUTPUT'] = outputInContainer;
-    return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId });
+    return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId, isLive: true });
   }
 
   /** Loopback addresses are unreachable from a separate network. */
@@ -378,6 +383,7 @@ export class Containers {
           ports: {},
           base,
           variables: { ...variables, ...extra },
+          isLive: true,
           place,
           command: this.#id,
         }),
@@ -440,6 +446,8 @@ export class Containers {
     readonly place: string;
     /** See `labelNames`. */
     readonly command?: string;
+    /** It may reach the apps on the shared networks of its service, unlike a test. */
+    readonly isLive?: true;
   }): Promise<Created> {
     const { assigned, ports, base, variables, place, command } = options;
     const { facts, volumes } = base;
@@ -475,7 +483,8 @@ export class Containers {
       variables,
       isSecure: this.#options.isSecure?.() === true,
       agentId,
-      serviceHosts: this.#options.names?.extraHosts(workload.renamed) ?? [],
+      serviceHosts:
+        this.#options.names?.extraHosts(workload.renamed, options.isLive && assigned.service) ?? [],
       ulimits,
       mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
       files: mounted,

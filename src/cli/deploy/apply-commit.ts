@@ -13,6 +13,7 @@ import { applyFiles } from '../commands/services/apply.ts';
 import { ownerOf, programsIn } from '../commands/services/start-owner.ts';
 import { type Reporting, storeValues } from '../commands/services/stored-values.ts';
 import { listIfKnown } from '../connection/endpoints.ts';
+import { readStackSource } from '../connection/stack-source.ts';
 import { objectName } from '../kinds.ts';
 
 export async function readClusterFacts(client: OrionClient, app: string): Promise<ClusterFacts> {
@@ -23,7 +24,9 @@ export async function readClusterFacts(client: OrionClient, app: string): Promis
     listIfKnown(client, 'volumes'),
     listIfKnown(client, 'nodes'),
   ]);
-  return clusterFactsOf(app, { isSecure: mode === 'locked', services, settings, volumes, nodes });
+  const isSecure = mode === 'locked';
+  const stacks = await readStackSource(client, isSecure);
+  return clusterFactsOf(app, { isSecure, services, settings, volumes, nodes, stacks });
 }
 
 /** Throws `CONFLICT` if the next commit of a followed repository would undo a push to `app`. */

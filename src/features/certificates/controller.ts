@@ -19,6 +19,7 @@ import type { RowChange, View } from '../../server/state/view.ts';
 import { factsOfChain } from './certificate-files.ts';
 import { explained, retryInMs } from './failures.ts';
 import { certificateLimits } from './limits.ts';
+import { isBehindOwnProxy } from './own-proxy.ts';
 import { type Step, stepsFor } from './plan.ts';
 import { RenewalChecks, type RenewalChecksOptions } from './renewal-checks.ts';
 import { Signer, type SignerOptions } from './signer.ts';
@@ -110,7 +111,8 @@ export class CertificateController implements Controller {
     if (certificates.length + routes.length === 0 || !texts.isReady) return;
     const asked = certificates.map((one) => (run.eager.has(one.metadata.name) ? withoutWait(one) : one));
     const isCheckDue = (one: Certificate): boolean => run.checks.isDue(one);
-    for (const step of stepsFor({ certificates: asked, routes, isCheckDue, nowMs })) this.#begin(run, step);
+    for (const step of stepsFor({ certificates: asked, routes, isCheckDue, nowMs }))
+      if (step.kind !== 'order' || !isBehindOwnProxy(step.certificate, view)) this.#begin(run, step);
   }
 
   #begin(run: Run, step: Step): void {

@@ -11,13 +11,15 @@ import {
   type StoredValue,
 } from '../../model/commit-plan.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
+import type { StackSource } from '../../model/network/stack-facts.ts';
 import { commitUse } from '../../model/security/secret-uses.ts';
 import { archivesIn } from '../../server/api/resources/apply.ts';
 import { sealFileKeys } from '../../server/api/resources/file-keys.ts';
 import { candidatesFor } from '../../server/api/resources/secrets.ts';
+import type { View } from '../../server/state/view.ts';
 import { gitLimits } from './limits.ts';
 import { previewOf } from './preview-plan.ts';
-import type { Target } from './schema.ts';
+import type { Repository, Target } from './schema.ts';
 import type { GitHost, Scope } from './scope.ts';
 import { boundedMessage } from './state/deployments.ts';
 
@@ -31,8 +33,18 @@ export function factsFor({ host, planned }: Scope, { preview }: Pick<Target, 'pr
     services: shown(view.services.values()),
     settings: shown(view.settings.values()),
     volumes: shown(view.table('volume').values()),
+    stacks:
+      preview === true
+        ? undefined
+        : stackSourceIn(view, view.table('repository').get(planned.name)?.spec.role),
   });
 }
+
+export const stackSourceIn = (view: View, role?: Repository['spec']['role']): StackSource => ({
+  level: view.level,
+  isAdmin: role === 'admin' || view.security.cluster?.mode !== 'locked',
+  routes: [...view.table('route').values()],
+});
 
 /** Resolves once a majority has the archives. Throws as `POST /api/apply` does. */
 export async function contentOf(

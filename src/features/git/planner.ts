@@ -3,6 +3,7 @@
 import { OrionError } from '../../lib/errors.ts';
 import { clusterFactsOf } from '../../model/commit-plan.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
+import { stackSourceIn } from './content.ts';
 import { gitLimits } from './limits.ts';
 import { mainHead } from './poll.ts';
 import type { PlanBody } from './schema.ts';
@@ -64,6 +65,7 @@ export class RepositoryPlanner {
       services: [...view.services.values()].filter(({ metadata }) => metadata.owner !== app),
       settings: [...view.settings.values()],
       volumes: [...view.table('volume').values()],
+      stacks: stackSourceIn(view),
     });
     const trusted = { ...remote, knownHosts: remote.knownHosts ?? listed.knownHosts };
     const prepared = await git.prepare(node, trusted, { commit, path, app, cluster, variables }, signal);

@@ -56,6 +56,7 @@ export function previewService(
         }),
       // Under its own name, so that it gets no requests of production.
       model: spec.model && { names: [scope.name(name)], slots: spec.model.slots },
+      networks: scope.omit('shared networks', spec.networks),
       metrics: undefined, // Unreviewed code must not write to Prometheus.
       everyNode: undefined,
       stopped: undefined,

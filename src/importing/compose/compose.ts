@@ -14,8 +14,10 @@ import type { Disk } from './load/disk.ts';
 import { overrideFileIn } from './load/file-names.ts';
 import { type LoadOptions, loadProject, type Project } from './load/project.ts';
 import { type App, type Cluster, type Member, withoutAbsent } from './translate/app.ts';
+import { checkClientAddresses } from './translate/client-addresses.ts';
 import { UnsetVariables } from './translate/coolify.ts';
 import { labelsOf, readEnvironment } from './translate/environment.ts';
+import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
@@ -25,8 +27,10 @@ import { Names, validName } from './translate/names.ts';
 import { checkNetworks, setNames } from './translate/network.ts';
 import { setOptions } from './translate/options.ts';
 import { setEnvironment } from './translate/passwords.ts';
+import { checkPortConflicts } from './translate/port-conflicts.ts';
 import { setPorts } from './translate/ports.ts';
 import { setProgram } from './translate/program.ts';
+import { setNetworks } from './translate/shared-networks.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
 import { listedVolumesOf } from './translate/volume-options.ts';
 
@@ -92,13 +96,17 @@ function translate(app: App, unset: UnsetVariables): readonly object[] {
     setProgram(member, app);
     setOptions(member, app);
     setNames(member, app);
+    setNetworks(member, app);
     setPorts(member, app);
+    checkClientAddresses(member);
     setLifecycle(member, app, steps);
     setHealth(member, app);
     setMounts(member, app);
     readEnvironment(member, app);
     unset.checkCommands(member);
   }
+  checkPortConflicts(app);
+  checkFixedAddresses(app);
   // Routes depend on the ports of all members, and add to them.
   const labels = new Map(members.map((member) => [member, labelsOf(member.service, app)]));
   for (const [member, own] of labels) unset.addRoutes(member, own, app);

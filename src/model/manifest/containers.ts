@@ -1,4 +1,4 @@
-// `container` and `devices` in a manifest: their short forms, rules and defaults.
+// `container`, `devices` and `networks` in a manifest: their short forms, rules and defaults.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { joinedServiceOf, namespaceOptions } from '../services/container-options.ts';
@@ -8,7 +8,9 @@ import type { RuleIssue } from './service-rules.ts';
 
 type Form = FormTools['text'];
 
-export function containerForms(tools: FormTools): Readonly<Record<'container' | 'devices', Form>> {
+export function containerForms(
+  tools: FormTools,
+): Readonly<Record<'container' | 'devices' | 'networks', Form>> {
   const { text, pairs, object, refuse } = tools;
   const listOf =
     (form: Form): Form =>
@@ -39,7 +41,13 @@ export function containerForms(tools: FormTools): Readonly<Record<'container' | 
     dnsSearch: list,
     labels: pairs,
   };
-  return { container: (container, path) => object(container, path, options), devices: listOf(device) };
+  const network: Form = (value, path) =>
+    isRaw(value) ? object(value, path, { name: text, aliases: list }) : { name: text(value, path) };
+  return {
+    container: (container, path) => object(container, path, options),
+    devices: listOf(device),
+    networks: listOf(network),
+  };
 }
 
 /** The manifest around a service or job. */
@@ -84,6 +92,17 @@ function networkIssues(service: Raw, { isTogether }: Surroundings): readonly Rul
     const hint = isTogether ? 'remove `network`' : 'set `spec.together: true`';
     add(['container', 'aliases'], `aliases exist only on the network of an app: ${hint}`);
   }
+  if (
+    isSet(service['networks']) &&
+    (!isTogether || network !== undefined || service['runtime'] !== 'container')
+  )
+    add(
+      ['networks'],
+      'only a container on the network of an app joins others: it needs `spec.together: true`, and no `container.network`',
+    );
+  const names = itemsOf(service['networks']).map((one) => isRaw(one) && one['name']);
+  for (const [at, name] of names.entries())
+    if (names.indexOf(name) < at) add(['networks', at], 'this network is listed twice');
   if (network === 'none' && ports.length > 0) add(['ports'], 'a container without a network has no ports');
   for (const [at, port] of (network === 'host' ? ports : []).entries()) {
     if (!isRaw(port) || port['target'] === undefined) continue;

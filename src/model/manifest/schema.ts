@@ -252,6 +252,7 @@ export const manifestServiceSchema = z.strictObject({
       })
       .optional(),
   ),
+  networks: stored.networks,
   priority: stored.priority,
   dependsOn: describedAs(stored.dependsOn, z.array(nameSchema).max(32).optional()),
   onIsolation: describedAs(stored.onIsolation, z.enum(['keep', 'stop']).optional()),

@@ -12,12 +12,13 @@ import { modelSchema } from '../services/model-schema.ts';
 import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
 import { portSchema } from './published-port-schema.ts';
 import { routeSpecSchema } from './route-schema.ts';
+import { sharedNetworksRowSchema } from './shared-network-schema.ts';
 
 /** UDP only for ports that specify it in `publish`. */
 const protocolSchema = z.enum(['tcp', 'udp']);
 
 export const networkRowSchemas = {
-  /** A service with ports. */
+  /** A service with ports, or one that another app sees on a shared network. */
   service: z.strictObject({
     ports: z.array(
       z.strictObject({
@@ -59,6 +60,8 @@ export const networkRowSchemas = {
       }),
     ),
   }),
+  /** {@link networksKey}: the networks that apps share (shared-networks.ts). */
+  networks: sharedNetworksRowSchema,
   /** The `model` of a service. `created` is in seconds since 1970. */
   model: modelSchema.extend({ wakeSeconds: z.number(), created: z.int() }),
   /** `level3` replaces the other fields, which are for older proxies. */
@@ -167,6 +170,8 @@ export type NetworkKey = `${NetworkKind}/${string}`;
 
 /** The cluster uses `NAME.orion` (service-address.ts). */
 export const namesKey = 'feature/names' satisfies NetworkKey;
+
+export const networksKey = 'networks/all' satisfies NetworkKey;
 
 /** The `member` rows are complete, and nodes refuse every other key. */
 export const membersKey = 'members/all' satisfies NetworkKey;

@@ -55,6 +55,7 @@ type Field =
   | 'placement.gpus'
   | 'resources.gpuMemory'
   | 'model'
+  | 'networks'
   | 'runtime'
   | 'wasi:http'
   | 'ports.proxyProtocol'
@@ -72,6 +73,7 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   'placement.gpus': 'level2',
   'resources.gpuMemory': 'level3',
   model: 'level3',
+  networks: 'level4',
   runtime: 'level2',
   'wasi:http': 'level3',
   'ports.proxyProtocol': 'level3',
@@ -101,6 +103,7 @@ export function demandingFields(spec: ServiceSpec): readonly Field[] {
     ...outerFields.filter((field) => Object.hasOwn(spec, field)),
     ...essentialIn(spec),
     ...(spec.resources.limits === undefined ? [] : (['resources.limits'] as const)),
+    ...(spec.networks === undefined ? [] : (['networks'] as const)),
     ...(spec.placement.gpus === undefined ? [] : (['placement.gpus'] as const)),
   ];
   demanding.set(spec, fields);

@@ -7,11 +7,12 @@ import type { ContainerOptions } from '../services/container-schema.ts';
 
 /** A word names the check in privileges.ts that decides by the value. */
 export const fieldRoles: Readonly<
-  Record<keyof ServiceSpec | keyof JobSpec, 'developer' | 'devices' | 'options' | 'mounts'>
+  Record<keyof ServiceSpec | keyof JobSpec, 'developer' | 'devices' | 'options' | 'mounts' | 'networks'>
 > = {
   devices: 'devices',
   container: 'options',
   mounts: 'mounts',
+  networks: 'networks',
   // These can connect it to a privileged program, or give it a reserved secret (src/server/state/privileged.ts).
   volumes: 'developer',
   imageVolumes: 'developer',

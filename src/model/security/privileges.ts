@@ -9,7 +9,7 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
 import { dnsSetting } from '../network/dns-zones.ts';
-import type { Job, Service, Setting, Workload } from '../objects.ts';
+import type { Job, Service, ServiceSpec, Setting, Workload } from '../objects.ts';
 import type { Reason } from '../refusals/reason.ts';
 import type { ContainerOptions, Mount, MountRules } from '../services/container-schema.ts';
 import { developerUlimits, fieldRoles, optionRoles } from './field-roles.ts';
@@ -20,7 +20,8 @@ export const proxySetting = 'orion-proxy';
 const defaultDirectories = ['/srv', '/mnt', '/media'];
 
 /** The part of a service, job or workload that these rules are about. */
-export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'>;
+export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'> &
+  Pick<ServiceSpec, 'networks'>;
 
 export interface Permitted {
   /** See {@link permittedDirectories}. */
@@ -60,6 +61,11 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
       (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
     );
     return outside && ['mounts', outside.source];
+  },
+  // It reaches every port of containers that orion does not run, and can answer under their names.
+  networks: ({ networks = [] }, { level }) => {
+    const joined = level >= 4 ? networks.find(({ engine }) => engine !== undefined) : undefined;
+    return joined && ['joins-engine-network', joined.name];
   },
 };
 

@@ -37,7 +37,7 @@ const mapOf = <T extends z.ZodType>(key: z.ZodString, value: T): z.ZodOptional<z
     .refine((map) => Object.keys(map).length <= entriesMax, `at most ${entriesMax} entries`)
     .optional();
 
-const hostSchema = matching(/^\w[\w.-]{0,252}$/, 'a host name has letters, digits, and . _ -');
+export const hostSchema = matching(/^\w[\w.-]{0,252}$/, 'a host name has letters, digits, and . _ -');
 const addressSchema = z.union([z.ipv4(), z.ipv6()], { error: 'must be an IP address' });
 const capabilitySchema = matching(/^[A-Za-z][A-Za-z_]*$/, 'a Linux capability, such as NET_ADMIN, or ALL');
 const lineSchema = z

@@ -105,6 +105,7 @@ export function workloadOf(
     priority: _priority,
     hooks: _hooks,
     publish: _publish,
+    networks: _networks,
     scale: _scale,
     metrics: _metrics,
     stopped: _stopped,
@@ -126,6 +127,7 @@ type AroundWorkload =
   | 'priority'
   | 'hooks'
   | 'publish'
+  | 'networks'
   | 'scale'
   | 'metrics'
   | 'model'

@@ -3,15 +3,13 @@
 
 import { realpathSync } from 'node:fs';
 import { hash128 } from '../../lib/hash.ts';
+import { importLabel } from '../../model/metadata.ts';
 import type { Job, Service } from '../../model/objects.ts';
 import { checkoutRoot } from '../checkout.ts';
 import type { Program } from './program.ts';
 
 /** Its value is a digest of the directory's path, because a path is not a valid label value. */
 const originLabel = 'started-from';
-
-/** The same for what a file in that directory lists. Unlike a single program, it keeps no changes when it is started again. */
-const importLabel = 'imported-from';
 
 /** Each commit has another temporary directory, so commits share one value. */
 const digestOf = (directory: string): string =>
@@ -21,6 +19,7 @@ function originOf({ fields: { source } }: Program): string | undefined {
   return typeof source === 'string' ? digestOf(source) : undefined;
 }
 
+/** The same for what a file in that directory lists. Unlike a single program, it keeps no changes when it is started again. */
 export const importLabels = (directory: string): Service['metadata']['labels'] => ({
   [importLabel]: digestOf(directory),
 });

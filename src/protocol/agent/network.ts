@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { usageReportSchema } from '../../features/llm/schema.ts';
 import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
+import { engineNetworksSchema } from '../../model/network/shared-network-schema.ts';
 import { deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { agentMessage } from './declare.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
@@ -16,6 +17,7 @@ export const networkReports = [
       proxy: nodeProxySchema,
       /** The build of the running proxy, for display. Null: it reports none. */
       build: z.string().max(64).nullish(),
+      engineNetworks: engineNetworksSchema,
     },
   }),
   /** Of several agents that share a proxy, only one reports its traffic. */

@@ -83,6 +83,8 @@ export const toProxySchema = z.discriminatedUnion('type', [
         proxyProtocol: z.array(z.string()).optional(),
         /** Clients of other machines must not come from 127.0.0.1 (K1 of proxy/loopback.ts). */
         marksOutside: z.literal(true).optional(),
+        /** Of its container, for the ports that only its image exposes. */
+        address: z.string().optional(),
       }),
     ),
   }),

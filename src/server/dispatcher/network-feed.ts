@@ -10,7 +10,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import type { NetworkKey } from '../../model/network/network-rows.ts';
+import { type NetworkKey, networksKey } from '../../model/network/network-rows.ts';
 import { proxySetting } from '../../model/security/privileges.ts';
 import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
@@ -97,7 +97,7 @@ export class NetworkFeed {
     if (this.#members?.security === security && this.#members.level === level) return;
     this.#members = { security, level };
     const sent = [...(this.#rows?.keys() ?? [])].filter((key) => key.startsWith('member/')) as NetworkKey[];
-    for (const key of [...sent, ...memberKeys(view)]) this.#touched.add(key);
+    for (const key of [...sent, ...memberKeys(view), networksKey] as const) this.#touched.add(key);
   }
 
   /** The control term has changed. */
@@ -149,7 +149,7 @@ export class NetworkFeed {
   #takeChanges(): ReadonlyMap<string, string> {
     const { view } = this.#options.controlPlane;
     const peerApis = this.#options.controlPlane.peerApis();
-    const keys = this.#rows === undefined ? networkKeys(view) : [...this.#touched];
+    const keys = new Set(this.#rows === undefined ? networkKeys(view) : this.#touched);
     const rows = (this.#rows ??= new Map());
     const changed = new Map<string, string>();
     for (const key of keys) {
@@ -159,6 +159,9 @@ export class NetworkFeed {
       if (text === undefined) rows.delete(key);
       else rows.set(key, text);
       changed.set(key, text ?? 'null');
+      // It decides which services open the ports of their images.
+      if (key === networksKey)
+        for (const { metadata } of view.services.values()) keys.add(`service/${metadata.name}`);
     }
     this.#touched.clear();
     return changed;

@@ -4,33 +4,31 @@ import { isOrionError } from '../../lib/errors.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
-import { membersKey, namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
+import { membersKey, namesKey, networksKey, parseNetworkKey } from '../../model/network/network-rows.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { routeLevel } from '../../model/network/route-schema.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
+import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
-import { proxySetting } from '../../model/security/privileges.ts';
+import { mountsSetting, proxySetting } from '../../model/security/privileges.ts';
 import { wakeSecondsOf } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
 import { isReady } from '../../model/services/replica.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
+import { sharingIn } from '../state/shared-networks.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 type Row = NetworkRowOf[NetworkKind];
-type NetworkView = Pick<
-  View,
-  'level' | 'security' | 'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
->;
 
 /** Builds a row with which the model gateways of proxies verify and limit their clients. */
 export type GatewayRow = (kind: 'keys' | 'usage') => Row | undefined;
 
 /** The keys of everything that may have a row. */
-export function networkKeys(view: NetworkView): readonly NetworkKey[] {
+export function networkKeys(view: View): readonly NetworkKey[] {
   return [
     ...keysIn('service', view.services.values()),
     ...[...view.services.values()].flatMap(modelKeys),
@@ -41,6 +39,7 @@ export function networkKeys(view: NetworkView): readonly NetworkKey[] {
     ...zoneKeys(view.settings.get(dnsSetting)),
     ...memberKeys(view),
     namesKey,
+    networksKey,
     'trust/proxies',
     'api/peers',
     'keys/all',
@@ -71,8 +70,15 @@ function namesKeys({ before, after }: RowChange): readonly NetworkKey[] {
   return isSame && before.metadata.uid === after.metadata.uid ? [] : [namesKey];
 }
 
+/** The status of a service changes far more often than what the row of shared networks has of it. */
+function networksKeys({ before, after }: RowChange): readonly NetworkKey[] {
+  if (before?.kind !== 'Service' || after?.kind !== 'Service') return [networksKey];
+  const isSame = before.spec === after.spec && before.status.networkNames === after.status.networkNames;
+  return isSame ? [] : [networksKey];
+}
+
 /** Names change the machines, so an upgrade alone must not turn them on. A service or job of level 3 does. */
-function usesNames(view: NetworkView): boolean {
+function usesNames(view: View): boolean {
   for (const { metadata } of view.services.values()) {
     if (view.revisionsOf(metadata.name).some(({ level }) => level !== undefined)) return true;
   }
@@ -88,6 +94,7 @@ export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[
         `service/${object.metadata.name}`,
         ...[before, after].flatMap(modelKeys),
         ...namesKeys({ before, after }),
+        ...networksKeys({ before, after }),
       ];
     case 'Job':
       return namesKeys({ before, after });
@@ -109,6 +116,7 @@ export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[
       return [`node/${object.metadata.name}`];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
+      if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:
       return [];
@@ -118,7 +126,7 @@ export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[
 /** Undefined: there is none. */
 export function networkRow(
   key: NetworkKey,
-  view: NetworkView,
+  view: View,
   peerApis: readonly string[] = [],
   gatewayRow?: GatewayRow,
 ): Row | undefined {
@@ -126,6 +134,8 @@ export function networkRow(
   switch (kind) {
     case 'service':
       return serviceRow(name ?? '', view);
+    case 'networks':
+      return sharingIn(view)?.row;
     case 'model':
       return modelRow(view.services.get(name ?? ''));
     case 'route':
@@ -156,9 +166,11 @@ export function networkRow(
   }
 }
 
-/** Adds the URLs of the services that a replica depends on. */
-export function withUrls(assigned: Assigned, view: Pick<View, 'services' | 'table'>): Assigned {
+/** Adds the URLs of the services that a replica depends on, and whether it is on a shared network. */
+export function withUrls(plain: Assigned, view: View): Assigned {
   const { services } = view;
+  const shared = plain.workload.app === undefined ? undefined : sharingIn(view)?.row;
+  const assigned: Assigned = shared && memberOf(shared, plain.service) ? { ...plain, isShared: true } : plain;
   const owner = services.get(assigned.service) ?? view.table('job').get(jobNameOf(assigned.service) ?? '');
   const { dependsOn } = owner?.spec ?? {};
   if (dependsOn === undefined || assigned.desired === 'stopped') return assigned;
@@ -199,9 +211,27 @@ function portRow(
   };
 }
 
-function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | undefined {
+/** The `declared` ports, and those that only the images of `replicas` expose. */
+function withExposed(declared: readonly PortRow[], replicas: readonly Assignment[]): PortRow[] {
+  const ports = [...declared];
+  const has = (protocol: string, number: number): boolean =>
+    ports.some((one) => one.protocol === protocol && [one.port, ...(one.aliases ?? [])].includes(number));
+  const exposed = exposedPortsOf(replicas.flatMap(({ status }) => status.exposed ?? []).toSorted());
+  for (const [name, target] of Object.entries(exposed)) {
+    const protocol = name.endsWith('udp') ? 'udp' : 'tcp';
+    if (has(protocol, target)) continue;
+    let port = portOnAddress({}, ports.length);
+    while (has(protocol, port) || Object.hasOwn(exposed, `${port}/${protocol}`)) port += 1;
+    ports.push({ name, protocol, port, aliases: [target] });
+  }
+  return ports;
+}
+
+function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefined {
   const service = view.services.get(name);
-  if (service === undefined || service.spec.ports.length === 0) return undefined;
+  if (service === undefined) return undefined;
+  const isSeen = service.spec.app !== undefined && sharingIn(view)?.offered.has(name) === true;
+  if (service.spec.ports.length === 0 && !isSeen) return undefined;
   const { uid, generation } = service.metadata;
   const onDemand = onDemandOf(service, view);
   const { drainSeconds } = service.spec.rollout ?? {};
@@ -211,7 +241,7 @@ function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | 
     !replicas.some(isOffered) &&
     replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
   return {
-    ports: portsOf(service),
+    ports: withExposed(portsOf(service), isSeen ? replicas : []),
     ...(isRecovering && { recovering: true }),
     ...(onDemand !== undefined && { onDemand }),
     ...(onDemand !== undefined && service.spec.model !== undefined && { modelGeneration: generation }),
@@ -229,20 +259,14 @@ function modelRow(service: Service | undefined): NetworkRowOf['model'] | undefin
   return { ...service.spec.model, wakeSeconds: wakeSecondsOf(service.spec), created };
 }
 
-function replicaRow({
-  metadata,
-  spec,
-  status: { ports },
-}: Assignment): NetworkRowOf['service']['replicas'][number] {
+function replicaRow({ metadata, spec, status }: Assignment): NetworkRowOf['service']['replicas'][number] {
+  const ports = { ...status.ports, ...exposedPortsOf(status.exposed) };
   const { index, revision, node, workload } = spec;
   const proxyProtocol = proxyProtocolPorts(workload);
   return { id: metadata.name, index, revision, node, ports, ...(proxyProtocol && { proxyProtocol }) };
 }
 
-function onDemandOf(
-  { metadata, spec, status }: Service,
-  view: NetworkView,
-): NetworkRowOf['service']['onDemand'] {
+function onDemandOf({ metadata, spec, status }: Service, view: View): NetworkRowOf['service']['onDemand'] {
   if (isAsleep(spec)) return 'asleep';
   if (!isOnDemand(spec) || resultOf(status.conditions) === 'failed') return undefined;
   const current = view.revisionsOf(metadata.name).find(({ revision }) => revision === status.revision);
@@ -263,7 +287,7 @@ const isOffered = (object: RowChange['after']): object is Assignment =>
 const isLost = (object: RowChange['after']): boolean =>
   object?.kind === 'Assignment' && object.status.state === 'lost';
 
-function certificateRow(name: string, view: NetworkView): NetworkRowOf['certificate'] | undefined {
+function certificateRow(name: string, view: View): NetworkRowOf['certificate'] | undefined {
   const certificate = view.table('certificate').get(name);
   if (certificate === undefined) return undefined;
   const { chain, challenges } = certificate.status;
@@ -274,20 +298,20 @@ function certificateRow(name: string, view: NetworkView): NetworkRowOf['certific
   };
 }
 
-function addressRow(view: NetworkView): NetworkRowOf['address'] | undefined {
+function addressRow(view: View): NetworkRowOf['address'] | undefined {
   const address = sharedAddressIn(view);
   if (address === undefined) return undefined;
   const { problems: _, ...status } = address.status;
   return { ...address.spec, ...status, specId: specIdOf(address) };
 }
 
-function nodeRow(name: string, view: NetworkView): NetworkRowOf['node'] | undefined {
+function nodeRow(name: string, view: View): NetworkRowOf['node'] | undefined {
   const { address, proxy, state, removing } = view.nodes.get(name)?.status ?? {};
   if (address === undefined || proxy?.port === undefined || state === 'down' || removing) return undefined;
   return { address, port: proxy.port };
 }
 
-function zoneRow(name: string, view: NetworkView): NetworkRowOf['zone'] | undefined {
+function zoneRow(name: string, view: View): NetworkRowOf['zone'] | undefined {
   const text = view.settings.get(dnsSetting)?.spec.data ?? '';
   const found = localZones(text).find(({ zone }) => zone === name);
   return found === undefined ? undefined : { ttl: found.ttl };
@@ -322,14 +346,14 @@ function apiRow(view: Pick<View, 'table'>, peerApis: readonly string[]): Network
 }
 
 /** With these rows, nodes tell the current members from removed machines (src/platform/pki/members.ts). */
-export const memberKeys = ({ security }: NetworkView): readonly NetworkKey[] => [
+export const memberKeys = ({ security }: View): readonly NetworkKey[] => [
   membersKey,
   ...security
     .credentials()
     .flatMap(({ role, name }) => (role === 'agent' ? (`member/${name}` as const) : [])),
 ];
 
-function memberRow(node: string, view: NetworkView): NetworkRowOf['member'] | undefined {
+function memberRow(node: string, view: View): NetworkRowOf['member'] | undefined {
   const key = view.security.credential('agent', node)?.key;
   return key !== undefined && restrictsNodes(view) ? { key } : undefined;
 }

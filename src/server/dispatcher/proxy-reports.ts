@@ -19,6 +19,7 @@ export class ProxyReports {
   readonly #session: { readonly term: number; readonly isClosed: boolean };
   readonly #host: ReportingHost;
   #waiting: NodeProxy | undefined;
+  #engineNetworks: readonly string[] | undefined;
   #isPaused = false;
 
   constructor(session: { readonly term: number; readonly isClosed: boolean }, host: ReportingHost) {
@@ -26,7 +27,8 @@ export class ProxyReports {
     this.#host = host;
   }
 
-  onReport(node: string, proxy: NodeProxy): void {
+  onReport(node: string, proxy: NodeProxy, engineNetworks?: readonly string[]): void {
+    this.#engineNetworks = engineNetworks;
     const { routePorts: _ports, ...ofLevel2 } = proxy;
     this.#waiting = this.#host.controlPlane.view.level < 3 ? ofLevel2 : proxy;
     if (!this.#isPaused) void this.#report(node);
@@ -37,11 +39,20 @@ export class ProxyReports {
     const proxy = this.#waiting;
     this.#waiting = undefined;
     if (proxy === undefined || this.#session.isClosed || controlPlane.view.level < 2) return;
-    if (isSame(controlPlane.view.nodes.get(node)?.status.proxy ?? {}, proxy)) return; // P1
+    const { status } = controlPlane.view.nodes.get(node) ?? {};
+    const engineNetworks = controlPlane.view.level >= 4 ? this.#engineNetworks : undefined;
+    if (isSame(status?.proxy ?? {}, proxy) && String(status?.engineNetworks) === String(engineNetworks))
+      return; // P1
     this.#isPaused = true; // P2
     const { term } = this.#session;
     try {
-      await controlPlane.proposeAsLeader(term, { kind: 'node.proxy', fence: { term }, node, proxy });
+      await controlPlane.proposeAsLeader(term, {
+        kind: 'node.proxy',
+        fence: { term },
+        node,
+        proxy,
+        ...(engineNetworks && { engineNetworks }),
+      });
     } catch (error) {
       log({ node, error: messageOf(error) }, 'failed to record the proxy status of a node; will retry');
       this.#waiting ??= proxy;

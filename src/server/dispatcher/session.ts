@@ -194,7 +194,7 @@ export class Session implements AgentSession {
     if (this.#state.kind !== 'live') return false;
     const { view } = this.#host.controlPlane;
     const node = view.nodes.get(this.#state.agent.nodeId);
-    if (view.level >= 3 && this.#level < 3) return true;
+    if (view.level >= 3 && this.#level < Math.min(view.level, 4)) return true;
     return view.level >= 2 && node !== undefined && node.status.capabilities === undefined;
   }
 
@@ -375,7 +375,8 @@ export class Session implements AgentSession {
         return;
       case 'proxy':
         this.proxyBuild = message.build;
-        if (state.kind === 'live') this.#proxy.onReport(state.agent.nodeId, message.proxy);
+        if (state.kind === 'live')
+          this.#proxy.onReport(state.agent.nodeId, message.proxy, message.engineNetworks);
         return;
       case 'devices':
         if (state.kind === 'live') this.#onDevices(state.agent, message.devices);

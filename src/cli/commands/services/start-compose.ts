@@ -6,9 +6,12 @@ import type { OrionClient } from '../../../client/index.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
+import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node } from '../../../model/objects.ts';
+import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
+import { readStackSource } from '../../connection/stack-source.ts';
 import { type StoreOptions, storeValues } from './stored-values.ts';
 
 /** Keeps an app on the node that has its files. The value is the name of that node. */
@@ -34,6 +37,8 @@ export async function importFor(
     mountSources: new Set(
       services.items.flatMap(({ spec }) => spec.mounts ?? []).map(({ source }) => source),
     ),
+    stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services.items, nodes.items),
+    listenerOn: localNodesOf(nodes.items).kind === 'none' ? undefined : describeHolder,
     localNodes: localNodesOf(nodes.items),
   });
 }

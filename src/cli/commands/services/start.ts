@@ -249,6 +249,10 @@ export class StartCommand extends FollowCommand {
     for (const name of names) {
       const service = objects.get('Service', name);
       if (service === undefined) continue;
+      for (const { metadata, status } of objects.of('Node')) {
+        const own = status.proxy?.problems?.filter((one) => one.startsWith(`service ${name} cannot listen`));
+        this.warn((own ?? []).map((problem) => `node ${metadata.name}: ${problem}`));
+      }
       const urls = endpoints.of(service);
       for (const url of urls) this.print(`${url}\n`);
       if (urls.length > 0 || !orReplica) continue;

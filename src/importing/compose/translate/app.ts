@@ -2,6 +2,7 @@
 
 import type { RandomRecipe } from '../../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
+import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
@@ -18,6 +19,10 @@ export interface Cluster {
   readonly volumes: ReadonlySet<string>;
   /** The paths that its services mount. */
   readonly mountSources: ReadonlySet<string>;
+  /** Undefined if it cannot share networks. */
+  readonly stacks?: StackFacts | undefined;
+  /** The program that listens on a TCP port of this machine, if that is a node. */
+  readonly listenerOn?: ((port: number) => string | undefined) | undefined;
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */
   readonly localNodes:
     | { readonly kind: 'all' | 'none' }
@@ -30,6 +35,7 @@ export const remoteCluster = (cluster: ClusterFacts): Cluster => ({
   settings: new Set(cluster.settings),
   volumes: new Set(cluster.volumes),
   mountSources: new Set(cluster.mountSources),
+  stacks: cluster.stacks,
   localNodes: { kind: 'none' },
 });
 

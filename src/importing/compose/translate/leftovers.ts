@@ -28,7 +28,6 @@ const known: readonly (readonly [keys: RegExp, urgency: Urgency, hint?: string])
     /^(?:dns\w*|domainname|hostname|extra_hosts|mac_address|networks|secrets|configs|deploy\.(?:resources|restart_policy))\b/,
     'check',
   ],
-  [/^external_links$/, 'todo', 'Services of other apps are reached as NAME.orion.'],
   [/^(?:pre_start|post_start|pre_stop)$/, 'todo', 'Use hooks, or a one-shot step.'],
 ];
 

@@ -1,21 +1,16 @@
-// The names under which containers find each other. All networks of a project become the one network of its app.
+// The names under which containers find each other. Within a project, all networks become the one network of its app.
 
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import type { App, Member } from './app.ts';
 import { containerNameOf } from './members.ts';
+import { canShare, isBridge, joinedBy, networksOf } from './shared-networks.ts';
 
-/** How often the services of a project contain each word. */
-const wordCounts = new WeakMap<App['project'], Map<string, number>>();
+/** The words that the services of a project contain. */
+const wordsByProject = new WeakMap<App['project'], Set<string>>();
 
 /** The names that `links` give to each service of an app, by its title. */
 const linkedNames = new WeakMap<App, Map<string, Set<string>>>();
-
-/** With their options. */
-function networksOf({ service }: Member): readonly (readonly [string, Field])[] {
-  const listed = service.get('networks')?.entries() ?? [];
-  return listed.length > 0 ? listed : [['default', service.part(null)]];
-}
 
 export function setNames(member: Member, app: App): void {
   const { title, service, draft, container } = member;
@@ -39,14 +34,6 @@ export function setNames(member: Member, app: App): void {
     ...linkedNamesOf(app, title),
   ];
   container['aliases'] = [...new Set(aliases)].filter((alias) => alias !== draft.name);
-  for (const [, options] of networksOf(member)) {
-    for (const address of ['ipv4_address', 'ipv6_address'].flatMap((key) => options.get(key)?.text() ?? [])) {
-      draft.add(
-        isMentioned(app, address, 2) ? 'todo' : 'check',
-        `Left out: its fixed address ${address}. Other containers must use its name, ${title}.`,
-      );
-    }
-  }
 }
 
 function linkedNamesOf(app: App, title: string): Iterable<string> {
@@ -64,16 +51,11 @@ function linkedNamesOf(app: App, title: string): Iterable<string> {
   return names.get(title) ?? [];
 }
 
-/** Whether the services contain `word` at least `times`. */
-function isMentioned({ project }: App, word: string, times = 1): boolean {
-  let counts = wordCounts.get(project);
-  if (counts === undefined) {
-    counts = new Map();
-    wordCounts.set(project, counts);
-    for (const [one] of JSON.stringify([...project.services.values()]).matchAll(/[\w.-]+/g))
-      counts.set(one, (counts.get(one) ?? 0) + 1);
-  }
-  return (counts.get(word) ?? 0) >= times;
+function isMentioned({ project }: App, word: string): boolean {
+  const words =
+    wordsByProject.get(project) ?? new Set(JSON.stringify([...project.services.values()]).match(/[\w.-]+/g));
+  wordsByProject.set(project, words);
+  return words.has(word);
 }
 
 function hostsOf(field: Field): readonly string[] {
@@ -84,27 +66,26 @@ function hostsOf(field: Field): readonly string[] {
 }
 
 /** Says what is lost by joining the networks. */
-export function checkNetworks({ project, members, findings }: App): void {
+export function checkNetworks(app: App): void {
+  const { project, members, findings } = app;
   const attached = [...members.values()].filter(({ container }) => container['network'] === undefined);
   const used = new Set<string>();
-  const defined = project.model.get('networks');
-  for (const [key, options] of attached.flatMap(networksOf)) {
-    if (used.has(key) || (key === 'default' && defined?.get(key) === undefined)) continue;
-    const definition = definitionOf(project, 'networks', options.part(key));
+  for (const joined of attached.flatMap((member) => joinedBy(member, app))) {
+    const { key, name, kind, driver, isInternal } = joined;
+    if (used.has(key) || (key === 'default' && project.model.get('networks')?.get(key) === undefined))
+      continue;
     used.add(key);
-    const external = externalNameOf(definition, key);
-    const driver = definition.get('driver')?.text() ?? 'bridge';
-    if (external !== undefined) {
+    if (kind === 'external' && !canShare(app)) {
       findings.say(
-        `Left out: the external network ${external}. Services of different apps reach each other as NAME.orion, on declared ports.`,
+        `Left out: the external network ${name}. Here, services of different apps reach each other as NAME.orion, on declared ports.`,
       );
     }
-    if (driver !== 'bridge' && driver !== 'overlay') {
+    if (!isBridge(joined)) {
       findings.todo(
-        `Left out: the ${driver} network ${key}. Its containers have no address in the LAN: publish their ports, or use container.network: host.`,
+        `Left out: the ${driver} network ${key}. Its containers have no address in the LAN: publish their ports, or write "network_mode: host".`,
       );
     }
-    if (definition.get('internal')?.flag() === true) {
+    if (isInternal) {
       findings.say(
         `The network ${key} is internal in Compose. Here its containers can open connections to the outside.`,
       );

@@ -8,6 +8,9 @@ import { type App, type Member, payForPortSearch, type Port } from './app.ts';
 /** Of one service. Each port costs a socket on every node. */
 const portsMax = 512;
 
+/** The item of `ports` that each published port comes from. */
+export const itemOfPort = new WeakMap<Port, Field>();
+
 export function setPorts(member: Member, app: App): void {
   const { service, draft, container } = member;
   const [published, exposed] = [service.get('ports'), service.get('expose')];
@@ -70,8 +73,11 @@ function addPublished(member: Member, app: App, item: Field): void {
       addressesOverlap(other.address, address);
     payForPortSearch(app);
     const owner = [...app.members.values()].find((other) => other.ports.some(clashes));
-    if (owner === undefined) ports.push({ name: nameFor(ports, `${protocol}-${port.publish}`), ...port });
-    else if (
+    if (owner === undefined) {
+      const named = { name: nameFor(ports, `${protocol}-${port.publish}`), ...port };
+      ports.push(named);
+      itemOfPort.set(named, item);
+    } else if (
       owner !== member ||
       !ports.some((other) => clashes(other) && other.target === inner && other.address === address)
     ) {

@@ -1,7 +1,9 @@
 // Adds the routes that labels and variables ask for.
 
 import { type App, type Member, payForPortSearch } from './app.ts';
+import { rivalOfRoutes } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
+import { isBehindProxy } from './shared-networks.ts';
 
 interface Route {
   readonly host?: string | undefined;
@@ -29,7 +31,10 @@ export function addRoute(
   member.service.spend({ values: 1 + routes.length, chars: place.length + JSON.stringify(options).length });
   payForPortSearch(app);
   const leaveOut = (why: string): false => {
-    member.draft.todo(`Left out: the route ${place}, because ${why}.`);
+    member.draft.add(
+      isBehindProxy(member, app) ? 'check' : 'todo',
+      `Left out: the route ${place}, because ${why}.`,
+    );
     return false;
   };
   const { network } = member.container;
@@ -39,6 +44,12 @@ export function addRoute(
       : [...members.values()].find(({ draft }) => network === `service:${draft.name}`);
   const proxy = proxyOf(app);
   if (proxy !== undefined) return leaveOut(`${proxy.title} publishes port 80 or 443`);
+  const rival = rivalOfRoutes(app, options.tls !== undefined);
+  if (rival !== undefined) {
+    return leaveOut(
+      `the service ${rival.service} of the app ${rival.app} uses port ${rival.port}. Let that proxy forward to ${member.draft.name}.orion:${target}, with expose: ["${target}"], or free the port with: orion delete service ${rival.service}`,
+    );
+  }
   if (owner === undefined || owner.container['network'] !== undefined)
     return leaveOut('it is not on the network of the app');
   if (options.tls !== undefined && cluster?.isSecure === false)

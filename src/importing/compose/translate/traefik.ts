@@ -3,13 +3,17 @@
 // T1. Only middlewares that are known to grant no access may be dropped. Any other one may be a login, so its router
 //     is left out, and with it every route of the service that could serve the same requests.
 // T2. If the app brings its own proxy, it gets no routes, and its containers keep their labels.
+// T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes, which take over once that
+//     has freed their ports, unless orion itself runs a proxy on these.
 
 import { isLoopback } from '../../../lib/address.ts';
 import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
+import { rivalOfRoutes } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
 import { addRoute, proxyOf } from './routes.ts';
+import { isBehindProxy, sharedBy } from './shared-networks.ts';
 import { type Match, matchesOf } from './traefik-rule.ts';
 
 /** By their names in lower case, which Traefik does not distinguish. */
@@ -55,7 +59,7 @@ const listIn = (text = ''): readonly string[] =>
     .map((item) => item.trim())
     .filter(Boolean);
 
-/** Removes Traefik's labels from those of each member, and adds routes for them. */
+/** Adds routes for Traefik's labels, and removes the labels that no Traefik can use. */
 export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, Map<string, string>>): void {
   const own = new Map<Member, Labels>();
   const proxy = proxyOf(app);
@@ -63,7 +67,15 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     const ofSwarm = member.service.get('deploy')?.get('labels')?.entries() ?? [];
     const found = [...labels].filter(([name]) => isTraefik(name));
     if (proxy === undefined) {
-      for (const [name] of found) labels.delete(name);
+      const isKept = found.length > 0 && keepLabels(member, labels, app);
+      if (!isKept) for (const [name] of found) labels.delete(name);
+      const rival = isKept ? rivalOfRoutes(app) : undefined;
+      if (rival !== undefined) {
+        app.findings.say(
+          `Traefik's labels become no routes, because ${rival.service} uses port ${rival.port}. For orion's routes instead, delete that service and start again.`,
+        );
+        continue;
+      }
       for (const [name, field] of ofSwarm) if (isTraefik(name)) found.push([name, field.text()]);
       own.set(
         member,
@@ -80,6 +92,17 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     'http.middlewares.',
   );
   for (const [member, labels] of own) if (labels.size > 0) addRoutesOf(app, member, labels, middlewares);
+}
+
+/** T3. False if it is on no shared network. */
+function keepLabels(member: Member, labels: Map<string, string>, app: App): boolean {
+  const [network] = sharedBy(member, app);
+  if (network === undefined) return false;
+  member.draft.note(`Traefik's labels stay on the container, for a Traefik on the network ${network.name}.`);
+  // Traefik could pick the network of the app, which it cannot reach.
+  if (![...labels.keys()].some((name) => name.toLowerCase() === 'traefik.docker.network'))
+    labels.set('traefik.docker.network', network.name);
+  return true;
 }
 
 const protections = ({ options }: Router): number =>
@@ -100,7 +123,7 @@ function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Grou
     draft.say(`Left out: the labels ${others.map((name) => `traefik.${name}`).join(', ')}.`);
   if (routers.length === 0)
     return draft.say("Traefik's labels have no HTTP router, so it gets no route: add one to spec.routes.");
-  draft.note("Traefik's labels are replaced by spec.routes.");
+  draft.note("Traefik's labels become spec.routes.");
   const closed = routers.filter(({ guards }) => guards.length > 0);
   // Of two routers for one place, such as for HTTP and HTTPS, the stricter one counts.
 
@@ -110,7 +133,8 @@ function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Grou
     member.service.spend(costOfSearch(closedMatches * (router.matches?.length ?? 1) + member.ports.length));
     const target = problemOf(router, closed) ?? targetOf(member, services, all.get(name)?.get('service'));
     if (typeof target === 'string') {
-      draft.todo(
+      draft.add(
+        isBehindProxy(member, app) ? 'check' : 'todo',
         `Left out: Traefik's router ${name} (${all.get(name)?.get('rule') ?? 'no rule'}), because ${target}`,
       );
     }

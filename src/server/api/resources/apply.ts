@@ -25,6 +25,7 @@ import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
 import { sealFileKeys } from './file-keys.ts';
+import { networkWarnings } from './network-warnings.ts';
 import { candidatesFor } from './secrets.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
@@ -88,6 +89,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...idleRoutes(view, response),
     ...plainModelRoutes(command),
     ...volumeWriterWarnings(view, manifests),
+    ...networkWarnings(view, manifests),
     ...directoryWriterWarnings(manifests),
     ...mistakesOf(command),
   ];

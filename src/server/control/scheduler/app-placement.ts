@@ -4,8 +4,8 @@
 // P2. An app that has to leave keeps running until another node fits all of it.
 // P3. A member that cannot start because of its node moves the app only in the revision with which the app was placed. A
 //     later rollout with a wrong image must not stop the other members. Each node is tried once.
-// P4. An app prefers the node of its running replicas, then that of its released data, then the least used one; with
-//     `binpack` in any member, the most used one.
+// P4. An app prefers the node of its running replicas, then that of its released data, then one whose engine has the
+//     networks that it joins, then the least used one; with `binpack` in any member, the most used one.
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
 
 import { limits } from '../../../lib/limits.ts';
@@ -186,14 +186,20 @@ export function chooseNode(
 const count = (nodes: readonly string[], { node }: Site): number =>
   nodes.filter((name) => name === node.metadata.name).length;
 
-/** Prefers the node of the app's running replicas, then that of its data, and then goes by usage (P4). */
+/** Prefers the node of the app's running replicas, then that of its data, then one with its engine networks, and then goes by usage (P4). */
 function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
   const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);
+  const wanted = members
+    .flatMap(({ spec }) => spec.networks ?? [])
+    .filter(({ engine }) => engine !== undefined);
+  const joinable = ({ node }: Site): number =>
+    wanted.filter(({ name }) => node.status.engineNetworks?.includes(name)).length;
   const direction = members.some(({ spec }) => spec.placement.strategy === 'binpack') ? -1 : 1;
   return (a, b) =>
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
+    joinable(b) - joinable(a) ||
     direction * byUse(a.use, b.use) ||
     Number(b.hasSession) - Number(a.hasSession);
 }

@@ -44,7 +44,9 @@ const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport
 
 function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
   const added = level >= 3 && sinceLevel3(assignment, report, time);
-  const reported = { ...assignment, status: { ...statusOf(report), ...added } };
+  // The ports stay open while a container or its agent restarts.
+  const exposed = level >= 4 ? (report.exposed ?? assignment.status.exposed) : undefined;
+  const reported = { ...assignment, status: { ...statusOf(report), ...added, ...(exposed && { exposed }) } };
   if (level < 2) return reported;
   const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
   const updated = { ...reported, status: { ...reported.status, ...ready } };

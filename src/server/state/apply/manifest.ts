@@ -21,6 +21,7 @@ import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { refusedModels } from './models.ts';
+import { absorbNetworks, recordNetworkNames } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { refusedRenames } from './renames.ts';
@@ -70,7 +71,9 @@ export function applyManifests(
   if (refusal !== undefined) return refusal;
   for (const manifest of manifests) {
     for (const wanted of manifest.services) {
+      const before = overlay.get('service', wanted.name);
       changes.push({ kind: 'Service', name: wanted.name, action: applyService(overlay, manifest, wanted) });
+      recordNetworkNames(overlay, wanted.name, before);
     }
   }
   for (const { owner, routes = [], jobs = [], commit } of manifests) {
@@ -188,7 +191,8 @@ function applyService(
   const existing = overlay.get('service', written.name);
   const kept = keepScale(written.spec, existing?.spec.replicas);
   const spec = keepStopped(kept, existing?.spec);
-  const wanted = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
+  const marked = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
+  const wanted = existing ? { ...marked, spec: absorbNetworks(overlay, existing, marked) } : marked;
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1, commit });
     return 'created';

@@ -76,6 +76,9 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(overlay.level >= 3 && facts?.git !== undefined && { git: facts.git }),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
+      ...(existing?.status.engineNetworks !== undefined && {
+        engineNetworks: existing.status.engineNetworks,
+      }),
       ...(defaultTrust !== undefined && { defaultTrust }),
       ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),

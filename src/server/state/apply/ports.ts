@@ -5,6 +5,7 @@ import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { addressesOverlap } from '../../../model/network/listening-address.ts';
 import { publishedAgain, servicePorts } from '../../../model/network/published-ports.ts';
+import { canShare } from '../../../model/network/shared-networks.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import type { Outcome } from './outcome.ts';
@@ -88,8 +89,11 @@ function messageFor(one: Claim, other: Claim): string {
   return `the service "${other.service}" ${verb} ${port}: ${hint}`;
 }
 
-/** The spec `earlier`, which `service` returns to, with the ports that are currently published. */
-export function withPublished(overlay: Overlay, service: Service, earlier: ServiceSpec): ServiceSpec {
+/** The spec `earlier`, which `service` returns to, with the ports that are currently published, and its current networks. */
+export function withPublished(overlay: Overlay, service: Service, target: ServiceSpec): ServiceSpec {
+  const { networks: _networks, ...fields } = target;
+  const { networks } = service.spec;
+  const earlier = networks !== undefined && canShare(target) ? { ...fields, networks } : fields;
   const { publish: before, ...rest } = earlier;
   if (before === undefined && service.spec.publish === undefined) return earlier;
   const taken = overlay

@@ -10,7 +10,8 @@ export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): Ap
   const node = overlay.get('node', command.node);
   if (node === undefined) return stale(`node "${command.node}" is gone`);
   const { proxy } = command;
-  const { proxy: _proxy, ...status } = node.status;
+  const { proxy: _proxy, engineNetworks: _networks, ...status } = node.status;
+  const engineNetworks = overlay.level >= 4 && command.engineNetworks && [...command.engineNetworks];
   const { problems = [] } = proxy;
   const conditions =
     problems.length === 0
@@ -21,6 +22,9 @@ export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): Ap
           overlay.time,
         );
   const hasProxy = Object.keys(proxy).length > 0;
-  overlay.put('node', { ...node, status: { ...status, ...(hasProxy && { proxy }), conditions } });
+  overlay.put('node', {
+    ...node,
+    status: { ...status, ...(hasProxy && { proxy }), ...(engineNetworks && { engineNetworks }), conditions },
+  });
   return { kind: 'done' };
 }

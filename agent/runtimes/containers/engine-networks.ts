@@ -1,0 +1,247 @@
+// The engine's side of the networks that apps share (src/model/network/shared-networks.ts).
+//
+// E1. A container with `engine` also joins the engine's network of that name, where it meets containers that orion does not run. It joins
+//     before it starts, or while it runs if the network or the wish comes later. A failure to join never stops it.
+// E2. It stays first on the network of its app, which has its default route and its own names.
+// E3. Only a bridge is joined: another driver would put all its ports on the LAN.
+// E4. The proxy reaches the ports that only an image exposes at the container's address, so sharing them needs no new container.
+
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { hash128 } from '../../../src/lib/hash.ts';
+import {
+  networkNameSchema,
+  sharedNetworkLimits,
+  type SharedNetworks,
+} from '../../../src/model/network/shared-network-schema.ts';
+import { memberOf } from '../../../src/model/network/shared-networks.ts';
+import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import { Updater } from '../../network/updater.ts';
+import type { Endpoint, RuntimeOptions } from '../runtime.ts';
+import { closeBridges, forgetBridge } from './bridge-firewall.ts';
+import { labelNames } from './container-body.ts';
+import { listContainers } from './container-list.ts';
+
+interface Network {
+  readonly Id: string;
+  readonly Name: string;
+  readonly Driver: string;
+  readonly Labels?: Readonly<Record<string, string>> | null;
+}
+
+interface Inspected {
+  readonly Image: string;
+  readonly Config?: { readonly ExposedPorts?: object | null } | null;
+  readonly HostConfig?: { readonly PortBindings?: object | null };
+  readonly NetworkSettings?: {
+    readonly Networks?: Readonly<
+      Record<string, { readonly IPAddress?: string; readonly Aliases?: readonly string[] | null }>
+    > | null;
+  };
+}
+
+type Wish = NonNullable<SharedNetworks['members'][string]['engine']>[number];
+
+const bridgeOption = 'com.docker.network.bridge.name';
+const isOfApp = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
+
+export class EngineNetworks {
+  readonly #engine: Engine;
+  readonly #options: Pick<RuntimeOptions, 'agentId' | 'onReport'>;
+  readonly #updater = new Updater(() => this.#update().catch(() => {})); // The next scan retries.
+  #shared: SharedNetworks | undefined;
+  /** Whether the rows have arrived, so that a missing wish means that there is none. */
+  #isInformed = false;
+  /** A container may be on a network that it has to leave. */
+  #hadMembers = false;
+  #networks: readonly Network[] = [];
+  /** By assignment. */
+  readonly #endpoints = new Map<string, Endpoint & { readonly container: string }>();
+  readonly #warnings = new Map<string, readonly string[]>();
+  /** Called when `joinable` or `bridges` may have changed. */
+  onChange: (() => void) | undefined;
+
+  constructor(engine: Engine, options: Pick<RuntimeOptions, 'agentId' | 'onReport'>) {
+    this.#engine = engine;
+    this.#options = options;
+  }
+
+  /** The names of the networks that a container can join. */
+  get joinable(): readonly string[] {
+    return this.#networks.map(({ Name }) => Name).slice(0, sharedNetworkLimits.engineNetworksMax);
+  }
+
+  /** The interfaces of the networks that containers join. Docker before 28 may route them through these, despite E2. */
+  get bridges(): readonly string[] {
+    return this.#networks
+      .filter(({ Name }) => this.#wishes.some(({ name }) => name === Name))
+      .map(({ Id }) => `br-${Id.slice(0, 12)}`)
+      .filter((name) => /^br-[\da-f]+$/.test(name));
+  }
+
+  has(service: string): boolean {
+    return this.#shared !== undefined && memberOf(this.#shared, service) !== undefined;
+  }
+
+  endpointOf(assignmentId: string): Endpoint | undefined {
+    return this.#endpoints.get(assignmentId);
+  }
+
+  warningsOf(assignmentId: string): readonly string[] {
+    return this.#warnings.get(assignmentId) ?? [];
+  }
+
+  follow(shared: SharedNetworks | undefined): void {
+    this.#isInformed = true;
+    if (isDeepStrictEqual(shared, this.#shared)) return;
+    this.#shared = shared;
+    this.#hadMembers = true;
+    void this.scan();
+  }
+
+  /** Never rejects. */
+  scan(): Promise<void> {
+    this.#updater.request();
+    return this.#updater.done;
+  }
+
+  /** Call for a container that was created, before it starts (E1). */
+  async prepare(service: string, assignmentId: string): Promise<void> {
+    this.forget(assignmentId); // Another container may get the address of the previous one.
+    if (this.#wishesOf(service).length > 0) await this.scan();
+  }
+
+  forget(assignmentId: string): void {
+    this.#endpoints.delete(assignmentId);
+    this.#warnings.delete(assignmentId);
+  }
+
+  get #wishes(): readonly Wish[] {
+    return Object.values(this.#shared?.members ?? {}).flatMap(({ engine = [] }) => engine);
+  }
+
+  #wishesOf(service: string): readonly Wish[] {
+    return (this.#shared && memberOf(this.#shared, service)?.engine) ?? [];
+  }
+
+  async #update(): Promise<void> {
+    const { agentId } = this.#options;
+    await this.#list();
+    const own = this.#networks.filter(({ Labels }) => Labels?.[labelNames.agent] === agentId);
+    if (!this.#isInformed || (!this.#hadMembers && own.length === 0)) return;
+    const shared = this.#shared;
+    const replicas = (await listContainers(this.#engine, agentId))
+      .filter(({ Labels }) => Labels[labelNames.app] !== undefined && !(labelNames.command in Labels))
+      .filter(({ State }) => State !== 'exited')
+      .map(({ Id, Labels }) => ({
+        container: Id,
+        service: Labels[labelNames.service] ?? '',
+        assignmentId: Labels[labelNames.assignment] ?? '',
+      }));
+    const failures = new Map<string, string>();
+    for (const { name, creates } of replicas.flatMap(({ service }) => this.#wishesOf(service))) {
+      if (!creates || this.#networks.some(({ Name }) => Name === name)) continue;
+      await this.#create(name).catch((error: unknown) => failures.set(name, messageOf(error)));
+    }
+    for (const replica of replicas) await this.#attach(replica, failures).catch(ignoreMissing);
+    for (const network of own) {
+      const isWanted = this.#wishes.some(({ name }) => name === network.Name);
+      await (isWanted ? closeBridges([this.#bridgeOf(network.Name)]) : this.#remove(network.Name));
+    }
+    this.#hadMembers = (shared ?? this.#shared) !== undefined;
+  }
+
+  async #list(): Promise<void> {
+    const all = await this.#engine.ask<readonly Network[]>({ path: '/networks' });
+    this.#networks = all
+      .filter(({ Driver, Name }) => Driver === 'bridge' && networkNameSchema.safeParse(Name).success) // E3
+      .filter(({ Name }) => Name !== 'bridge' && Name !== 'podman' && !isOfApp(Name))
+      .toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
+    this.onChange?.();
+  }
+
+  /** `failures`: why networks could not be created, by their names. */
+  async #attach(
+    replica: { readonly container: string; readonly service: string; readonly assignmentId: string },
+    failures: ReadonlyMap<string, string>,
+  ): Promise<void> {
+    const { container, service, assignmentId } = replica;
+    const inspected = await this.#engine.ask<Inspected>({ path: `/containers/${container}/json` });
+    const joined = inspected.NetworkSettings?.Networks ?? {};
+    const home = Object.keys(joined).find(isOfApp);
+    if (home === undefined) return;
+    const wishes = this.#wishesOf(service);
+    const warnings: string[] = [];
+    for (const name of new Set([...this.#networks.map(({ Name }) => Name), ...failures.keys()])) {
+      const wish = wishes.find((one) => one.name === name);
+      const now = Object.hasOwn(joined, name) ? joined[name] : undefined;
+      // A network that the user has connected by hand lacks the name of the service, and stays.
+      const isOwn = now?.Aliases?.includes(service) === true;
+      const isCurrent = wish?.aliases.every((alias) => now?.Aliases?.includes(alias)) === true;
+      try {
+        if (isOwn && !isCurrent) await this.#change(name, 'disconnect', { Container: container });
+        if (wish === undefined || isCurrent || (now !== undefined && !isOwn)) continue;
+        const EndpointConfig = { Aliases: wish.aliases, GwPriority: -1 }; // E2
+        await this.#change(name, 'connect', { Container: container, EndpointConfig });
+      } catch (error) {
+        warnings.push(
+          `it cannot join the engine's network ${name}: ${failures.get(name) ?? messageOf(error)}`,
+        );
+      }
+    }
+    const before = [this.#endpoints.get(assignmentId), this.warningsOf(assignmentId)];
+    const address = joined[home]?.IPAddress ?? '';
+    if (this.has(service) && address !== '' && this.#endpoints.get(assignmentId)?.container !== container)
+      this.#endpoints.set(assignmentId, { container, address, exposed: await this.#exposedBy(inspected) }); // E4
+    this.#warnings.set(assignmentId, warnings);
+    if (!isDeepStrictEqual(before, [this.#endpoints.get(assignmentId), warnings]))
+      this.#options.onReport(assignmentId);
+  }
+
+  async #change(network: string, verb: 'connect' | 'disconnect', body: object): Promise<void> {
+    await this.#engine.ask({ method: 'POST', path: `/networks/${network}/${verb}`, body });
+  }
+
+  /** The container also lists both protocols of each declared port, and Docker may describe an image without its configuration. */
+  async #exposedBy({ Image, Config, HostConfig }: Inspected): Promise<string[]> {
+    const image = await this.#engine.ask<Inspected>({ path: `/images/${Image}/json` }).catch(ignoreMissing);
+    const declared = Object.keys(HostConfig?.PortBindings ?? {});
+    const all = [
+      ...Object.keys(image?.Config?.ExposedPorts ?? {}),
+      ...Object.keys(Config?.ExposedPorts ?? {}).filter((port) => !declared.includes(port)),
+    ].map((port) => (port.includes('/') ? port : `${port}/tcp`));
+    return [...new Set(all)]
+      .filter((port) => /^[1-9]\d{0,4}\/(tcp|udp)$/.test(port) && Number.parseInt(port, 10) <= 65_535)
+      .toSorted()
+      .slice(0, sharedNetworkLimits.exposedPortsMax);
+  }
+
+  async #create(name: string): Promise<void> {
+    const body = {
+      Name: name,
+      Driver: 'bridge',
+      CheckDuplicate: true,
+      Labels: { [labelNames.agent]: this.#options.agentId },
+      Options: { [bridgeOption]: this.#bridgeOf(name) },
+    };
+    await this.#engine.ask({ method: 'POST', path: '/networks/create', body });
+    await closeBridges([this.#bridgeOf(name)]);
+    await this.#list();
+  }
+
+  /** The engine refuses while a container of the user is connected. */
+  async #remove(name: string): Promise<void> {
+    try {
+      await this.#engine.ask({ method: 'DELETE', path: `/networks/${name}` });
+    } catch {
+      return void (await closeBridges([this.#bridgeOf(name)]));
+    }
+    await forgetBridge(this.#bridgeOf(name));
+    await this.#list();
+  }
+
+  /** The name of an interface has at most 15 characters. */
+  #bridgeOf(network: string): string {
+    return `orion${hash128(`${this.#options.agentId} network ${network}`).slice(0, 10)}`;
+  }
+}

@@ -1,0 +1,37 @@
+// Holds back the orders for an app that a user's own proxy still serves. That proxy would get the challenges, and CAs limit failures.
+
+import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
+import { heldPortsOf } from '../../model/network/stack-facts.ts';
+import type { Certificate, Node } from '../../model/objects.ts';
+import type { View } from '../../server/state/view.ts';
+
+/** Whether a service of its host joins an engine's network on a node where another program has the ports of routes. */
+export function isBehindOwnProxy({ spec }: Certificate, view: Pick<View, 'settings' | 'table'>): boolean {
+  const [host = ''] = spec.hosts;
+  if (spec.issuer !== 'acme' || host.startsWith('*.')) return false;
+  const networks = [...view.table('route').values()]
+    .filter((route) => route.spec.host === host)
+    .flatMap((route) => view.table('service').get(route.spec.service ?? '')?.spec.networks ?? [])
+    .filter(({ engine }) => engine !== undefined);
+  if (networks.length === 0 || usesDns(view)) return false;
+  // A proxy that is still starting may lack them, too.
+  const lacksPorts = (node: Node): boolean => {
+    const ports = node.status.proxy?.routePorts;
+    return (
+      ports === undefined || heldPortsOf(node).some(({ port }) => port === ports.http || port === ports.https)
+    );
+  };
+  return [...view.table('node').values()]
+    .filter(({ status }) => status.state !== 'down')
+    .some(
+      (node) => lacksPorts(node) && networks.some(({ name }) => node.status.engineNetworks?.includes(name)),
+    );
+}
+
+function usesDns({ settings }: Pick<View, 'settings'>): boolean {
+  try {
+    return parseAcmeOptions(settings.get(acmeSetting)?.spec.data ?? '').challenge === 'dns-01';
+  } catch {
+    return false; // The order reports that, once the ports are free.
+  }
+}

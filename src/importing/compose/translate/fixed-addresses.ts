@@ -1,0 +1,71 @@
+// `ipv4_address` and `ipv6_address`. Containers have no fixed address, but each service has one in the cluster.
+
+import { routedAddressOf } from '../../../model/network/service-address.ts';
+import { costOfSearch } from '../load/budget.ts';
+import type { App, Member } from './app.ts';
+import { isDnsOrVpn } from './client-addresses.ts';
+import { networksOf } from './shared-networks.ts';
+
+interface Reference {
+  /** Undefined: the top level of the file. */
+  readonly title: string | undefined;
+  readonly key: string;
+}
+
+/** Call once the variables of all members are known. */
+export function checkFixedAddresses(app: App): void {
+  const fixed = [...app.members.values()]
+    .filter(({ container }) => container['network'] === undefined)
+    .flatMap((member) =>
+      networksOf(member)
+        .flatMap(([, options]) =>
+          ['ipv4_address', 'ipv6_address'].flatMap((key) => options.get(key)?.text() || []),
+        )
+        .map((address) => ({ member, address })),
+    );
+  if (fixed.length === 0) return;
+  const references = referencesIn(app);
+  for (const { member, address } of fixed) {
+    const own = references.get(address.toLowerCase()) ?? [];
+    member.service.spend(costOfSearch(own.length));
+    const hints = [...new Set(own.map((reference) => hintFor(member, reference)))];
+    const lost = `Left out: its fixed address ${address}.`;
+    if (hints.length > 0) member.draft.todo([lost, ...hints].join(' '));
+    else if (isDnsOrVpn(member)) {
+      member.draft.todo(
+        `${lost} Give its clients the address of a node with a published port, or, in containers, ${routedAddressOf(member.draft.name)} with its ports in expose.`,
+      );
+    } else member.draft.say(`${lost} Other containers must use its name, ${member.title}.`);
+  }
+}
+
+function hintFor({ title: name, draft }: Member, { title, key }: Reference): string {
+  const place = title === undefined ? `In ${key}` : `In ${key} of ${title}`;
+  const address = routedAddressOf(draft.name);
+  if (key === 'dns') return `${place}, write ${address}, and give ${name} expose: ["53", "53/udp"].`;
+  if (key === 'extra_hosts') return `${place}, remove it, and add that host to the aliases of ${name}.`;
+  return `${place}, write ${name}; if it must be an address, ${address}, with its port in expose of ${name}.`;
+}
+
+/** By address, in lower case. */
+function referencesIn({ project, members }: App): ReadonlyMap<string, readonly Reference[]> {
+  const references = new Map<string, Reference[]>();
+  const add = (reference: Reference, value: unknown): void => {
+    const text = (JSON.stringify(value) ?? '').toLowerCase();
+    const words = [...(text.match(/\d[\d.]*/g) ?? []), ...(text.match(/[\da-f:]+/g) ?? [])];
+    for (const word of new Set(
+      words.map((one) => one.replace(/\.$/, '')).filter((one) => /[.:]/.test(one)),
+    )) {
+      const known = references.get(word) ?? [];
+      known.push(reference);
+      references.set(word, known);
+    }
+  };
+  for (const { title, service, env } of members.values()) {
+    for (const [key, field] of service.entries())
+      if (key !== 'networks' && key !== 'environment') add({ title, key }, field);
+    add({ title, key: 'environment' }, [...env.values()]);
+  }
+  add({ title: undefined, key: 'configs' }, project.model.get('configs'));
+  return references;
+}

@@ -1,0 +1,150 @@
+// Published ports that something else in the cluster has. Every node serves them, so two stacks that Compose ran on two machines collide.
+
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { addressesOverlap } from '../../../model/network/listening-address.ts';
+import { schemeOf } from '../../../model/network/port-schemes.ts';
+import type { StackFacts } from '../../../model/network/stack-facts.ts';
+import { costOfSearch } from '../load/budget.ts';
+import type { Field } from '../load/field.ts';
+import type { App, Member, Port } from './app.ts';
+import { validName } from './names.ts';
+import { itemOfPort } from './ports.ts';
+
+interface Conflict {
+  /** Such as `the service x uses it`. */
+  readonly cause: string;
+  /** How to free the port. */
+  readonly release?: string;
+  /** Apply would refuse it. Otherwise only some nodes cannot serve it. */
+  readonly isRefused: boolean;
+}
+
+type Published = Port & { readonly publish: number };
+
+/** The routes that one hint deletes. */
+const routesShownMax = 10;
+
+/** The service of another app that has a port of routes. `hasTls`: whether 443 counts. */
+export function rivalOfRoutes(app: App, hasTls = true): StackFacts['ports'][number] | undefined {
+  const ports = app.cluster?.stacks?.ports ?? [];
+  app.project.model.spend(costOfSearch(ports.length));
+  const own = validName(app.project.name);
+  return ports.find(
+    ({ port, protocol, app: owner }) =>
+      owner !== own && protocol === 'tcp' && (port === 80 || (hasTls && port === 443)),
+  );
+}
+
+/** Call once all members have their ports. Throws INVALID with the file and line of each port that apply would refuse. */
+export function checkPortConflicts(app: App): void {
+  const facts = app.cluster?.stacks;
+  if (facts === undefined) return;
+  const members = [...app.members.values()];
+  const taken = new Set([
+    ...members.flatMap(({ ports }) => ports.flatMap(({ publish }) => publish ?? [])),
+    ...[...facts.ports, ...facts.held].map(({ port }) => port),
+    ...facts.peerPorts,
+    ...facts.proxyPorts,
+  ]);
+  const refusals: string[] = [];
+  for (const member of members) {
+    for (const [item, ports] of byItem(member)) {
+      item.spend(costOfSearch(ports.length * (facts.ports.length + facts.routes.length)));
+      const [found] = ports.flatMap((port) => {
+        const conflict = conflictOf(port, app, facts);
+        return conflict === undefined ? [] : { port, ...conflict };
+      });
+      if (found === undefined) continue;
+      const { port, cause, release, isRefused } = found;
+      const hints = [`Write "${replacementOf(ports, taken, app)}"`, routeHint(member, port, app), release];
+      const number = `${port.publish}${port.protocol === undefined ? '' : '/udp'}`;
+      const { message } = item.error(
+        `port ${number} is taken: ${cause}. ${hints.filter(Boolean).join(', or ')}.`,
+      );
+      if (isRefused) refusals.push(message);
+      // A start that has worked so far needs no confirmation.
+      else member.draft.add(isServed(port, app, facts) ? 'check' : 'todo', message, 'ports');
+    }
+  }
+  if (refusals.length > 0) throw new OrionError('INVALID', refusals.slice(0, limits.issuesMax).join('\n'));
+}
+
+/** The published ports of each item of `ports`. */
+function byItem({ ports }: Member): ReadonlyMap<Field, readonly Published[]> {
+  const items = new Map<Field, Published[]>();
+  for (const port of ports) {
+    const item = itemOfPort.get(port);
+    if (item !== undefined) items.set(item, [...(items.get(item) ?? []), port as Published]);
+  }
+  return items;
+}
+
+const isServed = ({ publish }: Published, { project }: App, { ports }: StackFacts): boolean =>
+  ports.some(({ port, app }) => port === publish && app === validName(project.name));
+
+function conflictOf(
+  { publish, address, protocol }: Published,
+  app: App,
+  facts: StackFacts,
+): Conflict | undefined {
+  const own = validName(app.project.name);
+  const isTcp = protocol === undefined;
+  const users = facts.ports.filter((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
+  const rival = users.find((one) => one.app !== own && addressesOverlap(one.address, address));
+  if (rival !== undefined) {
+    const cause = `the service ${rival.service} of the app ${rival.app} uses it`;
+    return { cause, release: `free it with: orion delete service ${rival.service}`, isRefused: true };
+  }
+  const isOfRoutes = isTcp && (publish === 80 || publish === 443);
+  const routes = facts.routes.filter(
+    (one) => isOfRoutes && one.app !== own && (publish === 80 || one.hasTls),
+  );
+  if (routes.length > 0) {
+    const apps = [...new Set(routes.map((one) => one.app))].slice(0, routesShownMax).join(', ');
+    const names = routes.map(({ name }) => name).join(' ');
+    const release = `free it with: for route in ${names}; do orion delete route $route; done`;
+    return {
+      cause: `orion serves the routes of ${apps} there`,
+      release: routes.length === 1 ? `free it with: orion delete route ${names}` : release,
+      isRefused: true,
+    };
+  }
+  if (isTcp && facts.peerPorts.includes(publish))
+    return { cause: "orion's peers listen there", isRefused: false };
+  const held = facts.held.find((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
+  const isOrions =
+    users.length > 0 || facts.proxyPorts.includes(publish) || (isOfRoutes && facts.routes.length > 0);
+  const local = isTcp && address === undefined && !isOrions ? app.cluster?.listenerOn?.(publish) : undefined;
+  const holder =
+    held === undefined
+      ? local && `${local} listens there on this machine`
+      : `${held.holder} listens there on ${held.node}`;
+  return holder
+    ? { cause: holder, release: 'stop that program, such as with docker compose down', isRefused: false }
+    : undefined;
+}
+
+/** The item in its short form, with the next free ports. Adds these to `taken`. */
+function replacementOf(ports: readonly Published[], taken: Set<number>, { cluster }: App): string {
+  const { publish = 0, target = 0, address, protocol } = ports[0] ?? {};
+  const rangeFrom = (first: number): readonly number[] => ports.map((_, at) => first + at);
+  const isTaken = (port: number): boolean => taken.has(port) || cluster?.listenerOn?.(port) !== undefined;
+  // Agents give ports from 20000 on to replicas.
+  let first = publish < 1_024 ? publish + 8_000 : publish < 19_000 ? publish + 1 : 10_000;
+  while (rangeFrom(first).some(isTaken)) first += 1;
+  for (const port of rangeFrom(first)) taken.add(port);
+  const written = (from: number): string =>
+    ports.length === 1 ? `${from}` : `${from}-${from + ports.length - 1}`;
+  const host = address === undefined ? '' : `${address.includes(':') ? `[${address}]` : address}:`;
+  return `${host}${written(first)}:${written(target)}${protocol === undefined ? '' : '/udp'}`;
+}
+
+/** A route is open on all addresses, so it replaces no port that has one. */
+function routeHint({ draft, ports }: Member, port: Published, app: App): string | undefined {
+  const isHttp = schemeOf({ protocol: 'tcp', ...port }) === 'http';
+  const isProxy = ports.some(({ publish }) => publish === 443);
+  if (!isHttp || isProxy || port.address !== undefined) return undefined;
+  if (app.cluster?.isSecure !== true || rivalOfRoutes(app) !== undefined) return undefined;
+  return `replace it by a route: x-orion: { host: ${draft.name}.home.arpa, port: ${port.target} }`;
+}

@@ -1,0 +1,127 @@
+// The networks on which a project meets others: `networks` of its services (src/model/network/shared-networks.ts).
+
+import { shortNameOf } from '../../image-ports.ts';
+import type { Field } from '../load/field.ts';
+import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import { containerNameOf } from './members.ts';
+
+export interface Joined {
+  /** In the Compose file. */
+  readonly key: string;
+  /** In the engine, and in the cluster. */
+  readonly name: string;
+  /** `own`: Compose names it after the project. */
+  readonly kind: 'external' | 'named' | 'own';
+  readonly driver: string;
+  readonly isInternal: boolean;
+  readonly options: Field;
+}
+
+/** These find containers through the engine: by its socket, or by its DNS server instead of /etc/hosts. */
+const engineProxies = /^(?:traefik|caddy-docker-proxy|nginx-proxy|nginx-proxy-manager|npmplus|swag)$/;
+
+const joinedByMember = new WeakMap<Member, readonly Joined[]>();
+
+/** With their options. */
+export function networksOf({ service }: Member): readonly (readonly [string, Field])[] {
+  const listed = service.get('networks')?.entries() ?? [];
+  return listed.length > 0 ? listed : [['default', service.part(null)]];
+}
+
+/** Empty for a container without a network of its own. Throws INVALID for a network that is not defined. */
+export function joinedBy(member: Member, { project }: App): readonly Joined[] {
+  if (member.container['network'] !== undefined) return [];
+  const joined =
+    joinedByMember.get(member) ??
+    networksOf(member).map(([key, options]): Joined => {
+      const isImplied = key === 'default' && project.model.get('networks')?.get(key) === undefined;
+      const definition = isImplied
+        ? options.part(null)
+        : definitionOf(project, 'networks', options.part(key));
+      const [external, named] = [externalNameOf(definition, key), definition.get('name')?.text()];
+      return {
+        key,
+        name: (external ?? named) || (external === undefined ? `${project.name}_${key}` : key),
+        kind: external === undefined ? (named ? 'named' : 'own') : 'external',
+        driver: definition.get('driver')?.text() ?? 'bridge',
+        isInternal: definition.get('internal')?.flag() === true,
+        options,
+      };
+    });
+  joinedByMember.set(member, joined);
+  return joined;
+}
+
+export const isBridge = ({ driver }: Joined): boolean => driver === 'bridge' || driver === 'overlay';
+
+/** A cluster below level 4 has no shared networks. */
+export const canShare = ({ cluster }: App): boolean => cluster === undefined || cluster.stacks !== undefined;
+
+/** Those that the file names for other projects. */
+export const sharedBy = (member: Member, app: App): readonly Joined[] =>
+  canShare(app) ? joinedBy(member, app).filter((one) => one.kind !== 'own' && isBridge(one)) : [];
+
+/** The nodes whose engine has the network. */
+const nodesWith = ({ cluster }: App, { name }: Joined): readonly string[] =>
+  (cluster?.stacks?.networks ?? []).filter((one) => one.name === name).map(({ node }) => node);
+
+/** Whether a proxy outside the app may serve it already. */
+export const isBehindProxy = (member: Member, app: App): boolean =>
+  app.cluster?.stacks?.isAdmin === true &&
+  sharedBy(member, app).some((one) => nodesWith(app, one).length > 0);
+
+export function setNetworks(member: Member, app: App): void {
+  const { title, service, draft } = member;
+  reportExternalLinks(member, app);
+  if (!canShare(app)) return;
+  const mayJoin = app.cluster?.stacks?.isAdmin !== false;
+  const isProxy = engineProxies.test(shortNameOf(service.get('image')?.text() ?? ''));
+  const joined = new Map(joinedBy(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])));
+  const networks = [...joined.values()].map(({ key, name, kind, options }) => {
+    const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
+    const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
+    const creates = isProxy && (kind !== 'own' || key === 'default');
+    const engine = mayJoin && (creates ? 'create' : kind !== 'own' && 'join');
+    return { name, aliases, ...(engine && { engine }) };
+  });
+  const isImplied = networks.every((one) => one.name === `${app.project.name}_default` && !one.engine);
+  if (!isImplied) draft.set('networks', networks);
+  for (const one of sharedBy(member, app)) reportShared(one, app);
+  if (isProxy && sharedBy(member, app).length > 0)
+    draft.say('It finds containers through the engine, so it sees only those on its own node.', 'networks');
+}
+
+function reportShared(joined: Joined, app: App): void {
+  const { cluster, findings } = app;
+  const network = `the ${joined.kind === 'external' ? 'external ' : ''}network ${joined.name}`;
+  const nodes = nodesWith(app, joined).join(', ');
+  findings.note(`On ${network}, apps reach each other by name on any node, at declared and exposed ports.`);
+  if (cluster?.stacks?.isAdmin === false) {
+    findings.add(
+      nodes === '' ? 'note' : 'check',
+      `Containers that orion does not run are out of reach on ${network}: only an admin can join the engine's network.`,
+    );
+  } else if (nodes !== '' || joined.kind === 'external') {
+    findings.say(
+      `Containers on ${network} that orion does not run, such as your own proxy, reach this app only while it runs on ${nodes === '' ? 'their node' : `${nodes}, where it is placed if possible`}.`,
+    );
+  }
+}
+
+function reportExternalLinks(member: Member, app: App): void {
+  const { service, draft } = member;
+  for (const link of service.get('external_links')?.texts() ?? []) {
+    const [name = '', alias = name] = link.split(':');
+    const [network] = sharedBy(member, app);
+    if (network === undefined)
+      draft.todo(`Left out: external_links: ${link}. Put both services on a network with the same "name".`);
+    else if (alias !== name)
+      draft.todo(
+        `Left out: external_links: ${link}. Add ${alias} to the aliases of ${name} on the network ${network.name}.`,
+      );
+    else
+      draft.note(
+        `Its external_links need no setting: it reaches ${name} if that is on the network ${network.name}.`,
+      );
+  }
+}

@@ -1,0 +1,98 @@
+// The schemas of the networks that apps share (shared-networks.ts).
+
+import { z } from 'zod';
+import { hostSchema } from '../services/container-schema.ts';
+
+export const sharedNetworkLimits = {
+  /** Of one service. */
+  networksMax: 32,
+  /** Of one service on one network. */
+  aliasesMax: 128,
+  /** Of one image. Each costs a socket on every node. */
+  exposedPortsMax: 64,
+  /** That one node reports. */
+  engineNetworksMax: 128,
+} as const;
+
+export const networkNameSchema = z
+  .string()
+  .regex(/^\w[\w.-]{0,254}$/, 'the name of a network has letters, digits, and . _ -');
+
+export const networksSchema = z
+  .array(
+    z.strictObject({
+      name: networkNameSchema.describe('Name of the network in the cluster, and in the container engine.'),
+      aliases: z
+        .array(hostSchema)
+        .max(sharedNetworkLimits.aliasesMax)
+        .optional()
+        .describe('Its names there, in addition to that of the service.'),
+      engine: z
+        .enum(['join', 'create'])
+        .optional()
+        .describe(
+          "join: it also joins the engine's network of this name, on a node that has one; create: the agent creates that if it is missing. Both need admin.",
+        ),
+    }),
+  )
+  .min(1)
+  .max(sharedNetworkLimits.networksMax)
+  .optional()
+  .describe(
+    'Networks on which it and the containers of other apps find each other by name. Absent: APP_default. A change creates no revision.',
+  );
+
+export const networkNamesSchema = z
+  .array(
+    z.strictObject({
+      network: z.string().describe('Name of the network.'),
+      name: z.string().describe('The host name.'),
+      since: z.int().describe('Log index since which it has asked for the name.'),
+      byDeveloper: z.literal(true).optional().describe('A developer added it: privileged apps ignore it.'),
+    }),
+  )
+  .optional()
+  .describe('Its names on shared networks. Absent: its aliases, on APP_default.');
+
+export const exposedPortsSchema = z
+  .array(z.string().regex(/^\d{1,5}\/(tcp|udp)$/))
+  .max(sharedNetworkLimits.exposedPortsMax)
+  .optional()
+  .describe('Ports that its image exposes, such as 5432/tcp. Present only on a network that apps share.');
+
+export const engineNetworksSchema = z
+  .array(networkNameSchema)
+  .max(sharedNetworkLimits.engineNetworksMax)
+  .optional()
+  .describe('Bridge networks of its container engine that services can join. Absent: none.');
+
+export const sharedNetworksRowSchema = z.strictObject({
+  /** By service: those that share a network with another app, or join one of the engine. */
+  members: z.record(
+    z.string(),
+    z.strictObject({
+      app: z.string(),
+      networks: z.array(z.string()),
+      /** Names that its app or its `extraHosts` define. */
+      ownNames: z.array(z.string()),
+      isPrivileged: z.literal(true).optional(),
+      /** The networks that a developer has added. */
+      byDeveloper: z.array(z.string()).optional(),
+      engine: z
+        .array(z.strictObject({ name: z.string(), aliases: z.array(z.string()), creates: z.boolean() }))
+        .optional(),
+    }),
+  ),
+  /** Of equal names, the first that a member sees wins. */
+  claims: z.array(
+    z.strictObject({
+      network: z.string(),
+      name: z.string(),
+      service: z.string(),
+      byDeveloper: z.literal(true).optional(),
+    }),
+  ),
+});
+
+export type NetworkName = NonNullable<z.infer<typeof networkNamesSchema>>[number];
+export type SharedNetworks = z.infer<typeof sharedNetworksRowSchema>;

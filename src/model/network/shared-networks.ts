@@ -1,0 +1,77 @@
+// Networks that several apps share, as Compose projects do. Such a network is only a set of names: each leads to the routed address
+// of a service (service-address.ts), so it works on every node and never changes.
+//
+// W1. A container sees the names on its own networks. A name of its own app wins.
+// W2. Of equal names, an admin's wins over a developer's, and then the older one.
+// W3. A privileged app ignores the names that a developer has added: they could stand for any host that it trusts.
+// W4. A developer does not reach a privileged app by joining one of its private networks, which are those without `engine`.
+
+import type { Service, ServiceSpec } from '../objects.ts';
+import type { NetworkName, SharedNetworks } from './shared-network-schema.ts';
+
+type Member = SharedNetworks['members'][string];
+type Claim = SharedNetworks['claims'][number];
+
+/** Whether it is a container on the network of an app. */
+export const canShare = ({ app, runtime, container }: ServiceSpec): boolean =>
+  app !== undefined && runtime === 'container' && container?.network === undefined;
+
+/** Compose allows underscores in the name of a project, which that of its app has as dashes. */
+export const networkKeyOf = (name: string): string =>
+  name.replace(/^[a-z0-9_-]+(?=_default$)/, (project) => project.replaceAll(/_+/g, '-'));
+
+/** The names that `spec` asks for. Without `networks`, it is on the default network of its project, also under Compose's container name. */
+export function wantedNames(service: string, spec: ServiceSpec): readonly Pick<Claim, 'network' | 'name'>[] {
+  if (!canShare(spec)) return [];
+  const { app, container, networks } = spec;
+  const implied = { name: `${app}_default`, aliases: [...(container?.aliases ?? []), `${service}-1`] };
+  return (networks ?? [implied]).flatMap(({ name: network, aliases = [] }) =>
+    lowerCase([service, ...aliases]).map((name) => ({ network: networkKeyOf(network), name })),
+  );
+}
+
+export const lowerCase = (names: readonly string[]): string[] => [
+  ...new Set(names.map((name) => name.toLowerCase())),
+];
+
+/** Names without a record are an admin's, on the app's own default network, and so older than any other. */
+export const networkNamesOf = ({ metadata, spec, status }: Service): readonly NetworkName[] =>
+  canShare(spec)
+    ? (status.networkNames ??
+      wantedNames(metadata.name, spec).map(({ network, name }) => ({ network, name, since: 0 })))
+    : [];
+
+export const memberOf = ({ members }: SharedNetworks, service: string): Member | undefined =>
+  Object.hasOwn(members, service) ? members[service] : undefined;
+
+/** Whether `client` may follow `claim`, if no other name wins. */
+export function sees(shared: SharedNetworks, client: Member, claim: Claim): boolean {
+  const owner = memberOf(shared, claim.service);
+  if (owner === undefined || owner.app === client.app || !client.networks.includes(claim.network))
+    return false;
+  if (client.isPrivileged === true && claim.byDeveloper === true) return false; // W3
+  const isOpen = owner.engine?.some(({ name }) => networkKeyOf(name) === claim.network) === true;
+  return owner.isPrivileged !== true || isOpen || client.byDeveloper?.includes(claim.network) !== true; // W4
+}
+
+/** The services of other apps, by the names under which the containers of `service` reach them. */
+export function namesSeenBy(shared: SharedNetworks, service: string): ReadonlyMap<string, string> {
+  const client = memberOf(shared, service);
+  const names = new Map<string, string>();
+  if (client === undefined) return names;
+  const own = new Set(client.ownNames);
+  for (const claim of shared.claims) {
+    if (!own.has(claim.name) && !names.has(claim.name) && sees(shared, client, claim))
+      names.set(claim.name, claim.service);
+  }
+  return names;
+}
+
+/** A port that only the image exposes has a name such as `5432/tcp`, which no declared port can have. */
+export const isExposedPort = (name: string): boolean => name.includes('/');
+
+export const exposedPortsOf = (exposed: readonly string[] = []): Record<string, number> =>
+  Object.fromEntries(exposed.map((name) => [name, Number.parseInt(name, 10)]));
+
+export const joinsEngine = ({ networks = [] }: Pick<ServiceSpec, 'networks'>): boolean =>
+  networks.some(({ engine }) => engine !== undefined);

@@ -1,0 +1,93 @@
+// What an import needs to know about the other apps of a cluster: the ports that they use, and the networks of the nodes' engines.
+
+import { z } from 'zod';
+import type { Node, Route, Service } from '../objects.ts';
+import { servicePorts } from './published-ports.ts';
+
+export const stackFactsSchema = z.object({
+  /** The caller may join the networks of engines. */
+  isAdmin: z.boolean(),
+  /** Those that services publish, or have as their fixed port. */
+  ports: z.array(
+    z.object({
+      port: z.int(),
+      protocol: z.enum(['tcp', 'udp']),
+      address: z.string().optional(),
+      service: z.string(),
+      app: z.string(),
+    }),
+  ),
+  routes: z.array(z.object({ name: z.string(), app: z.string(), hasTls: z.boolean() })),
+  /** The TCP ports of peers. */
+  peerPorts: z.array(z.int()),
+  /** The ports that proxies leave to a service that publishes them. */
+  proxyPorts: z.array(z.int()),
+  /** Those that a node's proxy has found in use by another program. */
+  held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
+  networks: z.array(z.object({ name: z.string(), node: z.string() })),
+});
+
+export type StackFacts = z.infer<typeof stackFactsSchema>;
+
+export interface StackSource {
+  readonly level: number | undefined;
+  readonly isAdmin: boolean;
+  readonly routes: readonly Route[];
+  /** Default: those of an installed machine. */
+  readonly peers?: readonly { readonly api: string; readonly raft: string }[] | undefined;
+}
+
+const installedPeer = { api: ':6060', raft: ':7060' };
+
+/** Undefined below level 4, which has no shared networks. */
+export function stackFactsOf(
+  { level = 1, isAdmin, routes, peers = [installedPeer] }: StackSource,
+  services: readonly Service[],
+  nodes: readonly Node[],
+): StackFacts | undefined {
+  if (level < 4) return undefined;
+  const appOf = ({ metadata }: Service | Route): string => metadata.owner ?? metadata.name;
+  const live = nodes.filter(({ status }) => status.state !== 'down');
+  return {
+    isAdmin,
+    ports: services.flatMap((one) =>
+      servicePorts(one.spec).flatMap(({ publish, port: fixed, protocol, address }) => {
+        const user = { protocol, service: one.metadata.name, app: appOf(one) };
+        return [
+          ...(publish === undefined ? [] : [{ ...user, port: publish, ...(address && { address }) }]),
+          ...(fixed === undefined ? [] : [{ ...user, port: fixed }]),
+        ];
+      }),
+    ),
+    routes: routes.map((one) => ({
+      name: one.metadata.name,
+      app: appOf(one),
+      hasTls: one.spec.tls !== 'off',
+    })),
+    peerPorts: [
+      ...new Set(peers.flatMap(({ api, raft }) => [api, raft].flatMap((one) => portIn(one) ?? []))),
+    ],
+    proxyPorts: live.flatMap(({ status: { proxy } }) =>
+      [proxy?.port ?? [], proxy?.dns === undefined ? [] : (portIn(proxy.dns) ?? 53)].flat(),
+    ),
+    held: live.flatMap(heldPortsOf),
+    networks: live.flatMap(({ metadata, status }) =>
+      (status.engineNetworks ?? []).map((name) => ({ name, node: metadata.name })),
+    ),
+  };
+}
+
+function portIn(address: string): number | undefined {
+  const port = /:(\d+)\/?$/.exec(address)?.[1];
+  return port === undefined ? undefined : Number(port);
+}
+
+/** Reads the sentences of src/proxy/ports.ts, which are part of released state. */
+export const heldPortsOf = ({ metadata, status }: Node): StackFacts['held'] =>
+  (status.proxy?.problems ?? []).flatMap((problem) => {
+    const [, protocol = '', port, holder = ''] =
+      / cannot listen on (TCP|UDP) port (\d+) on this machine: (.+) listens there\./.exec(problem) ?? [];
+    return port === undefined
+      ? []
+      : { port: Number(port), protocol: protocol.toLowerCase(), node: metadata.name, holder };
+  });

@@ -1,0 +1,53 @@
+// The shared networks of a service in an apply, from level 4 on (src/model/network/shared-networks.ts).
+
+import type { ManifestService } from '../../../model/command.ts';
+import { importLabel } from '../../../model/metadata.ts';
+import type { NetworkName } from '../../../model/network/shared-network-schema.ts';
+import { networkNamesOf, wantedNames } from '../../../model/network/shared-networks.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
+import { currentOf } from './revision.ts';
+
+/**
+ * Before level 4, an import left out the networks of a project and its labels for Traefik. The same project stays unchanged, and
+ * gets both with its next revision.
+ */
+export function absorbNetworks(
+  overlay: Overlay,
+  existing: Service,
+  { labels, spec }: ManifestService,
+): ServiceSpec {
+  if (spec.networks === undefined || existing.spec.networks !== undefined) return spec;
+  if (!Object.hasOwn(labels, importLabel) || (currentOf(overlay, existing)?.level ?? 0) >= 4) return spec;
+  const isSame = same(asImportedBefore(existing.spec), asImportedBefore(spec));
+  return isSame && keepsLabels(existing.spec, spec) ? existing.spec : spec;
+}
+
+function asImportedBefore({ networks: _networks, container, ...spec }: ServiceSpec): object {
+  const labels = Object.entries(container?.labels ?? {}).filter(([name]) => !/^traefik\./i.test(name));
+  return { ...spec, container: { ...container, labels: Object.fromEntries(labels) } };
+}
+
+/** An app with its own proxy has always kept its labels, so a difference in them is a change. */
+const keepsLabels = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  Object.keys(before.container?.labels ?? {}).every((name) => !/^traefik\./i.test(name)) ||
+  same(before.container?.labels, after.container?.labels);
+
+/** Records since when, and by whom, a service has each of its names (W2, W3). `before`: the service before the apply. */
+export function recordNetworkNames(overlay: Overlay, name: string, before: Service | undefined): void {
+  const service = overlay.get('service', name);
+  if (service === undefined || overlay.level < 4) return;
+  const held = new Map(before && networkNamesOf(before).map((one) => [`${one.network} ${one.name}`, one]));
+  const names = wantedNames(name, service.spec).map((wanted): NetworkName => {
+    const known = held.get(`${wanted.network} ${wanted.name}`);
+    // An admin's apply approves the names of a developer.
+    const byDeveloper = overlay.byDeveloper && (known === undefined || known.byDeveloper === true);
+    return { ...wanted, since: known?.since ?? overlay.index, ...(byDeveloper && { byDeveloper }) };
+  });
+  const { spec, status } = service;
+  const isImplied = (spec.networks ?? status.networkNames) === undefined;
+  if ((isImplied && names.every((one) => one.byDeveloper !== true)) || same(status.networkNames, names))
+    return;
+  overlay.put('service', { ...service, status: { ...status, networkNames: names } });
+}
