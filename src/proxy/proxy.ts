@@ -35,6 +35,7 @@ import { RelaySecurity } from './relay-security.ts';
 import { Relay } from './relay.ts';
 import { type Handover, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
 import { RequestFeed } from './request-feed.ts';
+import { routePortsOf } from './route-ports.ts';
 import { serveSharedApi } from './shared-api.ts';
 import { NetworkTable } from './table.ts';
 import { isOpenOnIpv6, tcpPorts } from './tcp-ports.ts';
@@ -407,13 +408,16 @@ export class Proxy implements Heir {
     void this.#openRelay();
   }
 
-  /** Other programs may use the HTTP ports while there are no routes. */
+  /** Other programs may use the HTTP ports until there are routes. */
   #serveRoutes(): void {
     const [first] = this.#local.attachments;
     const hasRoutes = this.#table.entries('route').length + this.#table.entries('certificate').length > 0;
-    if (first === undefined || !hasRoutes || this.#served === this.#routesServed) return;
-    this.#routesServed = this.#served;
-    this.#http.listen({ ...first.ports, isExposed: this.#local.isExposed });
+    if (first === undefined || (!hasRoutes && this.#routesServed === '')) return;
+    const ports = routePortsOf(this.#table, first.ports);
+    const wanted = JSON.stringify([this.#served, ports]);
+    if (wanted === this.#routesServed) return;
+    this.#routesServed = wanted;
+    this.#http.listen({ ...ports, isExposed: this.#local.isExposed });
   }
 
   async #openRelay(): Promise<void> {

@@ -234,7 +234,7 @@ journey(
       second.engine.cli('network', 'rm', 'edge'); // So that the agent has to create it.
       const project = { services: { traefik: traefik(['80:80']) }, networks: { edge: { name: 'edge' } } };
       const refusal = await start('gate', project).catch((error: Error) => error.message);
-      const command = /free it with: orion (.*)\./.exec(refusal)?.[1] ?? refusal;
+      const command = /free it with: orion (.*)/.exec(refusal)?.[1] ?? refusal;
       expect(command).toBe('delete route wiki-test');
       await lab.orion(...command.split(' '));
       await lab.orion('node', 'cordon', 'pi-1');

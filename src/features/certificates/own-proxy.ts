@@ -14,18 +14,19 @@ export function isBehindOwnProxy({ spec }: Certificate, view: Pick<View, 'settin
     .flatMap((route) => view.table('service').get(route.spec.service ?? '')?.spec.networks ?? [])
     .filter(({ engine }) => engine !== undefined);
   if (networks.length === 0 || usesDns(view)) return false;
-  // A proxy that is still starting may lack them, too.
-  const lacksPorts = (node: Node): boolean => {
-    const ports = node.status.proxy?.routePorts;
-    return (
-      ports === undefined || heldPortsOf(node).some(({ port }) => port === ports.http || port === ports.https)
-    );
-  };
   return [...view.table('node').values()]
     .filter(({ status }) => status.state !== 'down')
     .some(
       (node) => lacksPorts(node) && networks.some(({ name }) => node.status.engineNetworks?.includes(name)),
     );
+}
+
+/** A proxy that is still starting may lack them, too. */
+function lacksPorts(node: Node): boolean {
+  const ports = node.status.proxy?.routePorts;
+  return (
+    ports === undefined || heldPortsOf(node).some(({ port }) => port === ports.http || port === ports.https)
+  );
 }
 
 function usesDns({ settings }: Pick<View, 'settings'>): boolean {

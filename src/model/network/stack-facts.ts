@@ -46,19 +46,10 @@ export function stackFactsOf(
   nodes: readonly Node[],
 ): StackFacts | undefined {
   if (level < 4) return undefined;
-  const appOf = ({ metadata }: Service | Route): string => metadata.owner ?? metadata.name;
   const live = nodes.filter(({ status }) => status.state !== 'down');
   return {
     isAdmin,
-    ports: services.flatMap((one) =>
-      servicePorts(one.spec).flatMap(({ publish, port: fixed, protocol, address }) => {
-        const user = { protocol, service: one.metadata.name, app: appOf(one) };
-        return [
-          ...(publish === undefined ? [] : [{ ...user, port: publish, ...(address && { address }) }]),
-          ...(fixed === undefined ? [] : [{ ...user, port: fixed }]),
-        ];
-      }),
-    ),
+    ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,
       app: appOf(one),
@@ -75,6 +66,18 @@ export function stackFactsOf(
       (status.engineNetworks ?? []).map((name) => ({ name, node: metadata.name })),
     ),
   };
+}
+
+const appOf = ({ metadata }: Service | Route): string => metadata.owner ?? metadata.name;
+
+function portsOf(service: Service): StackFacts['ports'] {
+  const ports: StackFacts['ports'] = [];
+  for (const { publish, port, protocol, address } of servicePorts(service.spec)) {
+    const user = { protocol, service: service.metadata.name, app: appOf(service) };
+    if (publish !== undefined) ports.push({ ...user, port: publish, ...(address && { address }) });
+    if (port !== undefined) ports.push({ ...user, port });
+  }
+  return ports;
 }
 
 function portIn(address: string): number | undefined {

@@ -115,8 +115,8 @@ export class HttpFront {
     });
   }
 
-  /** Serves routes. Called again when any of these has changed. */
-  listen(at: { readonly http: number; readonly https: number; readonly isExposed: boolean }): void {
+  /** Serves routes on the given ports. Called again when any of these has changed. */
+  listen(at: { readonly http?: number; readonly https?: number; readonly isExposed: boolean }): void {
     const before = this.#claims;
     const host = at.isExposed ? 'any' : 'loopback';
     const claim = (port: number, take: (socket: Socket) => void): (() => void) =>
@@ -131,8 +131,8 @@ export class HttpFront {
     for (const end of before) end();
     this.#httpsPort = at.https;
     this.#claims = [
-      claim(at.http, (socket) => this.#sort(socket, undefined)),
-      claim(at.https, (socket) => this.#secure.take(socket)),
+      ...(at.http === undefined ? [] : [claim(at.http, (socket) => this.#sort(socket, undefined))]),
+      ...(at.https === undefined ? [] : [claim(at.https, (socket) => this.#secure.take(socket))]),
     ];
   }
 

@@ -1,7 +1,7 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
 import { groupBy } from '../../lib/group-by.ts';
-import type { SharedNetworks } from '../../model/network/shared-network-schema.ts';
+import type { NetworkName, SharedNetworks } from '../../model/network/shared-network-schema.ts';
 import { joinsEngine, lowerCase, networkNamesOf, sees } from '../../model/network/shared-networks.ts';
 import type { Service } from '../../model/objects.ts';
 import { Privileges } from './privileged.ts';
@@ -44,17 +44,22 @@ function derive(view: View): Sharing | undefined {
   const privileges = Privileges.in(view);
   const row = {
     members: Object.fromEntries([...members].map((one) => [one.metadata.name, rowOf(one, privileges)])),
-    claims: claims.map(({ service, name: { network, name, byDeveloper } }) => ({
-      network,
-      name,
-      service: service.metadata.name,
-      ...(byDeveloper && { byDeveloper }),
-    })),
+    claims: claims.map(({ service, name }) => claimOf(service, name)),
   };
   const clients = Object.values(row.members);
   const offered = row.claims.filter((claim) => clients.some((client) => sees(row, client, claim)));
   return { row, offered: new Set(offered.map(({ service }) => service)) };
 }
+
+const claimOf = (
+  { metadata }: Service,
+  { network, name, byDeveloper }: NetworkName,
+): SharedNetworks['claims'][number] => ({
+  network,
+  name,
+  service: metadata.name,
+  ...(byDeveloper && { byDeveloper }),
+});
 
 function rowOf(service: Service, privileges: Privileges): SharedNetworks['members'][string] {
   const { app = '', container, networks = [] } = service.spec;
@@ -62,11 +67,9 @@ function rowOf(service: Service, privileges: Privileges): SharedNetworks['member
   const byDeveloper = own.filter((one) => one.byDeveloper).map(({ network }) => network);
   const ofApp = privileges.rows
     .membersOf(app)
-    .flatMap(({ metadata, spec }) => [
-      metadata.name,
-      ...(spec.container?.aliases ?? []),
-      spec.container?.hostname ?? metadata.name,
-    ]);
+    .flatMap(({ metadata, spec }) =>
+      [metadata.name].concat(spec.container?.aliases ?? [], spec.container?.hostname ?? []),
+    );
   const extraHosts = (container?.extraHosts ?? []).map((entry) => entry.replace(/:.*/, ''));
   const engine = networks.flatMap(({ name, aliases = [], engine: mode }) =>
     mode === undefined

@@ -60,7 +60,7 @@ export function checkPortConflicts(app: App): void {
       const hints = [`Write "${replacementOf(ports, taken, app)}"`, routeHint(member, port, app), release];
       const number = `${port.publish}${port.protocol === undefined ? '' : '/udp'}`;
       const { message } = item.error(
-        `port ${number} is taken: ${cause}. ${hints.filter(Boolean).join(', or ')}.`,
+        `port ${number} is taken: ${cause}. ${hints.filter(Boolean).join(', or ')}`,
       );
       if (isRefused) refusals.push(message);
       // A start that has worked so far needs no confirmation.

@@ -82,9 +82,11 @@ export function setNetworks(member: Member, app: App): void {
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
     const creates = isProxy && (kind !== 'own' || key === 'default');
     const engine = mayJoin && (creates ? 'create' : kind !== 'own' && 'join');
-    return { name, aliases, ...(engine && { engine }) };
+    return engine === false ? { name, aliases } : { name, aliases, engine };
   });
-  const isImplied = networks.every((one) => one.name === `${app.project.name}_default` && !one.engine);
+  const isImplied = networks.every(
+    (one) => one.name === `${app.project.name}_default` && one.engine === undefined,
+  );
   if (!isImplied) draft.set('networks', networks);
   for (const one of sharedBy(member, app)) reportShared(one, app);
   if (isProxy && sharedBy(member, app).length > 0)

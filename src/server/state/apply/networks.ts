@@ -43,7 +43,9 @@ export function recordNetworkNames(overlay: Overlay, name: string, before: Servi
     const known = held.get(`${wanted.network} ${wanted.name}`);
     // An admin's apply approves the names of a developer.
     const byDeveloper = overlay.byDeveloper && (known === undefined || known.byDeveloper === true);
-    return { ...wanted, since: known?.since ?? overlay.index, ...(byDeveloper && { byDeveloper }) };
+    const { network, name: host } = wanted;
+    const own = { network, name: host, since: known?.since ?? overlay.index };
+    return byDeveloper ? Object.assign(own, { byDeveloper }) : own;
   });
   const { spec, status } = service;
   const isImplied = (spec.networks ?? status.networkNames) === undefined;
