@@ -34,6 +34,7 @@ export function replicaSteps(
     sourceStep(sources),
     builds.step,
     imageStep(runtimes),
+    volumes.imageStep,
     namedFileStep(files),
     fileArchiveStep(records, archives),
     volumes.earlyStep,

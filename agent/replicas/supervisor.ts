@@ -211,6 +211,7 @@ export class Supervisor {
       this.#changeIsolation(unit, assigned);
       changeNextStart(unit, assigned);
       changeVolumes(unit, assigned);
+      addImageMounts(unit, assigned);
       release(unit, assigned);
       unit.desired = assigned.desired;
       this.#want(unit, this.#isServing(unit));
@@ -827,6 +828,17 @@ function changeVolumes(unit: Unit, { volumes }: Assigned): void {
   const { volumes: before, ...assigned } = unit.replica.assigned;
   if (isDeepStrictEqual(before, volumes)) return;
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...(volumes !== undefined && { volumes }) } };
+}
+
+/** The leader's response to `asksForVolumes`: the one change of a workload within an assignment. */
+function addImageMounts(unit: Unit, next: Assigned): void {
+  const { asksForVolumes, ...assigned } = unit.replica.assigned;
+  if (asksForVolumes === undefined) return;
+  const isSame = isDeepStrictEqual(assigned.workload.volumes, next.workload.volumes);
+  if (isSame && next.asksForVolumes === true) return;
+  const workload = { ...next.workload, path: assigned.workload.path };
+  const asks = next.asksForVolumes === true && { asksForVolumes };
+  unit.replica = { ...unit.replica, assigned: { ...assigned, workload, ...asks } };
 }
 
 /**

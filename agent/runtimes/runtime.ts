@@ -220,6 +220,8 @@ export interface Runtime {
   start(options: StartOptions): Promise<Started>;
   /** Paths of the image's volumes that it keeps for a replica which was started or found. Absent: it keeps none. */
   imageVolumesOf?(assigned: Assigned): readonly string[];
+  /** The VOLUMEs of its image that have neither a mount nor data on this node. Called after `obtain`. Creates nothing, and may throw. */
+  newImagePathsOf?(assigned: Assigned): Promise<readonly string[]>;
   /** The image of a replica that was started or found. */
   imageOf?(assigned: Assigned): ReplicaImage | undefined;
   /** Undefined unless it runs on a shared network. */

@@ -10,12 +10,14 @@
 //     while it is empty: an operator may have copied data into it.
 // V6. A replica waits while the orders hold its volume back (orders/reconciler.ts). From then until it has ended, it counts as a user.
 // V7. A held replica is prepared even if its volumes are still on another node. They are verified after its release.
+// V8. A replica with `asksForVolumes` waits until the leader has given each new VOLUME of its image a mount, or has declined.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { askedLimits, uncoveredPaths } from '../../src/model/services/image-volumes.ts';
 import type {
   VolumeClaim,
   VolumeEpoch,
@@ -45,6 +47,8 @@ export class Volumes implements Lifecycle {
   readonly #directories: VolumeDirectories;
   /** V1: one for each replica that waits. */
   readonly #created = new Set<VolumeEpoch>();
+  /** V8, by assignment id. */
+  readonly #wanted = new Map<string, string[]>();
   /** V3, by uid: the deletions that the leader sent last. */
   #deleted = new Map<string, { readonly volume: VolumeId; state: 'waiting' | 'removing' | 'removed' }>();
   /** Runs the operations on one name one at a time (V4). */
@@ -52,6 +56,11 @@ export class Volumes implements Lifecycle {
 
   /** The replicas that have passed the wait for their volumes, by assignment id (V6). */
   readonly #admitted = new Map<string, Assigned>();
+
+  readonly imageStep: ReplicaStep = {
+    name: 'image volumes',
+    run: (launch) => (launch.replica.assigned.asksForVolumes === true ? this.#ask(launch) : undefined),
+  };
 
   /** Before the hold, so that a rollout fails before the old replica stops. */
   readonly earlyStep: ReplicaStep = {
@@ -91,7 +100,32 @@ export class Volumes implements Lifecycle {
     const removed = [...this.#deleted.values()]
       .filter(({ state }) => state === 'removed')
       .map(({ volume }) => volume);
-    if (created.length + removed.length > 0) this.#options.send({ type: 'volumes', created, removed });
+    const wanted = [...this.#wanted].map(([assignmentId, paths]) => ({ assignmentId, paths }));
+    if (created.length + removed.length + wanted.length > 0)
+      this.#options.send({ type: 'volumes', created, removed, ...(wanted.length > 0 && { wanted }) });
+  }
+
+  /** Waits for the volumes that the image needs (V8). */
+  async #ask(launch: Launch): Promise<void> {
+    const { assignmentId, workload } = launch.latest();
+    const found = (await this.#options.runtimes[workload.runtime].newImagePathsOf?.(launch.latest())) ?? [];
+    const paths = found
+      .filter(({ length }) => length <= askedLimits.pathCharsMax)
+      .slice(0, askedLimits.pathsMax);
+    const isWaiting = (): boolean =>
+      launch.isWanted() &&
+      launch.latest().asksForVolumes === true &&
+      uncoveredPaths(launch.latest().workload, paths).length > 0;
+    const untilAnswered = async (): Promise<void> => {
+      while (isWaiting()) await sleep(pollMs);
+    };
+    if (isWaiting()) {
+      this.#wanted.set(assignmentId, paths);
+      this.#report();
+      await launch.waitFor('the volumes of its image', untilAnswered());
+      this.#wanted.delete(assignmentId);
+    }
+    launch.replica = { ...launch.replica, assigned: launch.latest() };
   }
 
   #onDeleted(volumes: readonly VolumeId[]): void {

@@ -550,6 +550,12 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Rules that its agent enforces for its mounts, if any.'),
       volumes: volumeClaimsSchema,
+      asksForVolumes: z
+        .literal(true)
+        .optional()
+        .describe(
+          'Before it starts, its agent asks for a volume for each VOLUME of the image without a mount.',
+        ),
       keep: rolloutKeepSchema.optional().describe('The data that its agent keeps before its first start.'),
       knownData: replicaDataSchema
         .optional()

@@ -4,18 +4,23 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Assignment, Volume } from '../../src/model/objects.ts';
+import type { Assignment, Event, Volume } from '../../src/model/objects.ts';
+import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
 import { isDocker } from './engine-name.ts';
+import { loadImage, redisImage } from './images.ts';
 
 /** Declares /state as a VOLUME, with files of many kinds. /link leads there. */
 const richImage = 'localhost/rich:1';
+/** The same files, with /state/private as its VOLUME. */
+const innerImage = 'localhost/inner:1';
 
 describe.skipIf(!canRunApps)('volumes of containers', () => {
   let lab: AppLab;
 
   beforeAll(async () => {
-    lab = await AppLab.start();
+    lab = await AppLab.start({ nodes: 2 });
+    await lab.orion('node', 'cordon', 'pi-2');
     const root = join(lab.directory, 'rich');
     const script = `mkdir -p bin state/private && cp "$(command -v busybox)" bin/ && ln -s busybox bin/sh
       echo seed > state/private/file && ln -s /etc state/out && ln -s state link && mknod -m 666 state/null c 1 3
@@ -23,7 +28,11 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
       tar -cf ../rich.tar .`;
     fs.mkdirSync(root);
     execFileSync('sh', ['-ec', script], { cwd: root });
-    lab.node.engine.cli('import', '-c', 'VOLUME /state', '-c', 'ENV PATH=/bin', `${root}.tar`, richImage);
+    for (const [name, path] of [
+      [richImage, '/state'],
+      [innerImage, '/state/private'],
+    ] as const)
+      lab.node.engine.cli('import', '-c', `VOLUME ${path}`, '-c', 'ENV PATH=/bin', `${root}.tar`, name);
   });
   afterAll(() => lab?.close());
 
@@ -180,4 +189,92 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     expect((await failureOf('file')).message).toContain('not a directory');
     expect(fs.readdirSync(join(dataOf('file'), '../..')).filter((name) => name.includes('file'))).toEqual([]);
   });
+
+  test('a subPath that is a file mounts that file, also read-only', async () => {
+    await deploy('filler', { mounts: [{ volume: 'single', target: '/new' }] });
+    await lab.exec('filler', 'echo mine > /new/page; ln -s /etc/passwd /new/link');
+    const mounts = [
+      { volume: 'single', target: '/www/index.html', subPath: 'page' },
+      { volume: 'single', target: '/copy', subPath: 'page', readOnly: true },
+    ];
+    const linked = { name: 'file-link', image, ...idle, mounts: [{ ...mounts[0], subPath: 'link' }] };
+    await lab.apply('filler', { services: [{ name: 'single', image, ...idle, mounts }, linked] });
+    await lab.replicaOf('single');
+    const { stdout, stderr } = await lab.exec(
+      'single',
+      'echo more >> /www/index.html; cat /copy; echo no > /copy',
+    );
+    expect([stdout, stderr]).toEqual(['mine\nmore\n', expect.stringContaining('Read-only')]);
+    expect(fs.readFileSync(join(dataOf('single'), 'page'), 'utf8')).toBe('mine\nmore\n');
+    expect((await failureOf('file-link')).message).toContain('symbolic link');
+    await lab.apply('filler', { services: [] });
+  });
+
+  test('a VOLUME above or below a mount gets a volume of its own, also in a step, and data in the engine stays there', async () => {
+    const rich = { image: richImage, ...idle };
+    const old = { name: 'old', ...rich };
+    await lab.apply('nested', { services: [old] });
+    const before = await lab.replicaOf('old');
+    await lab.exec('old', 'echo kept > /state/note');
+    await lab.apply('nested', {
+      imageVolumes: { copies: 0 },
+      services: [
+        old,
+        { name: 'above', ...rich, mounts: [{ volume: 'inner', target: '/state/private' }] },
+        { name: 'below', image: innerImage, ...idle, mounts: [{ volume: 'outer', target: '/state' }] },
+        {
+          name: 'step',
+          image: richImage,
+          restart: 'never',
+          command: ['sh', '-c', 'echo done > /state/step'],
+        },
+      ],
+    });
+    for (const name of ['above', 'below']) {
+      await lab.replicaOf(name);
+      await lab.exec(name, 'echo outer > /state/a; echo inner > /state/private/b');
+    }
+    const filesOf = (volume: string): string[] =>
+      ['a', 'b', 'private/b', 'step'].filter((name) => fs.existsSync(join(dataOf(volume), name)));
+    const volumes = [
+      imageVolumeNameOf('above', '/state'),
+      'inner',
+      'outer',
+      imageVolumeNameOf('below', '/state/private'),
+    ];
+    expect(volumes.map(filesOf)).toEqual([['a'], ['b'], ['a'], ['b']]);
+    await lab.cluster.until('the step has run', () =>
+      filesOf(imageVolumeNameOf('step', '/state')).includes('step'),
+    );
+
+    expect((await lab.replicaOf('old')).metadata.name).toBe(before.metadata.name);
+    expect(await lab.orion('restart', 'old')).toMatchObject({ exitCode: 0 });
+    await lab.cluster.until('it is replaced', async () => (await lab.replicaOf('old')).spec.revision === 2);
+    expect((await lab.exec('old', 'busybox cat /state/note')).stdout).toBe('kept\n');
+    await lab.apply('nested', { services: [] });
+  });
+
+  test.skipIf(!redisImage.isAvailable)(
+    "Redis keeps the data of its image's VOLUME through a move",
+    async () => {
+      for (const { engine } of lab.nodes) loadImage(engine, redisImage, 'localhost/redis:7');
+      const redis = { name: 'redis', image: 'localhost/redis:7', args: ['--appendonly', 'yes'] };
+      await lab.apply('cache', { together: true, imageVolumes: {}, services: [redis] });
+      expect(await lab.replicaOf('redis')).toMatchObject({ spec: { revision: 1 }, status: { restarts: 0 } });
+      expect((await lab.exec('redis', 'redis-cli set photo 42')).stdout).toBe('OK\n');
+      expect(lab.node.engine.cli('volume', 'ls', '--quiet', '--filter=label=orion.service=redis')).toBe('');
+      const events = await lab.cluster.list<Event>('events');
+      expect(events.filter(({ spec }) => spec.type === 'Warning' && spec.regarding.name === 'redis')).toEqual(
+        [],
+      );
+      fs.writeFileSync(join(lab.directory, 'cache.yaml'), (await lab.orion('export', 'redis')).stdout);
+      expect((await lab.orion('apply', '-f', 'cache.yaml')).stdout).toContain('unchanged');
+
+      await lab.orion('node', 'uncordon', 'pi-2');
+      const move = await lab.orion('volume', 'move', imageVolumeNameOf('redis', '/data'), 'pi-2');
+      expect(move).toMatchObject({ exitCode: 0 });
+      expect((await lab.replicaOf('redis')).spec).toMatchObject({ node: 'pi-2', revision: 1 });
+      expect((await lab.exec('redis', 'redis-cli get photo')).stdout).toBe('42\n');
+    },
+  );
 });

@@ -186,6 +186,10 @@ export class ContainerRuntime implements Runtime {
     return Object.keys(this.#containers.useOf(assignmentId)?.volumes ?? {});
   }
 
+  newImagePathsOf(assigned: Assigned): Promise<readonly string[]> {
+    return this.#containers.newImagePathsOf(assigned);
+  }
+
   healthcheckOf({ assignmentId }: Assigned): ImageCheck | undefined {
     return this.#containers.useOf(assignmentId)?.healthcheck;
   }

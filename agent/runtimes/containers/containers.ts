@@ -168,6 +168,12 @@ export class Containers {
     return this.#withScratch(Id, (container) => resolveUser(this.#engine, container, user));
   }
 
+  async newImagePathsOf(assigned: Assigned): Promise<readonly string[]> {
+    await this.#adopt();
+    const use = this.useOf(assigned.assignmentId);
+    return this.#volumes.newPaths(assigned, await this.#factsOf(assigned, use?.image), use?.volumes);
+  }
+
   async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<boolean> {
     const { Id } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
     const scratch = { Image: Id, Labels: this.#scratchLabels, remove: (id: string) => this.remove(id) };
@@ -364,7 +370,11 @@ export class Containers {
     extra: Readonly<Record<string, string>>,
   ): Promise<{ readonly container: string; readonly mark: number; readonly remove: () => Promise<void> }> {
     const { agentId, nodeId, secrets, machine } = this.#options;
-    const base = await this.#baseOf(assigned);
+    // A volume of the engine would keep the replica from getting one of the cluster, so a hook before that gets anonymous ones.
+    const isEarly = assigned.asksForVolumes === true && (await this.newImagePathsOf(assigned)).length > 0;
+    const base = isEarly
+      ? { facts: await this.#factsOf(assigned, undefined), volumes: {} }
+      : await this.#baseOf(assigned);
     const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
     const workload = { ...assigned.workload, command: [...argv], args: [], ports: [] };
     const hook = this.#withUsableUrls({ ...assigned, workload });

@@ -4,6 +4,7 @@
 // W2. The engine silently creates a volume that is missing. So the agent first verifies each one that the replica has used before.
 // W3. Released agents left these paths to anonymous volumes. Those are adopted under their own names, without copying.
 // W4. Attempts of jobs keep anonymous volumes, which are removed with their containers.
+// W5. A replica with `asksForVolumes` gets volumes of the cluster instead (agent/volumes/volumes.ts), except for paths that have one here.
 
 import * as fs from 'node:fs';
 import { join, posix } from 'node:path';
@@ -66,6 +67,17 @@ export class ImageVolumes {
     }
     this.#record(replica, names);
     return names;
+  }
+
+  /** W5. The paths for which `provide` would create a volume. */
+  async newPaths(assigned: Assigned, { Config }: ImageFacts, used: VolumeNames = {}): Promise<string[]> {
+    const { service, index, knownData } = assigned;
+    const paths: string[] = [];
+    for (const path of uncovered(assigned, Object.keys(Config?.Volumes ?? {}))) {
+      if (used[path] !== undefined || knownData?.imageVolumes.includes(path) === true) continue;
+      if ((await this.find(service, index, path)) === undefined) paths.push(path);
+    }
+    return paths;
   }
 
   /** The engine's volume in which replica `index` of `service` has kept `path` on this node. Undefined if it has none. Creates nothing. */

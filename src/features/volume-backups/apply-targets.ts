@@ -3,6 +3,7 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
+import { imageVolumesFor } from '../../model/services/image-volumes.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
@@ -22,7 +23,7 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
   const listed = new Set(
     manifests.flatMap(({ sections }) => sections?.backupTargets ?? []).map(({ name }) => name),
   );
-  for (const [number, { owner, sections }] of manifests.entries()) {
+  for (const [number, { owner, services, sections }] of manifests.entries()) {
     for (const [at, { name, ...spec }] of (sections?.backupTargets ?? []).entries()) {
       const path = `${rootOf(manifests, number)}spec.backupTargets[${at}]`;
       const existing = overlay.get('backupTarget', name);
@@ -50,7 +51,11 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';
       if (!changes.has(name)) changes.set(name, { kind: 'BackupTarget', name, action });
     }
-    for (const [at, { backup }] of (sections?.volumes ?? []).entries()) {
+    const backups = [
+      ...(sections?.volumes ?? []).map(({ backup }, at) => ({ backup, field: `volumes[${at}]` })),
+      { backup: imageVolumesFor(services).imageVolumes?.backup, field: 'imageVolumes' },
+    ];
+    for (const { backup, field } of backups) {
       if (
         typeof backup !== 'object' ||
         listed.has(backup.to) ||
@@ -58,7 +63,7 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
       )
         continue;
       const message = `there is no backup target "${backup.to}": add it to spec.backupTargets`;
-      issues.push({ path: `${rootOf(manifests, number)}spec.volumes[${at}].backup.to`, message });
+      issues.push({ path: `${rootOf(manifests, number)}spec.${field}.backup.to`, message });
     }
   }
   if (issues.length > 0) return refused('INVALID', ['backups-unusable'], issues.slice(0, limits.issuesMax));
@@ -86,6 +91,12 @@ export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.
   if (unmet !== undefined) return unmet;
   const users = usersOf(overlay, name);
   if (users.length > 0) return refused('CONFLICT', ['target-in-use', name, ...users.slice(0, 10)]);
+  const service = overlay.services().find(({ spec }) => {
+    const backup = spec.imageVolumes?.backup;
+    return typeof backup === 'object' && backup.to === name;
+  });
+  if (service !== undefined)
+    return refused('CONFLICT', ['target-of-image-volumes', name, service.metadata.name]);
   overlay.delete(target);
   return { kind: 'deleted' };
 }

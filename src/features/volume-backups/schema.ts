@@ -143,6 +143,8 @@ export const backupModel = {
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
   refusals: {
     'backups-unusable': () => 'Backups could not run: fix the listed errors.',
+    'target-of-image-volumes': (name: string, service: string) =>
+      `The backup target "${name}" is in spec.imageVolumes of the service "${service}": remove \`backup\` there first.`,
     'target-in-use': (name: string, ...volumes: string[]) =>
       `The backup target "${name}" is used by the volumes ${volumes.join(', ')}: first give them another target, or backup: off.`,
     'target-changed': (name: string) => `the backup target ${name} has changed meanwhile`,

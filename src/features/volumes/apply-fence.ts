@@ -46,6 +46,7 @@ function concernsFences(overlay: Overlay): boolean {
     overlay.changes('volume', ({ spec, status }) => [
       spec.failover,
       overlay.level >= 4 && isCache({ spec }),
+      status.fromImage,
       status.phase,
       status.node,
       status.fence,

@@ -8,9 +8,10 @@ import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Manifest, ObjectChange } from '../../model/command.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
-import type { ServiceSpec } from '../../model/objects.ts';
+import type { ServiceSpec, Volume } from '../../model/objects.ts';
+import { imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
-import type { ListedVolume } from '../../model/volumes/manifest-schema.ts';
+import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -74,24 +75,40 @@ export const createVolumes: SectionApplier = (overlay, command) => {
 
 /** Returns the names of the volumes that it has changed. One that its manifest no longer lists keeps its spec, except with `prune`. */
 function updateSpecs(overlay: Overlay, { manifests, prune }: CommandOf<'manifest.apply'>): readonly string[] {
-  const specs = new Map<string, Omit<ListedVolume, 'name' | 'external'>>();
+  const specs = new Map<string, VolumeSettings>();
   // The copies and backups of a volume that nothing mounts any more go on.
   for (const manifest of prune ? manifests : []) {
     for (const name of programsIn(manifest).flatMap(({ spec }) => volumeNamesOf(spec)))
       if (overlay.get('volume', name)?.metadata.owner === manifest.owner) specs.set(name, {});
+  }
+  for (const { owner, services } of manifests) {
+    for (const { name, spec } of services) {
+      const { imageVolumes: settings } = spec;
+      // Only a change, so that the edit of one service resets no volume that its manifest lists.
+      if (
+        settings === undefined ||
+        (!prune && same(overlay.get('service', name)?.spec.imageVolumes, settings))
+      )
+        continue;
+      for (const { volume } of imageVolumesIn(overlay.volumes(), name, owner)) specs.set(volume, settings);
+    }
   }
   for (const { name, external, ...spec } of manifests.flatMap(({ sections }) => sections?.volumes ?? [])) {
     if (external !== true) specs.set(name, spec);
   }
   return [...specs].flatMap(([name, listed]) => {
     const volume = overlay.get('volume', name);
-    // Only `off` ends backups: the file does not know of those that were turned on in the dashboard.
-    const { backup = volume?.spec.backup, ...rest } = listed;
-    const spec = typeof backup === 'object' ? { ...rest, backup } : rest;
+    const spec = specOf(listed, volume);
     if (volume === undefined || same(volume.spec, spec)) return [];
     overlay.put('volume', { ...volume, spec });
     return [name];
   });
+}
+
+/** Only `off` ends backups: the file does not know of those that were turned on in the dashboard. */
+export function specOf(settings: VolumeSettings, volume: Volume | undefined): VolumeSpec {
+  const { backup = volume?.spec.backup, ...rest } = settings;
+  return typeof backup === 'object' ? { ...rest, backup } : rest;
 }
 
 function mentionsIn(overlay: Overlay, manifest: Manifest, root: string): readonly Mention[] {

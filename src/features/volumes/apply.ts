@@ -8,6 +8,7 @@ import type { Overlay } from '../../server/state/overlay.ts';
 import { acceptVolumes } from './apply-accept.ts';
 import { failoverAppliers } from './apply-failover.ts';
 import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
+import { provideVolumes, recordImageOrigins } from './apply-images.ts';
 import { integrityAppliers } from './apply-integrity.ts';
 import { createVolumes } from './apply-manifest.ts';
 import { operationAppliers } from './apply-operations.ts';
@@ -25,6 +26,7 @@ export const volumeState = {
     'volume.accept': acceptVolumes,
     'volume.acknowledge': acknowledgeFence,
     'volume.delete': deleteVolume,
+    'volume.provide': provideVolumes,
     'volume.report': reportVolumes,
     'volume.startTask': startTask,
     'volume.endTask': endTask,
@@ -32,6 +34,7 @@ export const volumeState = {
   roles: volumeRoles,
   sections: { volumes: createVolumes },
   afterCommand: (overlay) => {
+    recordImageOrigins(overlay);
     placeVolumes(overlay);
     fenceGroups(overlay);
   },

@@ -1,10 +1,12 @@
-// Records the directories that one agent has created and removed.
+// Records the directories that one agent has created and removed, and the volumes that its images need.
 // V1. Each report is complete, so only the newest one waits. At most one command is in flight.
 // V2. A report that the state already has is not written again.
 // V3. A new directory is not recorded, so nothing starts on it, while the volume's data may be on another node.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { uncoveredPaths } from '../../model/services/image-volumes.ts';
+import { isLive } from '../../model/services/replica.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type { AgentSession } from '../../server/dispatcher/agents.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
@@ -50,12 +52,30 @@ export class VolumeReports {
         const report = this.#waiting;
         this.#waiting = undefined;
         await this.#write(report);
+        await this.#provide(report);
       }
     } catch (error) {
       log({ node, error: messageOf(error) }, 'failed to record the volumes of a node');
       if (!session.isClosed) session.redirect();
     } finally {
       this.#isInFlight = false;
+    }
+  }
+
+  async #provide({ wanted = [] }: Report): Promise<void> {
+    const { node, session, peer } = this.#options;
+    const { term } = session;
+    for (const { assignmentId, paths } of wanted) {
+      const replica = peer.view.assignments.get(assignmentId);
+      if (replica?.spec.node !== node || replica.spec.asksForVolumes !== true || !isLive(replica)) continue;
+      if (uncoveredPaths(replica.spec.workload, paths).length === 0) continue; // V2
+      await peer.proposeAsLeader(term, {
+        kind: 'volume.provide',
+        fence: { term },
+        node,
+        assignmentId,
+        paths,
+      });
     }
   }
 

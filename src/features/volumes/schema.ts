@@ -81,6 +81,13 @@ export type VolumeCommand =
       readonly node: string;
       readonly created: readonly VolumeEpoch[];
       readonly removed: readonly VolumeId[];
+    })
+  /** The VOLUMEs without a mount that the agent of `node` has found in the image of a replica. */
+  | (Fenced & {
+      readonly kind: 'volume.provide';
+      readonly node: string;
+      readonly assignmentId: string;
+      readonly paths: readonly string[];
     });
 
 export const volumeModel = {
@@ -89,6 +96,7 @@ export const volumeModel = {
     ...copyCommandLevels,
     'volume.accept': 4,
     'volume.delete': 3,
+    'volume.provide': 4,
     'volume.report': 3,
   }),
   bodies: {

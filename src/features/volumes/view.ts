@@ -3,7 +3,7 @@
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { presentMs } from '../../model/volumes/ages.ts';
-import { policyOf } from '../../model/volumes/policy.ts';
+import { followsGroup, policyOf } from '../../model/volumes/policy.ts';
 import type { CopyMethod } from '../../model/volumes/status-schema.ts';
 import { activityText } from '../../views/explain/volume-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
@@ -111,6 +111,7 @@ function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
 
 function failoverText({ spec, status }: Volume): string {
   const { failover } = policyOf(spec);
+  if (followsGroup({ spec, status }) && status.fence !== undefined) return 'automatic, with its group';
   if (failover === 'manual') return failover;
   const waiting = status.fence?.acknowledged === true ? '' : '; not yet acknowledged by its node';
   return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${waiting}`;

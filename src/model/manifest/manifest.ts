@@ -22,7 +22,7 @@ import { storedPlacement } from '../scheduling/placement.ts';
 import { storedFields, writtenFields } from '../security/secret-references.ts';
 import { normalPath } from '../services/binding.ts';
 import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
-import { withoutImageMounts } from '../services/image-volumes.ts';
+import { imageVolumesFor, withoutImageMounts } from '../services/image-volumes.ts';
 import { isExternalModel } from '../services/models.ts';
 import { rolloutDefaults } from '../services/rollout-policy.ts';
 import { scaleDefaults } from '../services/scaling.ts';
@@ -218,14 +218,6 @@ export const togetherFor = (
   members: readonly { readonly spec: Pick<ServiceSpec, 'app'> }[],
 ): { readonly together?: true } =>
   members.some(({ spec }) => spec.app !== undefined) ? { together: true } : {};
-
-/** `spec.imageVolumes` of a manifest that lists `members`. */
-export function imageVolumesFor(
-  members: readonly { readonly spec: Pick<ServiceSpec, 'runtime' | 'imageVolumes'> }[],
-): Pick<ServiceSpec, 'imageVolumes'> {
-  const imageVolumes = members.find(({ spec }) => spec.imageVolumes !== undefined)?.spec.imageVolumes;
-  return ownPart('imageVolumes', imageVolumes);
-}
 
 /** The fields of `spec` as a manifest has them. */
 export function askedIn(spec: ServiceSpec): object {

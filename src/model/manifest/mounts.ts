@@ -15,12 +15,18 @@ import { volumeVariableOf } from '../services/volumes.ts';
 import type { RuleIssue } from './service-rules.ts';
 import { describedAs, textSchema } from './values.ts';
 
-const volumeMountsMax = 64;
+export const volumeMountsMax = 64;
 
 /** Podman takes mounts as texts with commas between their parts. */
 const mountPathSchema = textSchema.refine((path) => /^(?!.*\/\.\.(\/|$))\/[^,]*$/.test(path), {
   message: 'an absolute path, without .. and without commas',
 });
+
+const targetSchema = mountPathSchema.refine((path) => !/^\/+$/.test(path), {
+  message: 'must be a directory below /',
+});
+
+export const isMountTarget = (path: string): boolean => targetSchema.safeParse(path).success;
 
 const isBelow = (path: string): boolean =>
   !path.startsWith('/') && !path.split('/').includes('..') && normalPath(path) !== '/';
@@ -43,12 +49,7 @@ export const manifestMountSchema = z.strictObject({
     .array(textSchema.refine(isBelow, { message: 'a relative path within files, without ..' }))
     .optional()
     .describe('Paths within `files` whose content is not sent.'),
-  target: describedAs(
-    volumeMountSchema.shape.target,
-    mountPathSchema
-      .refine((path) => !/^\/+$/.test(path), { message: 'must be a directory below /' })
-      .optional(),
-  ),
+  target: describedAs(volumeMountSchema.shape.target, targetSchema.optional()),
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
   remote: describedAs(mountSchema.shape.remote, z.boolean().optional()),

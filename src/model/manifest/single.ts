@@ -2,8 +2,9 @@
 
 import type { Raw } from '../documents/raw.ts';
 import type { Job, Service } from '../objects.ts';
+import { imageVolumesFor } from '../services/image-volumes.ts';
 import { inOrder } from './brief-service.ts';
-import { askedIn, askedInJob, documentOf, imageVolumesFor, togetherFor } from './manifest.ts';
+import { askedIn, askedInJob, documentOf, togetherFor } from './manifest.ts';
 
 /** `edit` gets the fields of the service or job, as a manifest has them. */
 export function singleManifest(object: Service | Job, edit = (fields: Raw): Raw => fields): object {

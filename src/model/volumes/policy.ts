@@ -23,17 +23,25 @@ export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
   spec.copies === 0 && spec.backup === undefined;
 
+interface Member {
+  readonly spec: VolumeSpec;
+  readonly status?: { readonly fromImage?: object | undefined };
+}
+
+/** A volume for the VOLUME of an image may join a group at any time. Unless it has `failover`, that must not change the group's. */
+export const followsGroup = ({ spec, status }: Member): boolean =>
+  status?.fromImage !== undefined && spec.failover === undefined;
+
 /** The volumes of a group whose `failover` counts. From level 4 on, caches follow the others. */
-export function decidingVolumes<One extends { readonly spec: VolumeSpec }>(
-  volumes: readonly One[],
-  level: number,
-): readonly One[] {
-  return level < 4 || volumes.every(isCache) ? volumes : volumes.filter((one) => !isCache(one));
+export function decidingVolumes<One extends Member>(volumes: readonly One[], level: number): readonly One[] {
+  if (level < 4 || volumes.every(isCache)) return volumes;
+  const kept = volumes.filter((one) => !isCache(one));
+  return kept.every(followsGroup) ? kept : kept.filter((one) => !followsGroup(one));
 }
 
 /** Volumes fail over together, so each must allow it, and the most cautious values apply. */
 export function automaticFailoverOf(
-  group: readonly { readonly spec: VolumeSpec }[],
+  group: readonly Member[],
   level: number,
 ): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
   const volumes = decidingVolumes(group, level);

@@ -149,6 +149,13 @@ export const storedStatusShape = {
     .describe(
       'It had no copy, and has started empty after this epoch. Directories up to that one are set aside.',
     ),
+  fromImage: z
+    .strictObject({
+      service: z.string().describe('Name of the service.'),
+      path: z.string().describe('The path in its container.'),
+    })
+    .optional()
+    .describe('The VOLUME of an image for which it was made.'),
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
   fence: z
     .strictObject({

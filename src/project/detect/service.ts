@@ -3,10 +3,11 @@
 // A1. Starting a service again keeps every value that the user does not override: replicas, variables, ports
 //     and later edits.
 
-import { askedIn, imageVolumesFor, togetherFor } from '../../model/manifest/manifest.ts';
+import { askedIn, togetherFor } from '../../model/manifest/manifest.ts';
 import { isHttpPort } from '../../model/network/port-schemes.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import type { Service } from '../../model/objects.ts';
+import { imageVolumesFor } from '../../model/services/image-volumes.ts';
 import { withOrigin } from './origin.ts';
 import { isContainer, type Program } from './program.ts';
 

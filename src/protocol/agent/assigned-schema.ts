@@ -55,6 +55,8 @@ export const assignedSchema = z.strictObject({
   knownData: replicaDataSchema.optional(),
   /** Only to agents with `level3`. It may change until the replica starts. */
   volumes: volumeClaimsSchema,
+  /** Only to agents with `level4`. The leader responds with further `workload.volumes`, or removes this field. */
+  asksForVolumes: z.literal(true).optional(),
   /** Only to agents with `level3`. */
   keep: rolloutKeepSchema.optional(),
   /** Only to agents with `level3`. */

@@ -7,6 +7,7 @@
 // O4. An agent reports the result of a task or step until its orders no longer have it. Doing one twice is harmless.
 
 import { z } from 'zod';
+import { askedLimits } from '../../model/services/image-volumes.ts';
 import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { placeSchema, placesMax } from '../../model/volumes/place-schema.ts';
 import {
@@ -156,7 +157,19 @@ export const volumeReports = [
   agentMessage({
     type: 'volumes',
     capability: 'level3',
-    body: { created: z.array(volumeEpochSchema), removed: z.array(volumeIdSchema) },
+    body: {
+      created: z.array(volumeEpochSchema),
+      removed: z.array(volumeIdSchema),
+      /** Of replicas with `asksForVolumes`: the VOLUMEs of their images for which they wait. */
+      wanted: z
+        .array(
+          z.strictObject({
+            assignmentId: z.string(),
+            paths: z.array(z.string().max(askedLimits.pathCharsMax)).max(askedLimits.pathsMax),
+          }),
+        )
+        .optional(),
+    },
   }),
   /** It is sent on each connection, and after a change. */
   agentMessage({ type: 'volumes.state', capability: 'level3', body: volumeStateShape }),

@@ -40,7 +40,9 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
       old?.spec.pin === now.spec.pin &&
       old?.spec.storedImage === now.spec.storedImage &&
       old?.spec.buildFailure === now.spec.buildFailure &&
-      old?.spec.volumes === now.spec.volumes;
+      old?.spec.volumes === now.spec.volumes &&
+      old?.spec.workload.volumes === now.spec.workload.volumes &&
+      old?.spec.asksForVolumes === now.spec.asksForVolumes;
     if (isSame && isChecked && startsAlike) return undefined;
     return { type: 'put', assignment: assigned(now) };
   }
@@ -57,7 +59,7 @@ function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
   const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
     spec;
-  const { pin, storedImage, buildFailure, pullsImage, mountRules, volumes, keep } = spec;
+  const { pin, storedImage, buildFailure, pullsImage, mountRules, volumes, asksForVolumes, keep } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -78,6 +80,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(knownData !== undefined && { knownData }),
     ...(mountRules !== undefined && { mountRules }),
     ...(volumes !== undefined && { volumes }),
+    ...(asksForVolumes !== undefined && { asksForVolumes }),
     ...(keep !== undefined && { keep }),
   };
 }

@@ -1,6 +1,7 @@
 // `orion export NAME…`: services and jobs as a manifest that can be applied again.
 
 import { Option } from 'clipanion';
+import { isDeepStrictEqual } from 'node:util';
 import type { Alert } from '../../../features/alerts/schema.ts';
 import { manifestText, type Remark } from '../../../importing/manifest-text.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
@@ -11,6 +12,7 @@ import { askedIn, askedInJob, documentOf, togetherFor } from '../../../model/man
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Channel, Job, Route, Secret, Service, Volume } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
+import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
@@ -86,9 +88,16 @@ interface Known {
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
   const entryOf = ({ metadata, spec }: Known['volumes'][number]): object =>
     metadata.owner === owner ? { name: metadata.name, ...spec } : { name: metadata.name, external: true };
-  const volumes = known.volumes
-    .filter(({ metadata }) => workloads.some(({ spec }) => mountsVolume(spec, metadata.name)))
-    .map(entryOf);
+  const { imageVolumes } = imageVolumesFor(workloads);
+  // The volume for a VOLUME of an image is listed only if it has settings of its own.
+  const isListed = ({ metadata, spec: settings }: Volume): boolean =>
+    workloads.some(({ spec }) =>
+      mountsVolume(
+        isDeepStrictEqual(settings, imageVolumes) ? withoutImageMounts(spec) : spec,
+        metadata.name,
+      ),
+    );
+  const volumes = known.volumes.filter(isListed).map(entryOf);
   const secrets = known.secrets.flatMap(({ metadata: { name }, spec: { generated } }) =>
     generated !== undefined && workloads.some(({ spec }) => secretsOf(spec).has(name))
       ? { name, ...generated }
@@ -98,6 +107,7 @@ function sectionsOf(owner: string, workloads: readonly Workload[], known: Known)
     rows.flatMap(({ metadata, spec }) => (metadata.owner === owner ? { name: metadata.name, ...spec } : []));
   const [alerts, channels] = [owned(known.alerts), owned(known.channels)];
   return {
+    ...imageVolumesFor(workloads),
     ...(volumes.length > 0 && { volumes }),
     ...(secrets.length > 0 && { secrets }),
     ...(alerts.length > 0 && { alerts }),

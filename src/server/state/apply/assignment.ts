@@ -44,6 +44,7 @@ import { knownDataFor } from './binding.ts';
 import { builtVariants } from './built-images.ts';
 import { recordEvent } from './event.ts';
 import { pinFor } from './image-pin.ts';
+import { asksForVolumesOn } from './image-volumes.ts';
 import { mountRulesFor } from './privileges.ts';
 import { currentOf, currentWorkload } from './revision.ts';
 import { keepFor } from './rollout-keep.ts';
@@ -128,6 +129,7 @@ export function placeReplica(
       ...(replaces !== undefined && { replaces }),
       ...(held === true ? { held } : gpusFor(overlay, node, spec)),
       ...knownDataFor(service, { index, node }),
+      ...asksForVolumesOn(overlay, service, node),
       ...mountRulesFor(overlay, service),
       ...keepFor(overlay, service, node),
       ...(overlay.level >= 2 && { fence: overlay.nextFence() }),

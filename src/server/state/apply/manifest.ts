@@ -19,6 +19,7 @@ import { takeLeftData } from './binding.ts';
 import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
+import { withImageMounts } from './image-volumes.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { refusedModels } from './models.ts';
 import { absorbNetworks, recordNetworkNames } from './networks.ts';
@@ -190,7 +191,7 @@ function applyService(
 ): ObjectChange['action'] {
   const existing = overlay.get('service', written.name);
   const kept = keepScale(written.spec, existing?.spec.replicas);
-  const spec = keepStopped(kept, existing?.spec);
+  const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(kept, existing?.spec));
   const marked = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
   const wanted = existing ? { ...marked, spec: absorbNetworks(overlay, existing, marked) } : marked;
   if (existing === undefined) {

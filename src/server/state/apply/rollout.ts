@@ -17,10 +17,10 @@ import { revertTarget } from '../../../model/services/revert.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
-import { same } from '../same.ts';
 import { updateSupervision } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
 import { pinFor } from './image-pin.ts';
+import { keepImageVolumes, runsWorkload } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { withPublished } from './ports.ts';
 import { beginRevision, currentOf, currentWorkload } from './revision.ts';
@@ -134,7 +134,10 @@ function revert(
       : settleRevision(overlay, service, { ...failed, result: 'failed', message });
   const reverts = service.status.revision;
   const revision = reverts + 1;
-  const earlier = { ...withPublished(overlay, service, target.spec), replicas: service.spec.replicas };
+  const earlier = keepImageVolumes(overlay, service, {
+    ...withPublished(overlay, service, target.spec),
+    replicas: service.spec.replicas,
+  });
   const before: Service = {
     ...withHookRun,
     metadata: { ...service.metadata, labels: target.labels },
@@ -171,7 +174,7 @@ function takeOver(overlay: Overlay, service: Service): void {
   for (const row of overlay.assignmentsOfService(metadata.name)) {
     const { serviceUid, index } = row.spec;
     if (serviceUid !== metadata.uid || !isLive(row) || !holdsSlot(row)) continue;
-    if (!same(row.spec.workload, workload) || (row.spec.gpus?.length ?? 0) !== gpuCountOf(spec)) continue;
+    if (!runsWorkload(row, workload) || (row.spec.gpus?.length ?? 0) !== gpuCountOf(spec)) continue;
     const { storedImage } = storedImageFor(overlay, currentOf(overlay, service)?.pushed, row.spec.node);
     if (spec.image !== undefined && row.spec.storedImage?.config.digest !== storedImage?.config.digest)
       continue;

@@ -9,6 +9,7 @@ import type { Overlay } from '../overlay.ts';
 import { refusedApp } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { leaveData } from './binding.ts';
+import { keepImageVolumes } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withPublished } from './ports.ts';
@@ -66,7 +67,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
     ...withCurrentModel(overlay, service, { ...earlier, replicas }),
     ...(everyNode !== undefined && !isExternalModel(earlier) && { everyNode }),
   });
-  const spec = withStopMark(keepStopped(kept, service.spec), target);
+  const spec = keepImageVolumes(overlay, service, withStopMark(keepStopped(kept, service.spec), target));
   const issues = useIssues(overlay)(spec);
   if (issues.length > 0) return refused('INVALID', ['revision-unusable', target.revision], issues);
   const conflicts = portIssues(outcomeWith(overlay, service.metadata.name, spec));

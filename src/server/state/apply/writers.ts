@@ -8,6 +8,7 @@
 import type { ApplyResult, Manifest } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../../model/objects.ts';
+import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { isHeld, isLive } from '../../../model/services/replica.ts';
 import { writesVolume } from '../../../model/services/volumes.ts';
 import {
@@ -42,6 +43,8 @@ export function refusedWriters(
       path: `${path}.${field}`,
       message: `it allows several writers on the volume "${volume}", which does not have manyWriters`,
     }));
+    const path = imageMountsOf(owner.spec).find((one) => one.volume === volume)?.target;
+    if (path !== undefined) return refused('CONFLICT', ['many-image-writers', name, volume, path], issues);
     return refused('CONFLICT', ['many-writers', owner.kind, name, volume], issues);
   }
   return undefined;
