@@ -7,7 +7,7 @@ import { mountsVolume } from '../../../model/services/volumes.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { obstacleOnNode } from '../../../model/volumes/operations.ts';
-import { automaticFailoverOf, isCache } from '../../../model/volumes/policy.ts';
+import { automaticFailoverOf, decidingVolumes, isCache } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { namesText } from '../../../views/explain/loss.ts';
@@ -123,7 +123,9 @@ function settingObstacles(group: VolumeGroup, { view }: SurvivalFacts): readonly
   if (volumes.every(isDisposable))
     return [{ kind: 'cache', message: `${have(volumes)} \`copies: 0\`, and would start empty`, hint }];
   const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));
-  const manual = volumes.filter((one) => isCopied(one) && typeof one.spec.failover !== 'object');
+  const manual = decidingVolumes(volumes, view.level).filter(
+    (one) => isCopied(one) && typeof one.spec.failover !== 'object',
+  );
   const obstacles: Obstacle[] = [];
   if (uncopied.length > 0)
     obstacles.push({ kind: 'no-copy', message: `${have(uncopied)} \`copies: 0\``, hint });

@@ -7,6 +7,7 @@ import { networkNamesOf, wantedNames } from '../../../model/network/shared-netwo
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { withField } from '../with-field.ts';
 import { currentOf } from './revision.ts';
 
 /**
@@ -21,10 +22,13 @@ export function absorbNetworks(
   if (spec.networks === undefined || existing.spec.networks !== undefined) return spec;
   if (!Object.hasOwn(labels, importLabel) || (currentOf(overlay, existing)?.level ?? 0) >= 4) return spec;
   const isSame = same(asImportedBefore(existing.spec), asImportedBefore(spec));
-  return isSame && keepsLabels(existing.spec, spec) ? existing.spec : spec;
+  return isSame && keepsLabels(existing.spec, spec)
+    ? withField(existing.spec, 'imageVolumes', spec.imageVolumes)
+    : spec;
 }
 
-function asImportedBefore({ networks: _networks, container, ...spec }: ServiceSpec): object {
+function asImportedBefore(whole: ServiceSpec): object {
+  const { networks: _networks, imageVolumes: _imageVolumes, container, ...spec } = whole;
   const labels = Object.entries(container?.labels ?? {}).filter(([name]) => !/^traefik\./i.test(name));
   return { ...spec, container: { ...container, labels: Object.fromEntries(labels) } };
 }
