@@ -13,6 +13,7 @@ import { LogStreams } from './logs/streams.ts';
 import type { ModuleHost } from './module.ts';
 import { Network, type NetworkOptions } from './network/network.ts';
 import { Otel } from './otel/otel.ts';
+import { pathModule } from './paths/module.ts';
 import { maskedLogModule } from './secrets/module.ts';
 import { Sources } from './sources/sources.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
@@ -65,6 +66,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const git = gitModule(host);
   checksModule(host);
   imageModule(host);
+  pathModule(host);
   upgradeModule(host);
 
   const lifecycles: readonly Lifecycle[] = [

@@ -4,9 +4,11 @@
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
-import type { Mount } from '../../src/model/services/container-schema.ts';
+import { isCreatable } from '../../src/model/services/node-mounts.ts';
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { locate } from '../paths/locate.ts';
+import { networkTimeoutMs } from '../paths/network-file-system.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
 
@@ -20,9 +22,6 @@ export interface MountOptions {
   readonly hasStarted: boolean;
   readonly create: (path: string) => Promise<void>;
 }
-
-/** A missing socket or device belongs to a daemon or driver that is not up yet. A directory in its place would block it. */
-const specialPath = /^\/(dev|proc|sys|run|var\/run)\/(?!media\/|shm\/)|\.sock(et)?$/;
 
 /** Creates the missing sources that are new. Returns why the replica cannot start. */
 export async function prepareMounts(
@@ -50,9 +49,17 @@ export async function prepareMounts(
   return undefined;
 }
 
-/** A shared source is never created: it may be a network file system that this node has not mounted. */
-const isCreatable = ({ source, readOnly, shared }: Mount): boolean =>
-  readOnly !== true && shared !== true && !specialPath.test(resolve(source));
+/** Why the replica cannot start, if a file system hangs or a `remote` source is local. Other checks would block on one that hangs. */
+export async function findUnreachable({ workload: { mounts = [] } }: Assigned): Promise<string | undefined> {
+  for (const { source, remote } of mounts) {
+    const location = await locate(source, { timeoutMs: networkTimeoutMs });
+    if (location.kind === 'unresponsive')
+      return `the file system of the mount source ${source} does not respond`;
+    if (remote === true && location.kind === 'found' && !location.isOnNetwork)
+      return `the mount source ${source} is not on a network file system on this node: mount its share`;
+  }
+  return undefined;
+}
 
 /** For a program that runs as `user`. Root helps only in directories for data: elsewhere a new directory may give control of the machine. */
 export async function createDirectoryAs(user: SystemUser | undefined, path: string): Promise<void> {

@@ -11,7 +11,7 @@
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
-import { isWithin, mountsSetting } from '../../src/model/security/privileges.ts';
+import { isWithin, mountsSetting, outermostOf } from '../../src/model/security/privileges.ts';
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
 import { quickTool, runSync } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -111,10 +111,7 @@ function verifierOf(
 }
 
 function assertPermitted(source: string, resolved: string, { directories, inherited }: MountRules): void {
-  // A directory within another one could itself be a planted link.
-  const outermost = directories.filter(
-    (one) => !directories.some((other) => isWithin(one, [other]) && !isWithin(other, [one])),
-  );
+  const outermost = outermostOf(directories);
   const roots = outermost.filter((one) => fs.existsSync(one)).map((one) => fs.realpathSync(one));
   if (isWithin(resolved, roots)) return;
   if (inherited?.sources.includes(source) && followOldLinks(source, Date.parse(inherited.at)) === resolved)

@@ -7,6 +7,7 @@ import type { Workload } from '../../src/model/objects.ts';
 import { isWithin } from '../../src/model/security/privileges.ts';
 import { writeDurably } from '../../src/platform/fs/durable-file.ts';
 import { makeDirectory } from '../files.ts';
+import { readMountTable } from '../paths/mount-table.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 
 const ownMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mountinfo', 'utf8') : '');
@@ -54,13 +55,5 @@ export const mountPointOf = (path: string): string =>
     '/',
   );
 
-/** The fifth field of each line, in which the kernel escapes spaces in octal. */
 const mountPointsIn = (mountInfo: string): ReadonlySet<string> =>
-  new Set(
-    mountInfo
-      .split('\n')
-      .map((line) => line.split(' ')[4] ?? '')
-      .map((path) =>
-        path.replaceAll(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8))),
-      ),
-  );
+  new Set(readMountTable(mountInfo).map(({ point }) => point));

@@ -6,17 +6,21 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Records } from '../replicas/records.ts';
 import { failure, failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
-import { prepareMounts } from './directories.ts';
+import { findUnreachable, prepareMounts } from './directories.ts';
 import { mountProblem } from './guard.ts';
 import { findUnmounted } from './mount-points.ts';
+import { withoutSupplied } from './supplied.ts';
 
 export const mountStep = (directory: string, records: Records, runtimes: Runtimes): ReplicaStep => ({
   name: 'mounts',
-  async run({ replica: { assigned } }) {
-    const problem = await prepareMounts(assigned, {
-      hasStarted: records.hasStarted(assigned.assignmentId),
-      create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
-    });
+  async run({ replica }) {
+    const assigned = withoutSupplied(replica.assigned);
+    const problem =
+      (await findUnreachable(assigned)) ??
+      (await prepareMounts(assigned, {
+        hasStarted: records.hasStarted(assigned.assignmentId),
+        create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
+      }));
     return failureIf(
       'SPAWN_FAILED',
       problem ?? mountProblem(assigned) ?? findUnmounted(directory, assigned.workload),

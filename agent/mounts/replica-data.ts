@@ -5,13 +5,14 @@ import { dataMountsOf } from '../../src/model/services/binding.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
+import { withoutSupplied } from './supplied.ts';
 
 /** Undefined for a workload that has neither mounts nor an image. */
 export function dataOf(assigned: Assigned, runtime: Runtime): ReplicaData | undefined {
   const { workload } = assigned;
   if ((workload.mounts ?? workload.image) === undefined) return undefined;
   return {
-    mounts: dataMountsOf(workload).filter(mayHoldData),
+    mounts: dataMountsOf(withoutSupplied(assigned).workload).filter(mayHoldData),
     imageVolumes: [...(runtime.imageVolumesOf?.(assigned) ?? [])],
   };
 }

@@ -1,6 +1,5 @@
 // The file systems that are mounted on this machine. Reading the table touches none of them, so one that hangs cannot block it.
 
-import { isWithin } from '../../src/model/security/privileges.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 
 export interface FileSystem {
@@ -48,6 +47,6 @@ const unescaped = (path: string): string =>
 /** `path` has no symbolic links. Of several mounts at one point, such as autofs and what it has mounted, the last is on top. */
 export const fileSystemOf = (path: string, table: readonly FileSystem[]): FileSystem | undefined =>
   table
-    .filter(({ point }) => isWithin(path, [point]))
+    .filter(({ point }) => point === '/' || `${path}/`.startsWith(`${point}/`))
     .toSorted((a, b) => a.point.length - b.point.length)
     .at(-1);

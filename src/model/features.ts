@@ -13,6 +13,7 @@ export { generatedSecretModel } from '../features/generated-secrets/schema.ts';
 export { gitModel } from '../features/git/schema.ts';
 export { imageModel } from '../features/images/schema.ts';
 export { llmModel } from '../features/llm/schema.ts';
+export { pathModel } from '../features/paths/schema.ts';
 export { placeModel } from '../features/places/schema.ts';
 export { pluginModel } from '../features/plugins/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';

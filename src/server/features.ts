@@ -18,6 +18,7 @@ export { imageFeature } from '../features/images/feature.ts';
 export { llmFeature } from '../features/llm/feature.ts';
 export { metricsFeature } from '../features/metrics/feature.ts';
 export { otelFeature } from '../features/otel/feature.ts';
+export { pathFeature } from '../features/paths/feature.ts';
 export { placeFeature } from '../features/places/feature.ts';
 export { pluginFeature } from '../features/plugins/feature.ts';
 export { queueFeature } from '../features/queues/feature.ts';

@@ -21,6 +21,11 @@ const router = {
     { source: '/dev/zero', target: '/dev/by-id/usb-0:1' },
     { source: '/dev/full', target: '/dev/stick' },
   ],
+  mounts: [
+    { source: '/var/run/docker.sock', target: '/var/run/docker.sock' },
+    { source: '/etc/timezone', target: '/etc/timezone', readOnly: true },
+    { source: '/etc/passwd', target: '/node/passwd', readOnly: true },
+  ],
   resources: { limits: { cpu: 999 } },
   container: {
     hostname: 'gate',
@@ -84,6 +89,12 @@ describe.skipIf(!canRunApps)('the options of a container', () => {
     const outputs = stdout.split('@@\n');
     return Object.fromEntries(Object.keys(scripts).map((name, at) => [name, outputs[at]?.trim() ?? '']));
   }
+
+  test("it gets the socket of its node's engine, and the time zone", async () => {
+    expect(
+      await outputsOf('router', { socket: 'stat -c %F /var/run/docker.sock', zone: 'wc -l < /etc/timezone' }),
+    ).toEqual({ socket: 'socket', zone: '1' });
+  });
 
   test('privileges, limits, file systems and devices reach the engine', async () => {
     const outputs = await outputsOf('router', {

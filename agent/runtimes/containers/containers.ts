@@ -17,6 +17,7 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { archiveDirectoryOf } from '../../mounts/file-archives.ts';
 import { MountGuard } from '../../mounts/guard.ts';
+import { withSupplied } from '../../mounts/supplied.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
 import { removeTree } from '../../users/ownership.ts';
@@ -459,7 +460,8 @@ export class Containers {
     /** It may reach the apps on the shared networks of its service, unlike a test. */
     readonly isLive?: true;
   }): Promise<Created> {
-    const { assigned, ports, base, variables, place, command } = options;
+    const { ports, base, variables, place, command } = options;
+    const assigned = withSupplied(options.assigned, this.#engine.socket);
     const { facts, volumes } = base;
     const { agentId, secrets } = this.#options;
     const { workload } = assigned;

@@ -147,6 +147,8 @@ export const coreRefusals = {
     `Only the volume "${volume}" binds "${name}": see \`orion describe volume ${volume}\` for a failover or restore.`,
   'bound-by-volume': (name: string, volume: string, node: string) =>
     `"${name}" mounts the volume "${volume}", which is on ${node}. \`orion volume move ${volume} NODE\` moves both. To start without its data, mount a volume with another name.`,
+  'bound-away-from-volume': (name: string, node: string, volume: string, home: string) =>
+    `"${name}" would have its directories on ${node}, but has to run with the volume "${volume}", which is on ${home}. Run \`orion volume move ${volume} ${node}\` first, or copy the directories to ${home} and start it there.`,
   'not-bound': (name: string) => `"${name}" is not bound to a node.`,
   'replica-not-bound': (name: string, index: number) =>
     `Replica ${index} of "${name}" is not bound to a node.`,

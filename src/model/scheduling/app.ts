@@ -23,6 +23,7 @@ import {
 } from '../services/replica.ts';
 import { isOnDemand } from '../services/sleep.ts';
 import { type FitFilter, type FreeCapacity, milli, misfitOfCapacity, misfitWhileHeld } from './fit.ts';
+import { withoutAppPaths } from './paths.ts';
 
 export interface App {
   readonly name: string;
@@ -202,7 +203,8 @@ export function misfitOfApp(
   node: Node,
   free: FreeCapacity,
 ): AppMisfit | undefined {
-  for (const asking of app.members.filter(({ spec }) => spec.stopped !== true)) {
+  for (const member of app.members.filter(({ spec }) => spec.stopped !== true)) {
+    const asking = { ...member, spec: withoutAppPaths(member.spec, app.members) };
     const filter = misfitWhileHeld(asking, node, free);
     if (filter === undefined) continue;
     const isOfNode = filter.name === 'ready' || filter.name === 'usable';

@@ -15,6 +15,7 @@ import { missingDevices } from './devices.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
 import { diskProblem, isSchedulable } from './node.ts';
+import { isUnreported, requiredPaths, unmetPaths, unmetPathText } from './paths.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
 
 /** The free capacity of a node. May be negative: a returning node can have more assigned than it offers. */
@@ -221,6 +222,31 @@ const hasDevices: FitFilter = {
   },
 };
 
+const hasPaths: FitFilter = {
+  name: 'paths',
+  concerns: ({ spec }) => requiredPaths(spec).length > 0,
+  check: ({ spec }, node) => unmetPaths(spec, node).length === 0,
+  explain: (count, { spec }) => {
+    const paths = new Set(requiredPaths(spec).map(({ path }) => path));
+    return `${count === 1 ? '1 node lacks' : `${count} nodes lack`} ${[...paths].join(' or ')}`;
+  },
+  detail: ({ spec }, node) =>
+    node.status.paths === undefined
+      ? 'are not checked'
+      : unmetPaths(spec, node).map(unmetPathText).join(', ') || 'has all',
+};
+
+/** Separates the nodes that may pass `hasPaths` in a moment from those that lack a path. It has no verdict of its own. */
+export const hasReportedPaths: FitFilter = {
+  ...hasPaths,
+  concerns: () => false,
+  check: ({ spec }, node) => {
+    const unmet = unmetPaths(spec, node);
+    return unmet.length === 0 || !unmet.every(isUnreported);
+  },
+  explain: (count) => `${count === 1 ? '1 node has' : `${count} nodes have`} yet to report the mounted paths`,
+};
+
 const matchesWhere: FitFilter = {
   name: 'where',
   concerns: ({ spec }) => spec.placement.where !== undefined,
@@ -290,6 +316,8 @@ const fitFilters: readonly FitFilter[] = [
   hasLabels,
   matchesWhere,
   hasDevices,
+  hasReportedPaths,
+  hasPaths,
   hasDiskSpace,
   hasPlace,
   isApart,
@@ -350,6 +378,7 @@ export const fitKey = ({ metadata, spec, status }: Asking): string =>
     spec.placement,
     spec.everyNode,
     spec.devices,
+    requiredPaths(spec),
     status?.pushedImage,
     isJob({ metadata, spec }),
     (spec.volumes ?? spec.app) && metadata.name,

@@ -18,7 +18,7 @@ type Mounting = Pick<ServiceSpec, 'runtime' | 'mounts'>;
 export const requiredPaths = ({ runtime, mounts = [] }: Mounting): readonly RequiredPath[] =>
   mounts
     .filter((one) => (runtime === 'container' ? !isCreatable(one) && !isSupplied(one) : one.remote)) // H3
-    .map(({ source, remote }) => ({ path: normalPath(source), ...(remote && { remote }) }))
+    .map(({ source, remote }) => Object.assign({ path: normalPath(source) }, remote && { remote }))
     .filter(({ path }) => path.length <= pathLimits.pathCharsMax);
 
 export interface UnmetPath extends RequiredPath {
@@ -32,12 +32,19 @@ export function unmetPaths(spec: Mounting, { status: { paths } }: Node): readonl
   const unlisted = paths.length < pathLimits.pathsMax ? 'unreported' : 'present'; // H2
   return requiredPaths(spec).flatMap((required) => {
     const state = paths.find((one) => isSamePath(one, required))?.state ?? unlisted;
-    return state === 'present' ? [] : { ...required, state };
+    return state === 'present' ? [] : Object.assign({ state }, required);
   });
 }
 
 export const isSamePath = (a: RequiredPath, b: RequiredPath): boolean =>
   a.path === b.path && a.remote === b.remote;
+
+/** `status.paths` of a node that has reported these `states`. */
+export const reportedPaths = (
+  paths: readonly RequiredPath[],
+  states: readonly PathState[],
+): NonNullable<Node['status']['paths']> =>
+  paths.map((one, at) => ({ ...one, state: states[at] ?? 'missing' }));
 
 export const isUnreported = ({ state }: UnmetPath): boolean => state === 'unreported';
 
@@ -61,10 +68,19 @@ export function withoutAppPaths(spec: ServiceSpec, members: readonly { spec: Mou
   return mounts.length === spec.mounts.length ? spec : { ...spec, mounts };
 }
 
-/** `node` as if it had those of `required` that it has not reported. */
-export function assumingPaths(node: Node, required: readonly RequiredPath[]): Node {
+/** `node` as if it had the paths of `programs` that it has not reported. */
+export function assumingPaths(node: Node, programs: readonly { spec: Mounting }[]): Node {
   const { paths } = node.status;
   if (paths === undefined) return node;
-  const assumed = required.map((one) => ({ ...one, state: 'present' as const }));
+  const assumed = programs
+    .flatMap(({ spec }) => requiredPaths(spec))
+    .map((one) => Object.assign(one, { state: 'present' as const }));
+  if (assumed.length === 0) return node;
   return { ...node, status: { ...node.status, paths: [...paths, ...assumed] } };
 }
+
+/** `node` as if it had every path (H2). */
+export const ignoringPaths = (node: Node): Node => ({
+  ...node,
+  status: { ...node.status, paths: undefined },
+});

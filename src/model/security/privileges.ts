@@ -99,6 +99,12 @@ export function isWithin(path: string, directories: readonly string[]): boolean 
   return directories.some((directory) => partsOf(directory).every((part, at) => part === parts[at]));
 }
 
+/** A directory within another one could itself be a planted link. */
+export const outermostOf = (directories: readonly string[]): readonly string[] =>
+  directories.filter(
+    (one) => !directories.some((other) => isWithin(one, [other]) && !isWithin(other, [one])),
+  );
+
 const partsOf = (path: string): readonly string[] =>
   path.split('/').filter((part) => part !== '' && part !== '.');
 

@@ -1,6 +1,7 @@
 // Which sources of mounts an agent supplies or creates. A node must already have any other.
 
-import { normalPath } from './binding.ts';
+import type { ServiceSpec } from '../objects.ts';
+import { dataMountsOf, normalPath } from './binding.ts';
 import type { Mount } from './container-schema.ts';
 
 const engineSockets = new Set(['/var/run/docker.sock', '/run/docker.sock', '/run/podman/podman.sock']);
@@ -19,3 +20,7 @@ const specialPath = /^\/(dev|proc|sys|run|var\/run)\/(?!media\/|shm\/)|\.sock(et
 /** A shared source is never created: it may be a network file system that the node has not mounted. */
 export const isCreatable = ({ source, readOnly, shared }: Mount): boolean =>
   readOnly !== true && shared !== true && !specialPath.test(normalPath(source));
+
+/** The sources for which a replica may be bound before it has run. */
+export const bindableMountsOf = ({ mounts = [] }: Pick<ServiceSpec, 'mounts'>): string[] =>
+  dataMountsOf({ mounts: mounts.filter((mount) => isCreatable(mount) && !isSupplied(mount)) });

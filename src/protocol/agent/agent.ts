@@ -20,6 +20,7 @@ import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
 import { networkOrders, networkReports } from './network.ts';
 import { otelOrder, otelReport } from './otel.ts';
+import { checkPaths } from './paths.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { tunnelOrder } from './tunnel.ts';
@@ -43,6 +44,7 @@ const calls = [
   ...gitCalls,
   findImages,
   maskLogs,
+  checkPaths,
   orderUpgrade,
   readUsage,
 ];

@@ -1,9 +1,10 @@
 // The roles of the commands that belong to no feature (command-roles.ts). What a command changes is checked, too (change-roles.ts).
 
-import type { CommandBody, FeatureCommand } from '../../model/command.ts';
+import type { CommandBody, FeatureCommand, Manifest } from '../../model/command.ts';
 import { overlapOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { isAdminSetting } from '../../model/security/privileges.ts';
+import { namesWithData } from './apply/bind-to.ts';
 import { reasonForValue } from './change-roles.ts';
 import { type CommandRoles, fromLevel4, type Rule } from './command-roles.ts';
 import { firstOf, type Privileges } from './privileged.ts';
@@ -13,6 +14,14 @@ type Named = { readonly name: string };
 const service: Rule<Named> = ({ name }, privileges) => privileges.protectionOfNamed([name]);
 
 const app: Rule<Named> = ({ name }, privileges) => privileges.protectionOfPlace(name);
+
+/** As `orion unbind --to`, for those that it may bind. */
+const bindsApp: Rule<{ readonly manifests: readonly Manifest[] }> = ({ manifests }, privileges) =>
+  firstOf(namesWithData(manifests), (name) =>
+    privileges.ownerNamed(name)?.status.bindings === undefined
+      ? privileges.protectionOfPlace(name)
+      : undefined,
+  );
 
 const job = (name: string | undefined, privileges: Privileges): Reason | undefined =>
   name === undefined ? undefined : privileges.protectionOfNamed([serviceNameOf(name)]);
@@ -38,7 +47,7 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
     fileKeys: 'developer',
     values: 'developer',
     isNew: 'developer',
-    bindTo: 'developer',
+    bindTo: bindsApp,
   },
   'service.scale': { name: service, replicas: 'developer' },
   'service.undo': { name: service, revision: 'developer' },

@@ -12,6 +12,7 @@ export { generatedSecretState } from '../../features/generated-secrets/apply.ts'
 export { gitState } from '../../features/git/apply.ts';
 export { imageState } from '../../features/images/apply.ts';
 export { llmState } from '../../features/llm/apply.ts';
+export { pathState } from '../../features/paths/apply.ts';
 export { placeState } from '../../features/places/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';

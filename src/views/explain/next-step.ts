@@ -52,6 +52,7 @@ const byFilter: Readonly<Record<string, string>> = {
   labels: 'Change `placement.labels`, or label a node with `orion node label`.',
   ports: 'Choose another port in `ports`, or run fewer replicas.',
   devices: 'Connect the device to a node, or correct `devices`.',
+  paths: 'Create or mount the path on a node, or correct `mounts`.',
 };
 
 /** Advises on the node that fails the fewest checks. */

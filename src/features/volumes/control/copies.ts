@@ -4,6 +4,7 @@ import { agentSupports } from '../../../model/capabilities.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import type { Fenced } from '../../../model/preconditions.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
+import { assumingPaths } from '../../../model/scheduling/paths.ts';
 import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
 import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -44,7 +45,8 @@ export function canRun({ users }: VolumeGroup, name: string, view: View): boolea
   const node = view.nodes.get(name);
   if (node === undefined) return false;
   const free = freeCapacityOf(node, []);
-  return users.every((user) => misfit(user, node, free, lastingFilters) === undefined);
+  const assumed = assumingPaths(node, users);
+  return users.every((user) => misfit(user, assumed, free, lastingFilters) === undefined);
 }
 
 /** Whether the owner is connected, and can use each volume in its current epoch. */

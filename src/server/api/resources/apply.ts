@@ -57,6 +57,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
   const query = call.readQuery();
   const dryRun = flag(query, 'dryRun');
   const prune = flag(query, 'prune');
+  const bindTo = query['bindTo'];
   const preconditions = call.readPreconditions();
   const { body, ...more } = await read();
   const parsed = await context.bodies.manifests(body);
@@ -74,6 +75,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     kind: 'manifest.apply',
     manifests,
     prune,
+    ...(bindTo !== undefined && { bindTo }),
     ...candidatesFor(view, context.registrar, manifests),
     ...fileKeys,
     ...preconditions,

@@ -324,6 +324,10 @@ const apply = {
   query: [
     flagParameter('dryRun', 'validate and plan without writing'),
     flagParameter('prune', 'delete objects that the same owners applied earlier and no longer list'),
+    textParameter(
+      'bindTo',
+      'the node that has the writable directories of services and jobs that are not bound yet',
+    ),
   ],
   headers: [ifMatch, ifNoneMatch, idempotencyKey],
   body: { schema: 'Manifests', required: true },

@@ -7,6 +7,8 @@
 // P4. An app prefers the node of its running replicas, then that of its released data, then one whose engine has the
 //     networks that it joins, then the least used one; with `binpack` in any member, the most used one.
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
+// P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
+//     One that has vanished, or is not reported yet, stops nothing.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
@@ -26,7 +28,20 @@ import {
   sumOf,
 } from '../../../model/scheduling/app.ts';
 import { failureOf } from '../../../model/scheduling/avoidance.ts';
-import { type FreeCapacity, isCapacityFilter, meetsPlacement } from '../../../model/scheduling/fit.ts';
+import {
+  type FreeCapacity,
+  hasReportedPaths,
+  isCapacityFilter,
+  meetsPlacement,
+} from '../../../model/scheduling/fit.ts';
+import {
+  assumingPaths,
+  ignoringPaths,
+  isSamePath,
+  isUnreported,
+  requiredPaths,
+  unmetPaths,
+} from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { isFaultOfNode, isLive } from '../../../model/services/replica.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
@@ -60,6 +75,8 @@ export type AppDecision =
       readonly kind: 'wait';
       readonly explanation: string;
       readonly isProvisional: boolean;
+      /** Some node is about to report whether it has the mounted paths. */
+      readonly awaitsPaths?: true;
       /** Nodes that it could move to if other replicas released capacity. */
       readonly full: readonly Site[];
     };
@@ -120,8 +137,22 @@ function reasonToLeave(
   const { node, free } = site;
   const isPermitted = app.members.every(({ spec }) => spec.stopped === true || meetsPlacement(spec, node));
   if (needs === undefined && isPermitted && node.spec.drain === undefined) return undefined;
-  const misfit = misfitOfApp(app, needs ?? [], node, free);
-  return misfit && `${home} ${misfitText(misfit, node, free)}`;
+  const judged = mayLeaveForPath(app, node) ? assumingPaths(node, app.members) : ignoringPaths(node);
+  const misfit = misfitOfApp(app, needs ?? [], judged, free);
+  return misfit && `${home} ${misfitText(misfit, judged, free)}`;
+}
+
+/** P6. */
+function mayLeaveForPath({ members, replicas }: App, home: Node): boolean {
+  const active = replicas.filter(isActiveReplica);
+  const isAtHome = ({ spec }: Assignment): boolean => spec.node === home.metadata.name;
+  if (!active.some(isAtHome)) return true;
+  return members.some(({ metadata, spec }) => {
+    const own = active.filter((one) => one.spec.service === metadata.name);
+    const used = own.filter(isAtHome).flatMap((one) => requiredPaths(one.spec.workload));
+    const lacking = unmetPaths(spec, home).filter((path) => !isUnreported(path));
+    return own.length > 0 && lacking.some((path) => !used.some((one) => isSamePath(one, path)));
+  });
 }
 
 /** Describes a failed start that lets the app move: one in the revision with which it was placed (P3). */
@@ -158,6 +189,11 @@ export function chooseNode(
     if (!best.hasSession) return wait(`${node} has no live session`, true); // P5
     const obstacle = obstacleToMove(app, node);
     return obstacle === undefined ? { kind: 'move', node, reason, avoided } : wait(obstacle);
+  }
+  const awaited = checked.find(({ misfit }) => misfit?.filter === hasReportedPaths)?.site.node.metadata.name;
+  if (awaited !== undefined) {
+    const explanation = `${awaited} has yet to report the mounted paths`;
+    return { kind: 'wait', explanation, isProvisional: true, awaitsPaths: true, full: [] };
   }
   const counts = new Map<string, { count: number; readonly text: (count: number) => string }>();
   const full: Site[] = [];

@@ -5,10 +5,12 @@
 // Y2. At most `controlLimits.dryRunReplicasMax` replicas are planned; a warning is added if there are more.
 // Y3. The plan is made in steps of a millisecond or two, between which rows may change.
 // Y4. Apps are planned first, each as a whole.
+// Y5. Nodes are asked only for the paths of stored specs, so a new path counts as present.
 
 import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { type App, appOf, isActiveReplica } from '../../../model/scheduling/app.ts';
+import { assumingPaths } from '../../../model/scheduling/paths.ts';
 import { sharesData } from '../../../model/services/binding.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
 import { isEnded, isLive } from '../../../model/services/replica.ts';
@@ -190,8 +192,9 @@ function withChanges(view: View, changes: readonly RowChange[]): SchedulingView 
       const after = assignments.has(name) ? assignments.get(name) : row;
       return after === undefined ? [] : [after];
     });
+  const changed = [...services.values()].filter((one) => one !== undefined);
   return {
-    nodes: view.nodes,
+    nodes: new Map([...view.nodes.values()].map((one) => [one.metadata.name, assumingPaths(one, changed)])), // Y5
     services: { get: (name) => (services.has(name) ? services.get(name) : view.services.get(name)) },
     membersOf: (app) => [
       ...view.membersOf(app).filter(({ metadata }) => !services.has(metadata.name)),

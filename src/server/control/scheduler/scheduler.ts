@@ -43,6 +43,7 @@ import {
   commonFilters,
   fitKey,
   freeCapacityOf,
+  hasReportedPaths,
   isCapacityFilter,
   misfit,
   ownFilters,
@@ -70,10 +71,12 @@ interface Unplaced {
   readonly explanation: string;
   /** Some node would fit if other replicas released capacity. */
   readonly lacksCapacity: boolean;
-  /** Some ready node has no session but may connect at any moment, such as after a leader change. */
+  /** Some ready node may connect or report its paths at any moment, such as after a leader change. */
   readonly isProvisional: boolean;
   /** Such a node will take the replica (D9), so no capacity has to be freed. */
   readonly isDeferred?: true;
+  /** Some node is about to report whether it has the mounted paths. */
+  readonly awaitsPaths?: true | undefined;
 }
 
 /** A planned replica whose command has not settled. */
@@ -292,12 +295,17 @@ export class SchedulingPass {
     const obstacle =
       decision.kind === 'move' ? `it moves to ${decision.node}` : obstacleInApp(app, node ?? '');
     if (node !== undefined && obstacle === undefined) return node;
-    const { explanation = obstacle, isProvisional = true } = decision.kind === 'wait' ? decision : {};
+    const {
+      explanation = obstacle,
+      isProvisional = true,
+      awaitsPaths,
+    } = decision.kind === 'wait' ? decision : {};
     return {
       kind: 'unplaced',
       explanation: waitText(name, explanation),
       lacksCapacity: false,
       isProvisional,
+      ...(awaitsPaths && { awaitsPaths }),
     };
   }
 
@@ -500,7 +508,8 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
     kind: 'unplaced',
     explanation: lines.join(', ') || 'there is no node',
     lacksCapacity: [...reasons.keys()].some(isCapacityFilter),
-    isProvisional: reasons.has(hasSession),
+    isProvisional: reasons.has(hasSession) || reasons.has(hasReportedPaths),
+    ...(reasons.has(hasReportedPaths) && { awaitsPaths: true }),
   };
 }
 

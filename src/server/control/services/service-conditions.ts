@@ -48,6 +48,7 @@ export interface Findings {
 
 /** The command that updates the conditions, or none if they are up to date. */
 export function reportOn(service: Service, slots: readonly Slot[], findings: Findings): ConditionsCommand[] {
+  if (findings.obstacle?.awaitsPaths === true) return []; // Clients would take it for a failed rollout.
   const how = progressing(service, slots, findings);
   const conditions = [
     placed(service, findings.obstacle),

@@ -25,6 +25,7 @@ export interface Obstacle {
   readonly explanation: string;
   /** A node may fit it once its agent has connected; the previous condition stays until that is known. */
   readonly isProvisional: boolean;
+  readonly awaitsPaths?: true | undefined;
 }
 
 /**

@@ -43,7 +43,7 @@ function rowOf(overlay: Overlay, name: string): Service | Job | undefined {
   return jobName === undefined ? overlay.get('service', name) : overlay.get('job', jobName);
 }
 
-function ownerOf(overlay: Overlay, name: string): Service | undefined {
+export function ownerOf(overlay: Overlay, name: string): Service | undefined {
   const row = rowOf(overlay, name);
   return row?.kind === 'Job' ? asService(row) : row;
 }
@@ -202,7 +202,7 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
 }
 
 /** Releases the bindings with the `chosen` indexes (none: all), or moves them to `node`. False if there are none. */
-function rebind(
+export function rebind(
   overlay: Overlay,
   owner: Service,
   { chosen, node }: { readonly chosen: readonly number[]; readonly node: string | undefined },

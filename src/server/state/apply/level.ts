@@ -6,6 +6,7 @@ import { holdsLevel, upgradeName } from '../../../model/level.ts';
 import type { Overlay } from '../overlay.ts';
 import { beginBindings } from './binding.ts';
 import { beginMaintenance } from './maintenance.ts';
+import { beginPaths } from './node.ts';
 import { inheritAtUpgrade } from './privileges.ts';
 import { labelMachineTokens } from './token.ts';
 import { inheritTrust } from './trust.ts';
@@ -22,5 +23,6 @@ export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>
   }
   overlay.raiseLevel(level);
   if (overlay.level < 4) inheritTrust(overlay);
+  if (overlay.level < 4 && level >= 4) beginPaths(overlay);
   return { kind: 'done' };
 }

@@ -15,6 +15,7 @@ import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { refusedApps } from './app.ts';
 import { updateSupervision } from './assignment.ts';
+import { bindNew } from './bind-to.ts';
 import { takeLeftData } from './binding.ts';
 import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
@@ -88,7 +89,9 @@ export function applyManifests(
       takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
   }
   return (
-    refusedApps(overlay, manifests) ?? refusedWriters(overlay, manifests) ?? { kind: 'applied', changes }
+    bindNew(overlay, command) ??
+    refusedApps(overlay, manifests) ??
+    refusedWriters(overlay, manifests) ?? { kind: 'applied', changes }
   );
 }
 

@@ -17,7 +17,7 @@
 //     row stays until it is down, so that nothing replaces them before its lease has ended.
 
 import { unreachable } from '../../../lib/assert.ts';
-import { listsCapability } from '../../../model/capabilities.ts';
+import { agentSupports, listsCapability } from '../../../model/capabilities.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
@@ -57,6 +57,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));
   const returnedAt = wasLost ? overlay.time : existing?.status.returnedAt;
   const defaultTrust = existing === undefined ? defaultTrustOf(overlay, name) : existing.status.defaultTrust;
+  const reportsPaths = overlay.level >= 4 && listsCapability(capabilities, 'level4');
   const node: Node = {
     kind: 'Node',
     metadata: existing
@@ -72,6 +73,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(facts !== undefined && statusOfMachine(facts)),
       ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
       ...(overlay.level >= 3 && facts?.devices !== undefined && { devices: facts.devices }),
+      ...(reportsPaths && { paths: existing?.status.paths ?? [] }),
       ...(overlay.level >= 3 && facts?.lacks !== undefined && { lacks: facts.lacks }),
       ...(overlay.level >= 3 && facts?.git !== undefined && { git: facts.git }),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
@@ -111,6 +113,12 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     }
   }
   return { kind: 'object', created: existing === undefined, object: node };
+}
+
+/** Runs when level 4 is activated: placement follows the paths of the nodes whose agents can report them. */
+export function beginPaths(overlay: Overlay): void {
+  for (const node of overlay.nodes().filter((one) => agentSupports(one, 'level4')))
+    overlay.put('node', { ...node, status: { ...node.status, paths: [] } });
 }
 
 const statusOfMachine = ({

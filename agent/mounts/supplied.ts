@@ -1,0 +1,45 @@
+// The mounts that a container gets on any node (src/model/services/node-mounts.ts): the engine's socket, and the time zone.
+
+import * as fs from 'node:fs';
+import { normalPath } from '../../src/model/services/binding.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
+import { isEngineSocket, isSupplied } from '../../src/model/services/node-mounts.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+
+/** `assigned` with only the mounts whose sources have to be on this node. */
+export function withoutSupplied(assigned: Assigned): Assigned {
+  const { workload } = assigned;
+  if (workload.runtime !== 'container' || workload.mounts === undefined) return assigned;
+  return {
+    ...assigned,
+    workload: { ...workload, mounts: workload.mounts.filter((one) => !isSupplied(one)) },
+  };
+}
+
+/**
+ * `assigned` with sources that exist. A missing /etc/timezone becomes one of its files. A missing /etc/localtime is left out: the node
+ * then uses UTC, as images do. `root`: where /etc is.
+ */
+export function withSupplied(assigned: Assigned, engineSocket: string, root = ''): Assigned {
+  const { workload } = assigned;
+  const mounts: Mount[] = [];
+  const files = [...(workload.files ?? [])];
+  for (const mount of workload.mounts ?? []) {
+    if (!isSupplied(mount)) mounts.push(mount);
+    else if (isEngineSocket(mount)) mounts.push({ ...mount, source: engineSocket });
+    else if (isFile(root + mount.source)) mounts.push(mount);
+    else if (normalPath(mount.source) === '/etc/timezone')
+      files.push({ setting: 'timezone', path: mount.target, data: `${timeZoneOf(root)}\n` });
+  }
+  return { ...assigned, workload: { ...workload, mounts, files } };
+}
+
+/** Docker leaves an empty directory where a container has mounted a missing file. */
+const isFile = (path: string): boolean => fs.existsSync(path) && fs.statSync(path).isFile();
+
+function timeZoneOf(root: string): string {
+  const localTime = `${root}/etc/localtime`;
+  const isLink = fs.lstatSync(localTime, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  const linked = isLink ? /zoneinfo\/(?:posix\/)?(.+)$/.exec(fs.readlinkSync(localTime))?.[1] : undefined;
+  return linked ?? new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC';
+}

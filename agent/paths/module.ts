@@ -1,0 +1,42 @@
+// Reports which of the paths that containers mount this node has. It is stateless: the leader asks again and again.
+//
+// A developer can plant a symbolic link in a directory that developers may mount, and so ask for any path. Such a link is not followed
+// out of these directories. Its path counts as present, and mounts/guard.ts refuses it at the start.
+
+import type { PathState, RequiredPath } from '../../src/model/scheduling/path-schema.ts';
+import { isWithin, outermostOf } from '../../src/model/security/privileges.ts';
+import type { BodyOf } from '../../src/protocol/agent/declare.ts';
+import { checkPaths } from '../../src/protocol/agent/paths.ts';
+import type { AgentModule } from '../module.ts';
+import { locate, type Location } from './locate.ts';
+
+/** A slower file system counts as unresponsive until the next request. */
+const timeoutMs = 3_000;
+/** Each walk may run a process. */
+const walksMax = 8;
+
+export const pathModule: AgentModule = ({ serve }) => {
+  serve(checkPaths, async (request) => ({ states: await statesOf(request) }));
+};
+
+export async function statesOf({ paths, directories }: BodyOf<typeof checkPaths>): Promise<PathState[]> {
+  const roots = await Promise.all(outermostOf(directories).map((one) => locate(one, { timeoutMs })));
+  const permitted = [...directories, ...roots.flatMap((one) => (one.kind === 'found' ? one.path : []))];
+  const isPermitted = (step: string): boolean =>
+    isWithin(step, permitted) || permitted.some((one) => isWithin(one, [step]));
+  const states: PathState[] = [];
+  const queue = paths.entries();
+  const work = async (): Promise<void> => {
+    for (const [at, required] of queue) {
+      const mayVisit = isWithin(required.path, directories) ? isPermitted : undefined;
+      states[at] = stateOf(required, await locate(required.path, { timeoutMs, mayVisit }));
+    }
+  };
+  await Promise.all(Array.from({ length: walksMax }, work));
+  return states;
+}
+
+function stateOf({ remote }: RequiredPath, location: Location): PathState {
+  if (location.kind === 'found') return remote === true && !location.isOnNetwork ? 'missing' : 'present';
+  return location.kind === 'barred' ? 'present' : location.kind;
+}

@@ -1,0 +1,76 @@
+// What an agent reports about the paths of its node, and the mounts that it supplies.
+
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { findUnreachable } from '../../agent/mounts/directories.ts';
+import { withSupplied } from '../../agent/mounts/supplied.ts';
+import { statesOf } from '../../agent/paths/module.ts';
+import { fileSystemOf, isNetwork, readMountTable } from '../../agent/paths/mount-table.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { assigned, script, temporaryDirectory } from './rig.ts';
+
+const replica = (...mounts: Mount[]): Assigned => assigned('a', script('', { mounts }));
+
+test.each([
+  ['/mnt/my nas/photos', true],
+  ['/mnt/my nas/cache', false],
+  ['/mnt/my nas2', false],
+  ['/mnt/idle', false],
+  ['/mnt/cloud', true],
+  ['/mnt/dav', true],
+  ['/mnt/pool', false],
+])('%s is on a network file system: %s', (path, expected) => {
+  const table = readMountTable(String.raw`25 1 8:1 / / rw - ext4 /dev/sda1 rw
+30 25 0:40 / /mnt/my\040nas rw shared:5 - autofs systemd-1 rw
+31 30 0:41 / /mnt/my\040nas rw shared:6 master:1 - nfs4 nas:/export rw
+32 31 0:42 / /mnt/my\040nas/cache rw - tmpfs none rw
+33 25 0:43 / /mnt/idle rw - autofs systemd-1 rw
+34 25 0:44 / /mnt/cloud rw - fuse.rclone drive: rw
+35 25 0:45 / /mnt/dav rw - fuse https://dav.example.org/ rw
+36 25 0:46 / /mnt/pool rw - fuse.mergerfs disk1:disk2 rw
+`);
+  const system = fileSystemOf(path, table);
+  expect(system && isNetwork(system)).toBe(expected);
+});
+
+test("links are followed, but one in a developer's directory reveals nothing outside", async () => {
+  const root = realpathSync(temporaryDirectory());
+  mkdirSync(join(root, 'disk/app'), { recursive: true });
+  writeFileSync(join(root, 'key'), '');
+  const links = { srv: 'disk', 'disk/in': 'app', 'disk/gone': 'none', 'disk/loop': 'loop' };
+  const planted = { 'disk/key': '../key', 'disk/other': join(root, 'other') };
+  for (const [path, target] of Object.entries({ ...links, ...planted }))
+    symlinkSync(target, join(root, path));
+  const paths = ['in', 'gone', 'loop', 'key', 'other'].map((name) => ({ path: join(root, 'srv', name) }));
+  const inside = ['present', 'missing', 'missing'];
+  expect(await statesOf({ paths, directories: [] })).toEqual([...inside, 'present', 'missing']);
+  expect(await statesOf({ paths, directories: [join(root, 'srv')] })).toEqual([
+    ...inside,
+    'present',
+    'present',
+  ]);
+});
+
+test('a local directory does not count as remote, and a replica does not start on it', async () => {
+  const source = temporaryDirectory();
+  expect(await statesOf({ paths: [{ path: source, remote: true }], directories: [] })).toEqual(['missing']);
+  const mount = { source, target: '/data', shared: true } as const;
+  expect(await findUnreachable(replica(mount))).toBeUndefined();
+  expect(await findUnreachable(replica({ ...mount, remote: true }))).toContain(
+    'not on a network file system',
+  );
+});
+
+test("a container gets its engine's socket, and the time zone of a node without /etc/timezone", () => {
+  const root = temporaryDirectory();
+  mkdirSync(join(root, 'etc/timezone'), { recursive: true });
+  symlinkSync('../usr/share/zoneinfo/Europe/Oslo', join(root, 'etc/localtime'));
+  const sources = ['/var/run/docker.sock', '/etc/timezone', '/etc/localtime'];
+  const one = replica(...sources.map((source) => ({ source, target: source })));
+  expect(withSupplied(one, '/run/user/1000/podman/podman.sock', root).workload).toMatchObject({
+    mounts: [{ source: '/run/user/1000/podman/podman.sock', target: '/var/run/docker.sock' }],
+    files: [{ path: '/etc/timezone', data: 'Europe/Oslo\n' }],
+  });
+});
