@@ -48,3 +48,22 @@ test('a preview goes with its branch while the commit of production cannot be fe
   expect(rig.state.services.get('web--x')).toBeUndefined();
   expect(rig.controller.lastPoll('shop')?.error).toContain('no such submodule');
 });
+
+test("a preview has its own volume for an image's VOLUME, which goes with it", async () => {
+  const rig = await withProduction();
+  const { lab } = rig;
+  lab.raiseLevel(4);
+  lab.register('a', { runtimes: ['container'] });
+  const spec = { services, imageVolumes: { failover: 'auto' } };
+  await rig.push(spec, { branch: 'x' });
+  const assignmentId = lab.place('web--x', 0, 'a');
+  rig.run({ kind: 'volume.provide', fence: lab.fence, node: 'a', assignmentId, paths: ['/data'] });
+  expect(await rig.push(spec, { branch: 'x' })).not.toMatchObject({ state: 'failed' });
+  const volumes = (): unknown[] => [...rig.state.table('volume').values()];
+  expect(volumes()).toMatchObject([
+    { metadata: { owner: 'shop-x' }, spec: { copies: 0 }, status: { usedBy: ['web--x'] } },
+  ]);
+  rig.heads.delete('x');
+  await rig.pass();
+  expect(volumes()).toEqual([]);
+});
