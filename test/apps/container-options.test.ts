@@ -1,5 +1,6 @@
 // What the options and devices of a container do, on a real engine.
 
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
@@ -211,5 +212,41 @@ describe.skipIf(!canRunApps)('the options of a container', () => {
       mount: expect.stringMatching(/ \/orion\/files\/weights \S+ ro,/),
     });
     expect((await lab.cluster.get<Service>('/api/services/reader')).body.status.bindings).toBeUndefined();
+  });
+
+  test('mounted files keep their modes, owners and links, and other mounts nest in them', async () => {
+    const script = `mkdir -p conf/empty conf/cache && cd conf && echo old > cache/a
+      printf '#!/bin/sh\necho ran' > run && chmod 4755 run && ln -s run link
+      echo theirs > theirs && chown 999:998 theirs && echo mine > mine && chmod 600 theirs mine`;
+    execFileSync('sh', ['-ec', script], { cwd: lab.directory });
+    const site = {
+      ...idle,
+      name: 'site',
+      container: { user: '1234', tmpfs: ['/etc/app/cache'] },
+      hooks: { beforeStart: '/etc/app/run' },
+      mounts: [
+        { files: 'conf', target: '/etc/app', exclude: ['cache', 'later'] },
+        { files: 'conf/mine', target: '/etc/app/later' },
+        { volume: 'site', target: '/etc/app/var/data' },
+      ],
+    };
+    const head = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'site' } };
+    writeFileSync(join(lab.directory, 'site.json'), JSON.stringify({ ...head, spec: { services: [site] } }));
+    await lab.orion('apply', '-f', 'site.json');
+    await lab.replicaOf('site');
+    expect(
+      await outputsOf('site', {
+        access: 'cd /etc/app; stat -c "%n %a %u" empty run theirs mine',
+        link: './link',
+        nested: 'cat later; touch var/data/a cache/b; ls cache',
+        write: 'touch mine',
+      }),
+    ).toEqual({
+      access: 'empty 755 0\nrun 755 0\ntheirs 600 999\nmine 600 1234',
+      link: 'ran',
+      nested: 'mine\nb',
+      write: expect.stringContaining('Read-only'),
+    });
+    expect((await lab.orion('apply', '-f', 'site.json')).stdout).toContain('service/site unchanged');
   });
 });

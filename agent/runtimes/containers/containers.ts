@@ -522,12 +522,16 @@ export class Containers {
     const { workload } = assigned;
     if (workload.mountedFiles === undefined) return [];
     const { unpackMountedFiles } = await import('./mounted-files.ts');
-    const directories = Object.keys({ ...facts.Config?.Volumes, ...volumes, ...tmpfsOf(workload) });
     return unpackMountedFiles(assigned, this.#options, {
       directory: this.#directoryOf(place),
       engineUser: fs.statSync(this.#engine.socket),
       findUser: () => this.ownerOf(assigned),
-      others: [...(workload.mounts ?? []), ...files, ...directories.map((target) => ({ target }))],
+      others: [
+        ...(workload.mounts ?? []),
+        ...files,
+        ...Object.keys({ ...facts.Config?.Volumes, ...volumes }).map((target) => ({ target })),
+        ...Object.keys(tmpfsOf(workload)).map((target) => ({ target, isTmpfs: true }) as const),
+      ],
     });
   }
 

@@ -36,7 +36,7 @@ interface Container {
   /** Resolves with undefined for root. */
   readonly findUser: () => Promise<Owner | undefined>;
   /** Its other mounts. One without a source is a directory. */
-  readonly others: readonly { readonly source?: string; readonly target: string }[];
+  readonly others: readonly { readonly source?: string; readonly target: string; readonly isTmpfs?: true }[];
 }
 
 /** Returns the mounts. Throws an error that names the target. */
@@ -138,4 +138,6 @@ function createMountPoint(outer: Mounted, inner: Container['others'][number]): v
     else fs.mkdirSync(path);
     fs.chmodSync(path, needsFile ? 0o644 : 0o755);
   }
+  // A tmpfs takes the mode of its mount point.
+  if (inner.isTmpfs === true && fs.lstatSync(path).isDirectory()) fs.chmodSync(path, 0o1777);
 }

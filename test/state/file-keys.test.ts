@@ -1,0 +1,104 @@
+// The keys of mounted files: how they enter the state, who may use them, and when they go.
+
+import { expect, test } from 'vitest';
+import { randomHex } from '../../src/lib/hash.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
+import { sealFileKeys } from '../../src/server/api/resources/file-keys.ts';
+import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
+
+/** As a client sends the same `content`: encrypted with a new key each time. */
+const upload = (content: number): object => ({
+  digest: `sha256:${randomHex(32)}`,
+  bytes: 1,
+  secret: `${randomHex(32)}.${String(content).padStart(64, '0')}`,
+});
+
+const mounting = (name: string, files: unknown, fields: object = {}): object => ({
+  services: [{ name, image: 'web', mounts: [{ files, target: '/etc/app' }], ...fields }],
+});
+
+class Rig extends FollowRig {
+  isLost = false;
+
+  constructor() {
+    super({ previews: { branches: '*' } });
+    this.lab.raiseLevel(4);
+  }
+
+  async command(owner: string, spec: object): Promise<CommandBody> {
+    const command = applying(owner, spec);
+    const sealed = await sealFileKeys(command.manifests, {
+      view: this.state,
+      registrar: { sealSecret },
+      openSecret: ({ secret }) => this.state.security.secret(secret)?.data,
+      archives: { sort: async (all) => (this.isLost ? { here: [], lost: all } : { here: all, lost: [] }) },
+      catchUp: async () => undefined,
+    });
+    return { ...command, ...sealed };
+  }
+
+  async apply(name: string, files: unknown, fields?: object): Promise<unknown> {
+    const result = this.run(await this.command(name, mounting(name, files, fields)));
+    return result.kind === 'applied' ? result.changes[0]?.action : result;
+  }
+
+  filesOf(service: string): object | undefined {
+    return this.state.services.get(service)?.spec.mountedFiles?.[0]?.files;
+  }
+
+  get keys(): number {
+    return this.state.security.secrets().filter(({ name }) => name.startsWith('files/')).length;
+  }
+}
+
+test('the same content is unchanged under another key, unless its archive is lost', async () => {
+  const rig = new Rig();
+  const actions = [];
+  for (const content of [1, 1, 2]) actions.push(await rig.apply('web', upload(content)));
+  actions.push(await rig.apply('web', rig.filesOf('web')));
+  rig.isLost = true;
+  actions.push(await rig.apply('web', upload(2)));
+  expect(actions).toEqual(['created', 'unchanged', 'updated', 'unchanged', 'updated']);
+  expect(Object.keys(rig.filesOf('web') ?? {}).toSorted()).toEqual(['bytes', 'digest', 'key']);
+  expect(levelOf(await rig.command('web', mounting('web', upload(1))))).toBe(4);
+});
+
+test('a key stays as long as a revision has it', async () => {
+  const rig = new Rig();
+  await rig.apply('web', upload(0));
+  const first = rig.filesOf('web');
+  await rig.apply('web', upload(1));
+  rig.run({ kind: 'service.undo', name: 'web' });
+  expect(rig.filesOf('web')).toEqual(first);
+  for (let content = 2; content < 2 * limits.revisionsMax; content++) await rig.apply('web', upload(content));
+  expect(rig.keys).toBe(limits.revisionsMax);
+  expect(await rig.apply('web', first)).toMatchObject({ code: 'INVALID' });
+  rig.run({ kind: 'service.delete', name: 'web' });
+  expect(rig.keys).toBe(0);
+});
+
+test('a developer can mount the stored files only of revisions that are not privileged', async () => {
+  const rig = new Rig();
+  const copy = async (files: unknown): Promise<string> =>
+    rig.asDeveloper(await rig.command('copy', mounting('copy', files)));
+  await rig.apply('vpn', upload(1), { container: { privileged: true } });
+  const ofPrivileged = rig.filesOf('vpn');
+  expect(await copy(ofPrivileged)).toBe('FORBIDDEN');
+  await rig.apply('vpn', upload(2));
+  expect([await copy(ofPrivileged), await copy(rig.filesOf('vpn')), await copy(upload(3))]).toEqual([
+    'FORBIDDEN',
+    'OK',
+    'OK',
+  ]);
+});
+
+test('a commit with the same files is no new revision, and a preview gets no files of production', async () => {
+  const rig = new Rig();
+  for (const content of [1, 1, 2, 2]) await rig.push(mounting('web', upload(content)));
+  expect(rig.state.services.get('web')?.status.revision).toBe(2);
+  await rig.push(mounting('web', rig.filesOf('web')), { branch: 'try' });
+  const previews = [...rig.state.services.values()].filter(({ metadata }) => metadata.name !== 'web');
+  expect(previews.map(({ spec }) => spec.mountedFiles)).toEqual([undefined]);
+});
