@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { randomHex } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { hasSecrets } from '../../src/model/security/secret-output.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { sealFileKeys } from '../../src/server/api/resources/file-keys.ts';
 import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
@@ -62,6 +63,7 @@ test('the same content is unchanged under another key, unless its archive is los
   actions.push(await rig.apply('web', upload(2)));
   expect(actions).toEqual(['created', 'unchanged', 'updated', 'unchanged', 'updated']);
   expect(Object.keys(rig.filesOf('web') ?? {}).toSorted()).toEqual(['bytes', 'digest', 'key']);
+  expect(hasSecrets(rig.lab.service('web').spec)).toBe(true);
   expect(levelOf(await rig.command('web', mounting('web', upload(1))))).toBe(4);
 });
 

@@ -2,10 +2,11 @@
 // Its service or job may have been changed, deleted or created again since.
 
 import type { Run, Workload } from '../objects.ts';
+import { fileKeysOf } from '../services/mounted-files.ts';
 
-/** Hooks and builds write to the log of their replica, and use no other secrets than its workload lists. */
-export const hasSecrets = ({ usedSecrets }: Pick<Workload, 'usedSecrets'>): boolean =>
-  usedSecrets !== undefined;
+/** Hooks and builds write to the log of their replica, and use no other secrets than its workload lists. Encrypted files count. */
+export const hasSecrets = (workload: Pick<Workload, 'usedSecrets' | 'mountedFiles'>): boolean =>
+  workload.usedSecrets !== undefined || fileKeysOf(workload).length > 0;
 
 /** Its input is the output of other runs. That may have their secrets, which its agent does not know and cannot mask. */
 export const hasUpstreamInput = ({ spec }: Run): boolean =>

@@ -8,6 +8,7 @@ import { parseMoment } from '../../../lib/moment.ts';
 import { askedOf } from '../../../model/scheduling/every-node.ts';
 import { includes } from '../../../model/security/roles.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
+import { fileKeysOf } from '../../../model/services/mounted-files.ts';
 import { lineTestOf } from '../../../platform/logging/line-filter.ts';
 import { type LogLevel, logLevels } from '../../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../../protocol/agent/log-selection.ts';
@@ -135,7 +136,7 @@ export function usesSecretsNow(
   const { kind, name } = logSubjectOf(service);
   const job = kind === 'Run' ? (view.table('run').get(name)?.spec.job ?? '') : name;
   const owner = kind === 'Service' ? view.services.get(name) : view.table('job').get(job);
-  return owner !== undefined && secretsOf(owner.spec).size > 0;
+  return owner !== undefined && secretsOf(owner.spec).size + fileKeysOf(owner.spec).length > 0;
 }
 
 const hidden = (): OrionError =>
