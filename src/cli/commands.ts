@@ -37,6 +37,8 @@ export interface CommandEntry {
   readonly load: () => Promise<CommandClass<Context>>;
   /** Types of the positional arguments, in order. The last one applies to any further arguments. */
   readonly words?: readonly Word[];
+  /** Its first argument may be `app/NAME`. */
+  readonly takesApps?: true;
   /** Internal, or an alias: not listed in help. */
   readonly isHidden?: true;
 }
@@ -79,26 +81,31 @@ export const commands: readonly CommandEntry[] = [
     path: 'unbind',
     load: async () => (await import('./commands/services/unbind.ts')).UnbindCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'restart',
     load: async () => (await import('./commands/services/restart.ts')).RestartCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'start',
     load: async () => (await import('./commands/services/start.ts')).StartCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'stop',
     load: async () => (await import('./commands/services/stop.ts')).StopCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'export',
     load: async () => (await import('./commands/services/export.ts')).ExportCommand,
     words: ['workload'],
+    takesApps: true,
   },
   {
     path: 'import',
@@ -109,16 +116,19 @@ export const commands: readonly CommandEntry[] = [
     path: 'rollout status',
     load: async () => (await import('./commands/services/rollout-status.ts')).RolloutStatusCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'rollout history',
     load: async () => (await import('./commands/services/rollout-history.ts')).RolloutHistoryCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'rollout undo',
     load: async () => (await import('./commands/services/rollout-undo.ts')).RolloutUndoCommand,
     words: ['service'],
+    takesApps: true,
   },
   {
     path: 'rollout promote',
@@ -144,6 +154,7 @@ export const commands: readonly CommandEntry[] = [
     path: 'delete',
     load: async () => (await import('./commands/services/delete.ts')).DeleteCommand,
     words: ['kind', 'name'],
+    takesApps: true,
   },
   {
     path: 'run',
@@ -233,11 +244,13 @@ export const commands: readonly CommandEntry[] = [
     path: 'get',
     load: async () => (await import('./commands/inspect/get.ts')).GetCommand,
     words: ['kind', 'name'],
+    takesApps: true,
   },
   {
     path: 'describe',
     load: async () => (await import('./commands/inspect/describe.ts')).DescribeCommand,
     words: ['kind', 'name'],
+    takesApps: true,
   },
   {
     path: 'events',
@@ -247,6 +260,7 @@ export const commands: readonly CommandEntry[] = [
     path: 'logs',
     load: async () => (await import('./commands/inspect/logs.ts')).LogsCommand,
     words: ['workload'],
+    takesApps: true,
   },
   {
     path: 'exec',
@@ -267,11 +281,13 @@ export const commands: readonly CommandEntry[] = [
     path: 'top',
     load: async () => (await import('./commands/inspect/top.ts')).TopCommand,
     words: ['other', 'service'],
+    takesApps: true,
   },
   {
     path: 'why',
     load: async () => (await import('./commands/inspect/why.ts')).WhyCommand,
     words: ['workload'],
+    takesApps: true,
   },
   {
     path: 'ask',
@@ -295,6 +311,7 @@ export const commands: readonly CommandEntry[] = [
     path: 'wait',
     load: async () => (await import('./commands/inspect/wait.ts')).WaitCommand,
     words: ['kind', 'name'],
+    takesApps: true,
   },
   {
     path: 'explain',

@@ -3,7 +3,9 @@
 // P1. It always returns quickly and never fails: if no peer responds, it offers no names.
 
 import { Option } from 'clipanion';
+import type { OrionClient } from '../client/index.ts';
 import { builtInNames } from '../model/alerts/names.ts';
+import { appNameOf, appNamesOf } from '../model/apps.ts';
 import { collectionOf } from '../model/kinds.ts';
 import type { KindName } from '../views/model/refs.ts';
 import { printable } from '../views/text.ts';
@@ -53,7 +55,27 @@ export class CompleteCommand extends OrionCommand {
     const line = readLine(before.slice(entry.path.split(' ').length), cli.options());
     if (line.open !== undefined) return this.#valuesOf(line.open, line);
     if (typed.startsWith('-')) return optionCandidates(cli.options(), before);
-    return this.#positional(entry, line, typed);
+    const lists = await Promise.all([
+      this.#positional(entry, line, typed).catch(() => []),
+      entry.takesApps === true ? this.#apps(entry, line, typed).catch(() => []) : [],
+    ]);
+    return lists.flat();
+  }
+
+  async #apps({ path, words = [] }: CommandEntry, line: Line, typed: string): Promise<readonly Candidate[]> {
+    const [first, ...others] = line.positionals;
+    const takesKind = words[0] === 'kind';
+    if (takesKind && first === undefined && !typed.includes('/'))
+      return path === 'get' ? [] : [{ value: 'app' }];
+    const isAfterKind = takesKind && others.length === 0 && /^apps?$/.test(first ?? '');
+    if (!isAfterKind && (first !== undefined || !'app/'.startsWith(typed.slice(0, 'app/'.length)))) return [];
+    const { items } = await this.#client(line).list('services', { limit: namesMax, consistency: 'stale' });
+    // A service that is its own app is offered already.
+    const offered =
+      isAfterKind || typed.includes('/')
+        ? items
+        : items.filter((one) => appNameOf(one) !== one.metadata.name);
+    return asCandidates(appNamesOf(offered).map((name) => (isAfterKind ? name : `app/${name}`)));
   }
 
   async #positional(entry: CommandEntry, line: Line, typed: string): Promise<readonly Candidate[]> {
@@ -137,18 +159,22 @@ export class CompleteCommand extends OrionCommand {
     return [];
   }
 
-  async #names(kind: KindName | 'Queue', line: Line): Promise<readonly string[]> {
+  #client(line: Line): OrionClient {
     const { peers, credentials } = findPeers({
       peers: line.peers,
       context: line.context,
       env: this.context.env,
     });
-    const client = openClient(peers, {
+    return openClient(peers, {
       ...credentials,
       cluster: line.cluster,
       timeoutMs,
       deadlineMs: timeoutMs,
     });
+  }
+
+  async #names(kind: KindName | 'Queue', line: Line): Promise<readonly string[]> {
+    const client = this.#client(line);
     if (kind === 'Queue') return (await client.queues()).map(({ name }) => name);
     if (kind === 'Peer') return (await client.cluster()).peers.map(({ id }) => id);
     const list = await client.list(collectionOf(kind), { limit: namesMax, consistency: 'stale' });

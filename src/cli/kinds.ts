@@ -24,6 +24,8 @@ export const kinds: readonly Kind[] = [
 /** Every word that names a kind. */
 const kindWords: readonly string[] = kinds.flatMap(wordsOf);
 
+export const isKindWord = (text: string): boolean => kindWords.includes(text.toLowerCase());
+
 function wordsOf({ singular, plural, short }: Kind): readonly string[] {
   return [plural, singular, ...short];
 }

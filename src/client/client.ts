@@ -86,6 +86,8 @@ const lockTriesMax = 5;
 /** Timeout of a join, during which the peer calls the hub. */
 const joinHubMs = 30_000;
 
+const appPath = (name: string): string => `/api/apps/${encodeURIComponent(name)}`;
+
 /**
  * Every method throws an `OrionError`: with the code that a peer returned (`src/protocol/api/error-meanings.ts`), with
  * OUTCOME_UNKNOWN for a write that may have been applied, or with UNREACHABLE, which lists the peers tried.
@@ -323,6 +325,33 @@ export class OrionClient {
     return this.#act('services', name, 'undo', revision === undefined ? {} : { revision }, options);
   }
 
+  /** Stops all services of an app in one write. This and the next four methods need feature level 4. */
+  async stopApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/stop`, {}, options);
+  }
+
+  async startApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/start`, {}, options);
+  }
+
+  /** Skips services that are stopped, and completed ones unless their image is pulled. */
+  async restartApp(
+    name: string,
+    options: WriteOptions & { readonly pull?: boolean } = {},
+  ): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/restart`, { pull: options.pull }, options);
+  }
+
+  /** Undoes its last change. `revision` is the `index` of a revision of any of its services. */
+  async undoApp(name: string, { revision, ...options }: UndoOptions = {}): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/undo`, { revision }, options);
+  }
+
+  /** Keeps its volumes, secrets, settings and backup targets, and pauses the repository that deploys it. */
+  async deleteApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
+    return this.#connection.json({ method: 'DELETE', path: appPath(name), ...keyOf(options) });
+  }
+
   /** Where the replicas of a node would be placed if it were gone. */
   async planLoss(node: string, options: ReadOptions = {}): Promise<LossResponse> {
     return this.#read(`${objectPath('nodes', node)}/loss`, { ...options });
@@ -334,7 +363,7 @@ export class OrionClient {
   }
 
   async app(name: string): Promise<AppView> {
-    return this.#read(`/api/apps/${encodeURIComponent(name)}`);
+    return this.#read(appPath(name));
   }
 
   /** The replica moves that would balance the nodes. */

@@ -1,6 +1,7 @@
 // Apps as users operate them: the services and jobs of one manifest. Loads without zod.
 // An app with `together` also shares a node, which scheduling/app.ts decides.
 
+import { serviceNameOf } from './jobs/jobs.ts';
 import type { Metadata } from './metadata.ts';
 import type { Job, Service } from './objects.ts';
 import { volumeNamesOf } from './services/volumes.ts';
@@ -36,6 +37,10 @@ export function appNamed(name: string, all: readonly AppMember[]): AppMembers | 
 }
 
 export const membersOf = ({ services, jobs }: AppMembers): readonly AppMember[] => [...services, ...jobs];
+
+/** As in assignments and logs: the name of a service, or `job/NAME`. */
+export const serviceNameOfMember = ({ kind, metadata: { name } }: AppMember): string =>
+  kind === 'Job' ? serviceNameOf(name) : name;
 
 /** The names of the volumes that its members mount, sorted, each once. Another app may own or mount them, too. */
 export const volumesOfApp = (app: AppMembers): readonly string[] =>

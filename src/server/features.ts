@@ -2,6 +2,7 @@
 
 export { addressFeature } from '../features/address/feature.ts';
 export { alertFeature } from '../features/alerts/feature.ts';
+export { appActionFeature } from '../features/app-actions/feature.ts';
 export { appFeature } from '../features/apps/feature.ts';
 export { archiveFeature } from '../features/archives/feature.ts';
 export { assistantFeature } from '../features/assistant/feature.ts';

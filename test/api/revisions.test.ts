@@ -39,6 +39,7 @@ test('the revisions of a service are listed newest first', async () => {
     items: [
       {
         revision: 2,
+        index: 3,
         time: '2026-01-01T00:00:00.000Z',
         actor: 'anonymous',
         result: 'failed',

@@ -2,6 +2,7 @@
 
 import { addressRoutes } from '../../src/features/address/routes.ts';
 import { alertRoutes } from '../../src/features/alerts/routes.ts';
+import { appActionRoutes } from '../../src/features/app-actions/routes.ts';
 import { appPorts, appRoutes } from '../../src/features/apps/routes.ts';
 import { archiveRoutes } from '../../src/features/archives/routes.ts';
 import { assistantRoutes } from '../../src/features/assistant/routes.ts';
@@ -85,6 +86,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     ...options,
     handlers: [
       ...addressRoutes({ probe: unused }),
+      ...appActionRoutes,
       ...alertRoutes,
       ...appRoutes(appParts),
       ...archiveRoutes(archives),

@@ -35,7 +35,7 @@ test('nothing is stopped when one of the services is not there', async () => {
   const api = await apiWith({ 'GET /api/services/web': { body: service('web') } });
   const { exitCode, stderr } = await orion(['stop', 'web', 'wbe', '--peers', api.url]);
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('/api/services/wbe')]);
-  expect(api.asked.map(({ method }) => method)).toEqual(['GET', 'GET']);
+  expect(api.asked.filter(({ method }) => method !== 'GET')).toEqual([]);
 });
 
 test('scale says that the service stays stopped', async () => {

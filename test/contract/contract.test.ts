@@ -233,6 +233,15 @@ journey('a cluster gives every response of its document', (step) => {
       await ask(unbind, '200', { path: { name: 'stored' } });
       await ask(`delete /api/${collection}/{name}`, '204', { path: { name: 'stored' } });
     }
+    await ask('post /api/apply', '202', { body: withData });
+    const services = withData.spec.services.map((one) => Object.assign({}, one, { image: 'db:2' }));
+    await ask('post /api/apply', '202', { body: { ...withData, spec: { ...withData.spec, services } } });
+    const ofApp = ['undo', 'stop', 'start', 'restart'].map((verb) => `post /api/apps/{name}/${verb}`);
+    for (const name of [...ofApp, 'delete /api/apps/{name}']) {
+      const headers = { 'idempotency-key': 'app', 'content-type': 'application/json' };
+      await ask(name, '202', { headers, body: '{}' });
+      await ask(name, '422 IDEMPOTENCY_MISMATCH', { headers, body: '{ }' });
+    }
     await ask('post /api/services/{name}/scale', '200');
     await ask('post /api/services/{name}/stop', '200');
     await ask('post /api/services/{name}/restart', '409 CONFLICT');
@@ -247,6 +256,7 @@ journey('a cluster gives every response of its document', (step) => {
     }
     await ask('delete /api/nodes/{name}', '409 CONFLICT');
     for (const name of contract.refusing('IDEMPOTENCY_MISMATCH')) {
+      if (name.includes('/api/apps/')) continue; // an app has no version
       const key = { 'idempotency-key': 'one' };
       await ask(name, '412 PRECONDITION_FAILED', { headers: { ...key, 'if-match': '"1"' } });
       await ask(name, '422 IDEMPOTENCY_MISMATCH', { headers: { ...key, 'if-match': '"2"' } });

@@ -2,10 +2,11 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
+import { Following } from './following.ts';
 import type { Program } from './program.ts';
 
 let cluster: Cluster;
@@ -15,8 +16,8 @@ const call = (line: string, input = ''): Promise<Outcome> =>
   orion(line.split(' '), { ORION_PEERS: cluster.peerUrls().join() }, {}, { input });
 
 /** Each program notes its name and node. The step does so at its end, and the others at their start. */
-function manifest(stepStatus: number): string {
-  const note = `echo $ORION_SERVICE_NAME@$ORION_NODE_ID >> ${join(cluster.directory, 'seen')}`;
+function manifest(stepStatus: number, version?: 'changed'): string {
+  const note = `echo $ORION_SERVICE_NAME; echo $ORION_SERVICE_NAME@$ORION_NODE_ID >> ${join(cluster.directory, 'seen')}`;
   const program = (name: string, script: string, fields: object): object => ({
     name,
     path: '/',
@@ -27,10 +28,12 @@ function manifest(stepStatus: number): string {
   const services = [
     program('db', `${note}; exec sleep 3600`, { health: { ready } }),
     program('migrate', `sleep 1; ${note}; exit ${stepStatus}`, { restart: 'never', dependsOn: ['db'] }),
-    program('web', `${note}; exec sleep 3600`, { dependsOn: ['db', 'migrate'] }),
+    program('web', `${note}; exec sleep ${version ? 7200 : 3600}`, { dependsOn: ['db', 'migrate'] }),
+    ...(version ? [program('extra', `${note}; exec sleep 3600`, {})] : []),
   ];
+  const more = version && { jobs: [program('report', 'true', {})], volumes: [{ name: 'files' }] };
   const head = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'shop' } };
-  return JSON.stringify({ ...head, spec: { together: true, services } });
+  return JSON.stringify({ ...head, spec: { together: true, services, ...more } });
 }
 
 const seen = (): readonly string[] =>
@@ -56,6 +59,9 @@ test('an app waits for its step, and moves as one at a drain and after the loss 
   await cluster.atHighestLevel();
   expect((await call('apply -f - --wait', manifest(3))).exitCode).toBe(1);
   expect((await call('why web')).stdout).toMatch(/step migrate.*status 3[^]*app shop, on node-/);
+  expect((await call('why shop')).stdout).toMatch(
+    /^app\/shop: 1 problem\n\nservice\/migrate: .*failed[^]*service\/web waits for it[^]*service\/db +ready/,
+  );
   expect(await call('apply -f - --wait', manifest(0))).toMatchObject({ exitCode: 0 });
   const first = await nodeOfStart(1);
   expect(seen()).toEqual(['db', 'migrate', 'migrate', 'web'].map((name) => `${name}@${first}`));
@@ -81,4 +87,64 @@ test('an app waits for its step, and moves as one at a drain and after the loss 
     'the lost node has stopped its replicas',
     () => cluster.servicePids(agent).length === 0,
   );
+
+  await operateAsOne();
 });
+
+/** The commands on `app/shop`, which runs. */
+async function operateAsOne(): Promise<void> {
+  const namesSince = (count: number): readonly string[] =>
+    seen()
+      .slice(count)
+      .map((line) => line.replace(/@.*/, ''));
+  const run = async (line: string, input = ''): Promise<Outcome> => {
+    const outcome = await call(line, input);
+    expect({ line, ...outcome }).toMatchObject({ exitCode: 0 });
+    return outcome;
+  };
+  await run('rollout status app/shop');
+  await run('stop app/shop --wait');
+  expect(cluster.agents.flatMap((agent) => cluster.servicePids(agent))).toEqual([]);
+  const beforeStart = seen().length;
+  await run('start shop --wait');
+  expect(namesSince(beforeStart)).toEqual(['db', 'migrate', 'web']);
+  expect((await run('logs app/shop')).stdout).toMatch(
+    /^db\/0 \S+ db\nmigrate\/0 \S+ migrate\nweb\/0 \S+ web\n$/,
+  );
+  expect((await call('logs shpo')).stderr).toContain('did you mean app/shop?');
+
+  const follower = new Following([
+    'logs',
+    'app/shop',
+    '-f',
+    '-o',
+    'json',
+    '--peers',
+    cluster.peerUrls().join(),
+  ]);
+  onTestFinished(() => follower.interrupt());
+  await follower.untilLines('the log is followed', (lines) => lines.length === 3);
+  await run('apply -f - --wait', manifest(0, 'changed'));
+  await follower.untilLines('the new member is followed', (lines) =>
+    lines.some((line) => /"source":"extra".*"line":"extra"/.test(line)),
+  );
+  const beforeRestart = seen().length;
+  await run('restart app/shop --wait');
+  expect(namesSince(beforeRestart).toSorted()).toEqual(['db', 'extra', 'web']);
+  expect((await run('rollout history app/shop')).stdout).toMatch(
+    /web \(restart\)\n.*extra \(created\), web \(command\)/,
+  );
+  const undone = await run('rollout undo app/shop --wait');
+  expect(undone.stdout.match(/^\S+(?= rolls back)/gm)).toEqual(['service/web']);
+  expect(undone.stderr).toMatch(/service\/extra was added[^]*job\/report was created/);
+
+  expect((await run('describe app/shop')).stdout).toMatch(
+    /Node: +node-[^]*Jobs:\n.*\nreport [^]*Volumes:\n.*\nfiles /,
+  );
+  expect((await call('delete app shop')).exitCode).toBe(2);
+  const deleted = await run('delete app/shop --yes');
+  expect(deleted.stdout.match(/ deleted$/gm)).toHaveLength(5);
+  expect(deleted.stderr).toContain('orion delete volume files');
+  await run('wait app/shop --for delete');
+  await run('delete volume files --yes');
+}

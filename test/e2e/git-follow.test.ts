@@ -184,6 +184,16 @@ journey('a repository is followed until it is removed', (step) => {
     await cluster.until('the good commit serves', async () => (await served().catch(String)) === good);
   });
 
+  step('a deleted app comes back only when its repository is resumed', async () => {
+    const id = commit('Good');
+    await shell.json('git', 'sync', 'shop');
+    expect((await shell.run('delete', 'app', 'shop', '--yes')).stderr).toContain('orion git resume shop');
+    expect((await shell.run('git', 'ls')).stdout).toMatch(/shop .* trunk .* paused/);
+    expect((await cluster.get('/api/services/web')).status).toBe(404);
+    await shell.json('git', 'resume', 'shop');
+    await cluster.until('the same commit serves', async () => (await served().catch(String)) === id);
+  });
+
   step('pause holds a commit back, and rm leaves the service running', async () => {
     await shell.json('git', 'pause', 'shop');
     const id = commit('Fixed');

@@ -114,6 +114,13 @@ test('an insecure cluster keeps generated values, and start neither replaces oth
   expect(await client.get('settings', 'shop-user-db')).toEqual(user);
   expect((await client.get('services', 'shop-web')).spec.stopped).toBeUndefined();
 
+  const deleted = await orion(['delete', 'app', 'shop', '--yes'], {
+    ORION_PEERS: cluster.peerUrls().join(','),
+  });
+  expect(deleted.stderr).toMatch(/stay.*setting\/shop-user-db/);
+  expect(await start(directory)).toMatchObject({ exitCode: 0 });
+  expect(await client.get('settings', 'shop-user-db')).toEqual(user);
+
   const other = folderWith({ 'compose.yaml': 'services:\n  shop-db: { image: a }\n' }, 'shop-db');
   expect((await start(other)).stderr).toContain('service/shop-db exists');
 

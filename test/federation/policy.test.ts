@@ -91,7 +91,7 @@ const pathsByMethod = {
     nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
     services/*/logs services/*/revisions services/*/tunnel services/*/usage`,
   POST: `apply deploy images silences archives/*/copies jobs/*/run jobs/*/unbind
-    assistant/chat assistant/facts assistant/prompt
+    apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
     queues/*/batch queues/*/messages queues/*/messages/*/extend queues/*/messages/*/release queues/*/requeue
     repositories/*/pause repositories/*/plan repositories/*/resume repositories/*/retry repositories/*/sync
     services/*/move services/*/restart services/*/rollout services/*/scale
@@ -100,7 +100,7 @@ const pathsByMethod = {
     volumes/*/verify`,
   PUT: 'archives/*/content repositories/* secrets/* settings/*',
   DELETE: `alerts/* certificates/* images/* jobs/* repositories/* routes/* runs/* secrets/* services/* settings/* silences/*
-    queues/* queues/*/dead queues/*/messages/* volumes/* volumes/*/history/*`,
+    apps/* queues/* queues/*/dead queues/*/messages/* volumes/* volumes/*/history/*`,
 };
 
 test('exactly the listed routes are linked', () => {

@@ -64,6 +64,7 @@ export function demoStats(second = 0, more: Partial<ClusterView> = {}): Stats {
 function revision(number: number, more: Partial<RevisionView>): RevisionView {
   return {
     revision: number,
+    index: number,
     time: ago(48 + (7 - number) * 4_000),
     actor: 'anonymous',
     result: 'superseded',

@@ -105,6 +105,7 @@ export type LossResponse = z.infer<typeof lossResponseSchema>;
 
 const revisionSchema = z.strictObject({
   revision: z.int().min(1),
+  index: z.int().min(0).describe('the log index of its request, shared by the revisions of one apply'),
   time: timestampSchema.describe('when it was requested'),
   actor: z.string().describe('who requested it'),
   result: z.enum(['progressing', 'complete', 'failed', 'superseded']).describe('the outcome of its rollout'),

@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import type { AppMembers } from '../../../model/apps.ts';
 import { type Collection, collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { OrionObject, Service } from '../../../model/objects.ts';
 import type { Endpoints } from '../../../views/apps/endpoints.ts';
@@ -10,9 +11,10 @@ import { peerAlertText } from '../../../views/explain/alert-text.ts';
 import type { Related } from '../../../views/kinds/kind-view.ts';
 import { kindView } from '../../../views/kinds/list.ts';
 import { printable } from '../../../views/text.ts';
+import { appNameOfTarget, findApp, orApp, readApp } from '../../apps.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
 import { leaderView } from '../../connection/leader-view.ts';
-import { objectName, parseTarget } from '../../kinds.ts';
+import { isKindWord, objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
 import { factsOf, renderFacts } from '../../output/facts.ts';
@@ -29,9 +31,10 @@ export class DescribeCommand extends OutputCommand {
   static override paths = [['describe']];
   static override usage = {
     category: 'Inspection',
-    description: 'Show one object in full, with its replicas and events.',
+    description: 'Show one object in full, with its replicas and events, or an app with its parts.',
     examples: [
       ['A service', '$0 describe service hello'],
+      ['An app', '$0 describe app/photos'],
       ['A replica', '$0 describe assignment/hello-7-0'],
     ] as [string, string][],
   };
@@ -40,17 +43,37 @@ export class DescribeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME', required: false });
 
   protected override async run(): Promise<void> {
+    const appName = appNameOfTarget(this.kind, this.name);
+    if (appName !== undefined) return this.#describeApp(await readApp(this.client(), appName));
+    const isPlain = this.name === undefined && !isKindWord(this.kind);
+    const app = isPlain ? await findApp(this.client(), this.kind, ['Service']) : undefined;
+    if (app !== undefined) return this.#describeApp(app);
     const { kind, name } = parseTarget(this.kind, this.name);
     if (name === undefined) {
       throw new OrionError('USAGE', `describe needs a name: orion describe ${kind.singular} NAME`);
     }
     if (kind.name === 'Peer') return this.#describePeer(name);
-    const description = await describe(this.client(), kind.name, name);
+    if (kind.name !== 'Service') return this.#describeObject(kind.name, name);
+    await orApp(
+      this.client(),
+      { text: name },
+      () => this.#describeObject('Service', name),
+      (one) => this.#describeApp(one),
+    );
+  }
+
+  async #describeApp(app: AppMembers): Promise<void> {
+    const { describeApp } = await import('../apps/report.ts');
+    await this.show(...(await describeApp(this.client(), app)));
+  }
+
+  async #describeObject(kind: ObjectKind, name: string): Promise<void> {
+    const description = await describe(this.client(), kind, name);
     const endpoints =
-      this.showsTable && needs(kind.name, 'endpoints') ? await readEndpoints(this.client()) : undefined;
+      this.showsTable && needs(kind, 'endpoints') ? await readEndpoints(this.client()) : undefined;
     await this.show(description, {
       table: (value, style) => renderDescription(value, style, endpoints),
-      names: () => [objectName(kind.singular, name)],
+      names: () => [objectName(kind.toLowerCase(), name)],
     });
   }
 

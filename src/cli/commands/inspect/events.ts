@@ -2,7 +2,9 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
-import { parseTarget } from '../../kinds.ts';
+import { findApp } from '../../apps.ts';
+import { isKindWord, parseTarget } from '../../kinds.ts';
+import { partOf } from '../apps/objects.ts';
 import { KindCommand } from './kind-command.ts';
 
 export class EventsCommand extends KindCommand {
@@ -17,9 +19,14 @@ export class EventsCommand extends KindCommand {
     ] as [string, string][],
   };
 
-  regarding = Option.String('--for', { description: 'Only events of this object: KIND/NAME' });
+  regarding = Option.String('--for', {
+    description: 'Only events of this object or app: KIND/NAME, app/NAME',
+  });
 
   protected override async run(): Promise<void> {
+    const { regarding: text = '' } = this;
+    const app = isKindWord(text) ? undefined : await findApp(this.client(), text, ['Service']);
+    if (app !== undefined) return this.showAll('Event', undefined, partOf(app));
     await this.showAll('Event', this.regarding === undefined ? undefined : regarding(this.regarding));
   }
 }

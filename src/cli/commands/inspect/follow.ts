@@ -16,6 +16,8 @@ export interface FollowOptions {
   readonly client: OrionClient;
   readonly kind: ObjectKind;
   readonly selectors: { readonly labelSelector?: string; readonly fieldSelector?: string };
+  /** Selects further, by what the selectors cannot express. */
+  readonly isShown: (object: OrionObject) => boolean;
   readonly format: OutputFormat;
   readonly style: TableStyle;
   readonly print: (text: string) => void;
@@ -25,10 +27,12 @@ export interface FollowOptions {
 
 /** Never resolves; rejects if the cluster refuses the request. */
 export async function followObjects(options: FollowOptions): Promise<void> {
-  const { client, kind, selectors } = options;
+  const { client, kind, selectors, isShown } = options;
   const list = await client.listAll(collectionOf(kind), selectors);
   const items: readonly OrionObject[] = list.items;
-  const printer = await printerOf(options);
+  const printAll = await printerOf(options);
+  const printer = (changes: readonly WatchChange[]): void =>
+    printAll(changes.filter(({ object }) => isShown(object)));
   const known = new Map(items.map((one) => [one.metadata.name, one]));
   printer(inOrder(kind, items).map((object) => ({ type: 'ADDED', object })));
   const updates = client.watch({

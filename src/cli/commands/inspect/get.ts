@@ -3,13 +3,15 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { collectionOf } from '../../../model/kinds.ts';
+import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import { printable } from '../../../views/text.ts';
+import { appNameIn, orApp } from '../../apps.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
 import { exitFailed } from '../../exit.ts';
 import { kindNames, parseKind, parseTarget } from '../../kinds.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
 import { renderTable } from '../../output/table.ts';
+import { partOf } from '../apps/objects.ts';
 import type { Listing } from './get-all-clusters.ts';
 import { readApps, readModels } from './get-derived.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
@@ -25,6 +27,7 @@ export class GetCommand extends KindCommand {
     examples: [
       ['Your apps, with their URLs and whether they survive the loss of a machine', '$0 get apps'],
       ['All services', '$0 get services'],
+      ['The volumes of an app', '$0 get volumes app/photos'],
       ['One node in full', '$0 get node pi-1 -o yaml'],
       ['Watch the replicas on that node', '$0 get asg --field-selector spec.node=pi-1 -w'],
     ] as [string, string][],
@@ -51,9 +54,20 @@ export class GetCommand extends KindCommand {
     }
     if (kind.name === 'Peer') return this.#showPeers(name);
     if (name === undefined) return this.showAll(kind.name);
-    if (this.watch) return this.showAll(kind.name, `metadata.name=${name}`);
-    const object = await this.client().get(collectionOf(kind.name), name);
-    return this.show(object, oneViews(kind.name, await this.lookupsFor(kind.name)));
+    const ofKind = kind.name;
+    if (ofKind !== 'Service' && appNameIn(name) === undefined) return this.#showOne(ofKind, name);
+    return orApp(
+      this.client(),
+      { text: name },
+      () => this.#showOne(ofKind, name),
+      (one) => this.showAll(ofKind, undefined, partOf(one)),
+    );
+  }
+
+  async #showOne(kind: ObjectKind, name: string): Promise<void> {
+    if (this.watch) return this.showAll(kind, `metadata.name=${name}`);
+    const object = await this.client().get(collectionOf(kind), name);
+    return this.show(object, oneViews(kind, await this.lookupsFor(kind)));
   }
 
   async #showAllClusters(): Promise<void> {

@@ -48,7 +48,7 @@ export function isReached(goal: Goal, object: OrionObject | undefined): boolean 
 }
 
 /** What a field holds, as text; undefined when there is none. */
-function textAt(object: OrionObject, path: readonly string[]): string | undefined {
+export function textAt(object: object, path: readonly string[]): string | undefined {
   let value: unknown = object;
   for (const key of path) {
     if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return undefined;

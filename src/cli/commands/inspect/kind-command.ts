@@ -3,6 +3,7 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { groupBy } from '../../../lib/group-by.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
+import type { OrionObject } from '../../../model/objects.ts';
 import type { List } from '../../../protocol/api/api.ts';
 import type { ServiceOf } from '../../../views/explain/route-state.ts';
 import type { Lookups } from '../../../views/kinds/kind-view.ts';
@@ -18,7 +19,11 @@ import { followObjects } from './follow.ts';
 
 export abstract class KindCommand extends ListCommand {
   /** Prints the selected objects of `kind`, and with `-w` their changes. */
-  protected async showAll(kind: ObjectKind, fields?: string): Promise<void> {
+  protected async showAll(
+    kind: ObjectKind,
+    fields?: string,
+    isShown: (one: OrionObject) => boolean = () => true,
+  ): Promise<void> {
     const { fieldSelector, ...others } = this.selectors();
     const all = [fieldSelector, fields].filter((one) => one !== undefined).join(',');
     const selectors = all === '' ? others : { ...others, fieldSelector: all };
@@ -27,17 +32,19 @@ export abstract class KindCommand extends ListCommand {
         client: this.client(),
         kind,
         selectors,
+        isShown,
         format: this.format,
         style: this.tableStyle(this.format),
         print: (text) => this.print(text),
         say: (text) => this.say(text),
       });
     }
-    const list = await this.client().listAll(collectionOf(kind), selectors);
+    const listed = await this.client().listAll(collectionOf(kind), selectors);
+    const list = { ...listed, items: listed.items.filter(isShown) };
     const lookups = await this.lookupsFor(kind);
     await this.show(list, listViews(kind, lookups));
     if (list.items.length > 0 || !this.showsTable) return;
-    const isSelected = Object.keys(selectors).length > 0;
+    const isSelected = Object.keys(selectors).length > 0 || listed.items.length > 0;
     const plural = kind === 'Cluster' ? 'member clusters' : collectionOf(kind);
     this.say(`there are no ${plural}${isSelected ? ' that match' : ''}`);
   }

@@ -4,10 +4,12 @@ import { Option } from 'clipanion';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { NodeUsage, ReplicaUsage, Usage } from '../../../protocol/agent/usage.ts';
 import { gpuLoads } from '../../../views/gpu-text.ts';
 import { didYouMean } from '../../../views/nearest.ts';
 import { formatBytes, coresOf } from '../../../views/text.ts';
+import { orApp } from '../../apps.ts';
 import { interruptible } from '../../interruptible.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
@@ -26,8 +28,6 @@ interface Ranking<T> {
   readonly columnsFor: (rows: readonly T[]) => readonly Column<T>[];
   readonly rowsOf: (usage: Usage) => readonly T[];
   readonly nameOf: (row: T) => string;
-  /** Restricts the rows to this service. */
-  readonly service?: string | undefined;
 }
 
 export class TopCommand extends OutputCommand {
@@ -41,6 +41,7 @@ export class TopCommand extends OutputCommand {
     examples: [
       ['All replicas, sorted by CPU', '$0 top'],
       ['The replicas of one service, sorted by memory', '$0 top services web --sort memory'],
+      ['The replicas of an app', '$0 top app/photos'],
       ['All nodes', '$0 top nodes'],
     ] as [string, string][],
   };
@@ -58,19 +59,30 @@ export class TopCommand extends OutputCommand {
       if (what !== 'services' && service !== undefined) {
         throw new OrionError('USAGE', `top takes services or nodes, not "${what}"${didYouMean(what, kinds)}`);
       }
-      return this.#report(replicaRanking(order, what === 'services' ? service : what));
+      return this.#reportReplicas(order, what === 'services' ? service : what);
     }
     if (service !== undefined) throw new OrionError('USAGE', 'top nodes takes no name: it shows all nodes');
-    return this.#report(nodeRanking(order));
+    return this.#report(nodeRanking(order), await usageFrom(this.client()));
   }
 
-  async #report<T>(ranking: Ranking<T>): Promise<void> {
+  async #reportReplicas(order: Order, text: string | undefined): Promise<void> {
     const client = this.client();
     const usage = await usageFrom(client);
-    if (ranking.service !== undefined && ranking.rowsOf(usage).length === 0) {
-      await client.get('services', ranking.service); // Throws if the service does not exist.
-      this.say(`no replica of ${ranking.service} runs`);
-    }
+    if (text === undefined) return this.#report(replicaRanking(order, undefined), usage);
+    const runs = (names: readonly string[]): boolean =>
+      usage.replicas.some(({ service }) => names.includes(service));
+    const names = await orApp<readonly string[]>(
+      client,
+      { text },
+      async () => [runs([text]) ? text : (await client.get('services', text)).metadata.name],
+      async (app) => membersOf(app).map(serviceNameOfMember),
+    );
+    if (!runs(names)) this.say(`no replica of ${text} runs`);
+    await this.#report(replicaRanking(order, names), usage);
+  }
+
+  async #report<T>(ranking: Ranking<T>, usage: Usage): Promise<void> {
+    const client = this.client();
     const { stdout } = this.context;
     if (isTerminal(stdout) && this.showsTable) {
       const style = { ...this.tableStyle(this.format), paint: plain };
@@ -146,7 +158,7 @@ const by =
   (a: T, b: T): number =>
     (valueOf(b) ?? -1) - (valueOf(a) ?? -1);
 
-function replicaRanking(order: Order, service: string | undefined): Ranking<ReplicaUsage> {
+function replicaRanking(order: Order, services: readonly string[] | undefined): Ranking<ReplicaUsage> {
   const values: Readonly<Record<Order, (row: ReplicaUsage) => number | undefined>> = {
     cpu: ({ cpu }) => cpu,
     memory: ({ memory }) => memory,
@@ -167,11 +179,10 @@ function replicaRanking(order: Order, service: string | undefined): Ranking<Repl
       { title: 'ASSIGNMENT', cell: ({ assignment }) => assignment, isWide: true },
     ],
     rowsOf: ({ replicas }) => {
-      const rows = replicas.filter((row) => service === undefined || row.service === service);
+      const rows = replicas.filter((row) => services?.includes(row.service) !== false);
       return rows.toSorted(by(values[order]));
     },
     nameOf: ({ assignment }) => objectName('assignment', assignment),
-    service,
   };
 }
 

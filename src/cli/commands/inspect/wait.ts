@@ -1,16 +1,22 @@
 // `orion wait KIND NAME --for GOAL`: waits until an object meets a condition or is deleted.
 
 import { Option } from 'clipanion';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchUpdate } from '../../../client/watch.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { appNamed } from '../../../model/apps.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { OrionObject } from '../../../model/objects.ts';
+import { appNameOfTarget, readApp } from '../../apps.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { Outages } from '../../output/outages.ts';
-import { type Goal, isReached, parseGoal } from './goal.ts';
+import { type Goal, isReached, parseGoal, textAt } from './goal.ts';
+import { observe } from './observe.ts';
+
+const appPollMs = 1_000;
 
 interface Waited {
   readonly kind: ObjectKind;
@@ -25,10 +31,11 @@ export class WaitCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Wait until an object meets a condition, or is deleted.',
     details:
-      'Exits with status 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec.',
+      'Exits with status 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec. For an app, all its services must meet the condition, and a field is one of `GET /api/apps/NAME`.',
     examples: [
       ['Wait until a service is available', '$0 wait service hello --for condition=Available --timeout 30s'],
       ['Wait for the value of a field', '$0 wait service hello --for status.ready=3'],
+      ['Wait until an app would survive its machine', '$0 wait app/photos --for status.survives=yes'],
       ['Wait for a deletion', '$0 wait assignment hello-0-17 --for delete'],
     ] as [string, string][],
   };
@@ -42,27 +49,57 @@ export class WaitCommand extends OutputCommand {
   timeout = Option.String('--timeout', '5m', { description: 'How long to wait: 30s, 5m, 1h' });
 
   protected override async run(): Promise<void> {
+    const app = appNameOfTarget(this.kind, this.name);
+    if (app !== undefined)
+      return this.#within(`app/${app}`, (goal, signal) => this.#untilApp(app, goal, signal));
     const { kind, name } = parseTarget(this.kind, this.name);
-    if (kind.name === 'Peer')
-      throw new OrionError('USAGE', 'cannot wait for a peer: see orion cluster status');
+    const ofKind = kind.name;
+    if (ofKind === 'Peer') throw new OrionError('USAGE', 'cannot wait for a peer: see orion cluster status');
     if (name === undefined) throw new OrionError('USAGE', `name the ${kind.singular} to wait for`);
+    await this.#within(objectName(ofKind, name), (goal, signal) =>
+      this.#untilReached({ kind: ofKind, name, goal, signal }),
+    );
+  }
+
+  async #within(
+    subject: string,
+    wait: (goal: Goal, signal: AbortSignal) => Promise<object | undefined>,
+  ): Promise<void> {
     const goal = parseGoal(this.goal);
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), parseDuration(this.timeout, '--timeout'));
     try {
-      const waited = { kind: kind.name, name, goal, signal: late.signal };
-      const last = await this.#untilReached(waited);
+      const last = await wait(goal, late.signal);
       if (late.signal.aborted) {
         this.exitCode = exitFailed;
-        return this.say(
-          `error: ${objectName(kind.name, name)} did not meet the condition within ${this.timeout}: ${this.goal}`,
-        );
+        return this.say(`error: ${subject} did not meet the condition within ${this.timeout}: ${this.goal}`);
       }
-      const outcome = goal.kind === 'delete' ? 'deleted' : 'condition met';
-      await this.showOutcome(last ?? null, [objectName(kind.name, name)], outcome);
+      await this.showOutcome(last ?? null, [subject], goal.kind === 'delete' ? 'deleted' : 'condition met');
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /** A field is one of the app, which cannot be watched. A condition must hold for all its services at once. */
+  async #untilApp(name: string, goal: Goal, signal: AbortSignal): Promise<object | undefined> {
+    const client = this.client();
+    if (goal.kind !== 'delete') await readApp(client, name);
+    while (goal.kind === 'field' && !signal.aborted) {
+      const app = await client.app(name);
+      if (textAt(app, goal.path) === goal.value) return app;
+      await sleep(appPollMs, undefined, { signal }).catch(() => undefined);
+    }
+    if (signal.aborted) return undefined;
+    for await (const objects of observe(client, ['Service', 'Job'], {
+      signal,
+      say: (text) => this.say(text),
+    })) {
+      const app = appNamed(name, [...objects.of('Service'), ...objects.of('Job')]);
+      if (app === undefined && goal.kind === 'delete') return undefined;
+      if (app === undefined) throw absent(`app/${name} is gone`);
+      if (goal.kind !== 'delete' && app.services.every((one) => isReached(goal, one))) return app.services;
+    }
+    return undefined;
   }
 
   /**

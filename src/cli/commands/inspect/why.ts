@@ -8,6 +8,7 @@ import { whyJob } from '../../../views/explain/why-job.ts';
 import { type WhyUrl, whyUrl } from '../../../views/explain/why-url.ts';
 import { whyOf } from '../../../views/explain/why.ts';
 import { printable } from '../../../views/text.ts';
+import { orApp } from '../../apps.ts';
 import { nameOfKind, objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { renderWhy } from '../../output/why.ts';
@@ -17,21 +18,32 @@ export class WhyCommand extends OutputCommand {
   static override paths = [['why']];
   static override usage = {
     category: 'Inspection',
-    description: 'Explain the status of a service, replica or job, or how a URL is routed.',
+    description: 'Explain the status of an app, service, replica or job, or how a URL is routed.',
     details:
-      'Starts with the cause, the last lines of output and the next step. Then it lists the replicas, the requirements that each node does not meet, and the latest warnings. `-o wide` adds the conditions, the requirements that are met, and all events.',
+      'Starts with the cause, the last lines of output and the next step. Then it lists the replicas, the requirements that each node does not meet, and the latest warnings. `-o wide` adds the conditions, the requirements that are met, and all events. For an app, it shows each cause once, with the members that wait for it.',
     examples: [
       ['Why are there fewer replicas than asked for?', '$0 why hello'],
       ['What is wrong with this one?', '$0 why hello-0-17'],
+      ['What is wrong with this app?', '$0 why app/photos'],
       ['Why did the backup not run?', '$0 why job/backup'],
       ['Why does this page return 503?', '$0 why https://shop.example.org/cart'],
     ] as [string, string][],
   };
 
-  name = Option.String({ name: 'SERVICE|ASSIGNMENT|JOB|URL' });
+  name = Option.String({ name: 'SERVICE|app/NAME|ASSIGNMENT|JOB|URL' });
 
   protected override async run(): Promise<void> {
     if (/^https?:\/\//i.test(this.name)) return this.#explainUrl(urlOf(this.name));
+    const client = this.client();
+    await orApp(
+      client,
+      { text: this.name, kinds: ['Service', 'Job'] },
+      () => this.#explainObject(),
+      async (app) => this.show(...(await (await import('../apps/report.ts')).explainApp(client, app))),
+    );
+  }
+
+  async #explainObject(): Promise<void> {
     const client = this.client();
     const run = nameOfKind('Run', this.name);
     const jobName =
@@ -127,6 +139,6 @@ function nameIn(text: string): string {
   const hint = kind.name === 'Volume' ? `: see orion describe ${text}` : '';
   throw new OrionError(
     'USAGE',
-    `orion why explains services, assignments and jobs, not a ${kind.singular}${hint}`,
+    `orion why explains apps, services, assignments and jobs, not a ${kind.singular}${hint}`,
   );
 }

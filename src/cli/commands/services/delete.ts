@@ -1,22 +1,26 @@
-// `orion delete KIND NAME`: services, jobs, routes, settings and volumes, and nodes that are down.
+// `orion delete KIND NAME`: apps, services, jobs, routes, settings and volumes, and nodes that are down.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { volumeInUse } from '../../../model/services/volumes.ts';
+import { appNameOfTarget, orApp, readApp } from '../../apps.ts';
 import { confirm } from '../../confirm.ts';
-import { parseTarget } from '../../kinds.ts';
+import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { explainOldPeer } from '../apps/actions.ts';
+import { planDeletion } from '../apps/deletion.ts';
 
 export class DeleteCommand extends OutputCommand {
   static override paths = [['delete']];
   static override usage = {
     category: 'Services',
-    description: 'Delete a service, a job, a route, a setting, a volume, or a node that is down.',
+    description: 'Delete an app, a service, a job, a route, a setting, a volume, or a node that is down.',
     details:
-      'Deleting a volume destroys its data and copies, but not its backups, and asks for confirmation. Deleting a service or job keeps its volumes.',
+      'Deleting a volume destroys its data and copies, but not its backups, and asks for confirmation. Deleting a service or job keeps its volumes. Deleting an app asks, too. It deletes the services, jobs, routes, alert rules and channels of its manifest, keeps volumes, secrets, settings and backup targets, and pauses the repository that deploys it.',
     examples: [
       ['Stop and delete a service', '$0 delete service hello'],
       ['The same, as KIND/NAME', '$0 delete service/hello'],
+      ['Delete an app, and keep its data', '$0 delete app photos'],
       ['Delete a volume that nothing mounts, with its data', '$0 delete volume db --yes'],
     ] as [string, string][],
   };
@@ -26,6 +30,8 @@ export class DeleteCommand extends OutputCommand {
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
+    const app = appNameOfTarget(this.kind, this.name);
+    if (app !== undefined) return this.#deleteApp(app);
     const { kind, name } = parseTarget(this.kind, this.name);
     if (name === undefined)
       throw new OrionError('USAGE', `delete needs a name: orion delete ${kind.singular} NAME`);
@@ -38,7 +44,26 @@ export class DeleteCommand extends OutputCommand {
     }
     if (kind.name === 'Volume' && !this.yes) await this.#confirmLoss(name);
     // Runs are deleted with their job or by `keep`; the API treats DELETE as a cancellation.
-    await this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');
+    if (kind.name !== 'Service')
+      return this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');
+    const remove = (): Promise<void> => this.deleteObject('Service', name);
+    await orApp(this.client(), { text: name }, remove, async (one) => {
+      throw new OrionError(
+        'NOT_FOUND',
+        `"${one.name}" is an app, not a service: orion delete app ${one.name}`,
+      );
+    });
+  }
+
+  async #deleteApp(name: string): Promise<void> {
+    const client = this.client();
+    const { consequence, kept, notes } = await planDeletion(client, await readApp(client, name));
+    if (!this.yes) await confirm(this.context, consequence);
+    const { changes, warnings = [] } = await client.deleteApp(name).catch(explainOldPeer);
+    const deleted = changes.map((one) => objectName(one.kind, one.name));
+    await this.showOutcome({ kind: 'App', name, action: 'deleted', changes, kept }, deleted, 'deleted');
+    for (const warning of warnings) this.say(`warning: ${warning}`);
+    for (const note of notes) this.say(`note: ${note}`);
   }
 
   async #confirmLoss(name: string): Promise<void> {

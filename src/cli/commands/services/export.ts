@@ -14,6 +14,7 @@ import type { Channel, Job, Route, Secret, Service, Volume } from '../../../mode
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
+import { orApp } from '../../apps.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
@@ -24,11 +25,12 @@ export class ExportCommand extends ClientCommand {
   static override paths = [['export']];
   static override usage = {
     category: 'Services',
-    description: 'Print services, jobs and routes as a manifest that can be applied again.',
+    description: 'Print apps, services, jobs and routes as a manifest that can be applied again.',
     details:
       'The manifest includes the routes to the services, their volumes and generated secrets without the contents, and omits default values. Files stored in the cluster are referenced by digest.',
     examples: [
       ['Export a service', '$0 export hello > orion.yaml'],
+      ['Export an app', '$0 export app/photos > orion.yaml'],
       ['Export several services and jobs to one file', '$0 export web db job/backup > orion.yaml'],
       ['Export a route that has no service', '$0 export route/nas-example-org'],
     ] as [string, string][],
@@ -38,7 +40,7 @@ export class ExportCommand extends ClientCommand {
 
   protected override async run(): Promise<void> {
     const objects = await objectsNow(this.client(), ['Service', 'Route', 'Job']);
-    const named = [...new Set(this.names.map((text) => objectNamed(text, objects)))];
+    const named = await this.#named(objects);
     const chosen = named.filter((one) => one.kind !== 'Route');
     const hasVolumes = chosen.some(({ spec }) => spec.volumes !== undefined);
     const volumes = hasVolumes ? (await this.client().listAll('volumes')).items : [];
@@ -49,6 +51,24 @@ export class ExportCommand extends ClientCommand {
       exported(owner, named, { objects, volumes, secrets, alerts, channels }),
     );
     this.print(texts.join('---\n'));
+  }
+
+  /** Each once. An app stands for its services, jobs and routes. */
+  async #named(objects: Objects): Promise<readonly Exportable[]> {
+    const named: Exportable[] = [];
+    for (const text of this.names) {
+      const found = await orApp<readonly Exportable[]>(
+        this.client(),
+        { text, kinds: ['Service', 'Job'] },
+        async () => [objectNamed(text, objects)],
+        async ({ name }) =>
+          [...objects.of('Service'), ...objects.of('Job'), ...objects.of('Route')].filter(
+            (one) => ownerOf(one) === name,
+          ),
+      );
+      named.push(...found);
+    }
+    return [...new Set(named)];
   }
 
   /** None for a role that may not list them. */

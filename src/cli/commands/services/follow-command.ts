@@ -17,6 +17,7 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { paintFor } from '../../output/colour.ts';
 import { LiveLines } from '../../output/live-lines.ts';
+import type { AppOutcome } from '../apps/actions.ts';
 import { type FollowOutcome, followRollouts, checkRollouts } from './rollout-follow.ts';
 import { traceLines } from './trace-ids.ts';
 
@@ -48,6 +49,19 @@ export abstract class FollowCommand extends OutputCommand {
   /** Prints the trace ids of the rollouts of these services, if the cluster exports traces. */
   protected async sayTraces(client: OrionClient, names: readonly string[]): Promise<void> {
     for (const line of await traceLines(client, names)) this.say(line);
+  }
+
+  /** Prints the result of a command on apps, and follows the rollouts of their services. */
+  protected async showAppOutcome(client: OrionClient, outcome: AppOutcome): Promise<void> {
+    const { services, lines, warnings, closing } = outcome;
+    const names = services.map(({ metadata }) => metadata.name);
+    await this.show(services, {
+      table: () => lines.map((line) => `${line}\n`).join(''),
+      names: () => names.map((name) => objectName('service', name)),
+    });
+    this.warn(warnings);
+    if (this.follows && names.length > 0) await this.follow(client, names);
+    for (const line of (await closing?.()) ?? []) this.say(printable(line));
   }
 
   /** The value of `--timeout`. Throws `USAGE`, so call it before making changes. */

@@ -1,8 +1,10 @@
 // `orion rollout status NAME…`: shows or follows the progress of rollouts.
 
 import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Rollout } from '../../../model/services/rollout.ts';
+import { findApp } from '../../apps.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
@@ -13,7 +15,7 @@ export class RolloutStatusCommand extends FollowCommand {
   static override paths = [['rollout', 'status']];
   static override usage = {
     category: 'Services',
-    description: 'Follow the rollouts of services until they are done.',
+    description: 'Follow the rollouts of services or apps until they are done.',
     details:
       'Exits with status 0 when every replica has the current revision, and with 1 if a rollout fails or takes longer than --timeout. --no-wait shows the current status, and exits with 1 only if a rollout has failed.',
     examples: [
@@ -26,10 +28,7 @@ export class RolloutStatusCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const client = this.client();
-    const names = [...new Set(this.names)];
-    for (const [name, rollout] of await rolloutsNow(client, names)) {
-      if (rollout === undefined) throw new OrionError('NOT_FOUND', `There is no service "${name}".`);
-    }
+    const names = await servicesIn(client, this.names);
     const waits = this.wait ?? true;
     await this.sayTraces(client, names);
     const seen = waits ? (await this.follow(client, names)).rollouts : await rolloutsNow(client, names);
@@ -40,6 +39,17 @@ export class RolloutStatusCommand extends FollowCommand {
       names: (all) => all.map(({ service }) => objectName('service', service)),
     });
   }
+}
+
+/** Replaces each app by its services. Throws `NOT_FOUND`. */
+async function servicesIn(client: OrionClient, given: readonly string[]): Promise<readonly string[]> {
+  const names = new Set<string>();
+  for (const [text, rollout] of await rolloutsNow(client, given)) {
+    const app = rollout === undefined ? await findApp(client, text, ['Service']) : undefined;
+    if ((rollout ?? app) === undefined) throw new OrionError('NOT_FOUND', `There is no service "${text}".`);
+    for (const name of app?.services.map(({ metadata }) => metadata.name) ?? [text]) names.add(name);
+  }
+  return [...names];
 }
 
 function renderRollouts(rollouts: readonly Rollout[], style: TableStyle): string {

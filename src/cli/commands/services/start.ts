@@ -33,6 +33,7 @@ import { readEndpoints } from '../../connection/endpoints.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { adaptProgram, hasEngine } from '../../project/adapt-program.ts';
 import { replicaUrl } from '../../project/replica-url.ts';
+import { maybeStartApps } from '../apps/actions.ts';
 import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
@@ -47,7 +48,7 @@ export class StartCommand extends FollowCommand {
     description:
       'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:
-      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which build its Dockerfile or else install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as an app, then as a container image. A directory is uploaded to the nodes, which build its Dockerfile or else install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
     examples: [
       ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
       ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
@@ -56,6 +57,7 @@ export class StartCommand extends FollowCommand {
       ['Run any other command', "$0 start ./api --command 'python3 api.py' --port 8000"],
       ['Run a job every night at 03:00', '$0 start backup.js --every "0 3 * * *"'],
       ['Start a stopped service', '$0 start hello'],
+      ['Start a stopped app', '$0 start app/photos'],
     ] as [string, string][],
   };
 
@@ -106,6 +108,9 @@ export class StartCommand extends FollowCommand {
     }
     if (this.prune)
       throw new OrionError('USAGE', '--prune is for Compose files, ecosystem files and Procfiles');
+    const mayBeApp = wishes.length === 0 && (service === undefined || this.names.length > 1);
+    const started = mayBeApp ? await maybeStartApps(client, this.names) : undefined;
+    if (started !== undefined) return this.showAppOutcome(client, started);
     if (isNew) return this.#startNew(client, first);
     if (wishes.length > 0) {
       const message = `${objectName('service', first)} already exists, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;

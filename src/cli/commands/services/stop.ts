@@ -1,20 +1,22 @@
-// `orion stop NAME…`: no replica of a service runs until `orion start`.
+// `orion stop NAME…`: no replica of a service or app runs until `orion start`.
 
 import { Option } from 'clipanion';
 import { isOrionError } from '../../../lib/errors.ts';
+import { findTargets } from '../../apps.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
+import { type AppOutcome, merged, stopApp } from '../apps/actions.ts';
 import { FollowCommand } from './follow-command.ts';
-import { writeServices } from './service-writes.ts';
 
 export class StopCommand extends FollowCommand {
   static override paths = [['stop']];
   static override usage = {
     category: 'Services',
-    description: 'Stop all replicas of services, and keep the replica count.',
+    description: 'Stop all replicas of services or apps, and keep the replica count.',
     details:
-      'A stopped service stays stopped when its manifest is applied again. `orion start` runs it with as many replicas as before.',
+      'A stopped service stays stopped when its manifest is applied again. `orion start` runs it with as many replicas as before. The jobs of an app keep their schedules.',
     examples: [
       ['Stop a service', '$0 stop hello'],
+      ['Stop all services of an app', '$0 stop app/photos'],
       ['Stop two services and wait for their processes to exit', '$0 stop web db --wait'],
     ] as [string, string][],
   };
@@ -24,25 +26,25 @@ export class StopCommand extends FollowCommand {
   protected override async run(): Promise<void> {
     this.timeoutMs();
     const client = this.client();
-    const services = await writeServices(client, this.names, async (name) => client.stop(name));
-    const names = services.map(({ metadata }) => metadata.name);
-    await this.show(services, {
-      table: () =>
-        services
-          .map(({ metadata: { name }, spec }) => {
-            const kept = spec.everyNode === true ? '' : `, with ${spec.replicas} replica(s) to come back`;
-            return `${objectName('service', name)} stopped${kept}: orion start ${name}\n`;
-          })
-          .join(''),
-      names: () => names.map((name) => objectName('service', name)),
-    });
-    if (this.follows) await this.follow(client, names);
+    const { apps, services } = await findTargets(client, this.names);
+    const outcomes: AppOutcome[] = [];
+    for (const app of apps) outcomes.push(await stopApp(client, app));
+    for (const name of services) {
+      const service = await client.stop(name);
+      const { everyNode, replicas } = service.spec;
+      const kept = everyNode === true ? '' : `, with ${replicas} replica(s) to come back`;
+      const line = `${objectName('service', name)} stopped${kept}: orion start ${name}`;
+      outcomes.push({ services: [service], lines: [line], warnings: [] });
+    }
+    await this.showAppOutcome(client, merged(outcomes));
   }
 
   protected override advise(error: unknown): string | undefined {
     const [name = '', ...others] = this.names;
     const job = nameOfKind('Job', name);
-    const mayBeJob = job !== undefined || (isOrionError(error, 'NOT_FOUND') && !name.includes('/'));
+    const mayBeJob =
+      job !== undefined ||
+      (isOrionError(error, 'NOT_FOUND') && !name.includes('/') && !error.message.includes('app/'));
     return mayBeJob && others.length === 0
       ? `for a job: orion cancel job/${job ?? name} stops its runs, and orion delete job/${job ?? name} also its schedule`
       : super.advise(error);

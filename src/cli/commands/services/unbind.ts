@@ -2,8 +2,10 @@
 
 import { Option } from 'clipanion';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { type AppMembers, membersOf } from '../../../model/apps.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import type { Binding } from '../../../model/services/data-schema.ts';
+import { orApp } from '../../apps.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 
@@ -11,7 +13,7 @@ export class UnbindCommand extends OutputCommand {
   static override paths = [['unbind']];
   static override usage = {
     category: 'Services',
-    description: 'Let a service or job leave the node that has its data.',
+    description: 'Let a service, job or app leave the node that has its data.',
     details:
       'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data: a service with a volume follows that, so run `volume move` or `volume failover` afterwards. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those. For a member of an app, it applies to the whole app.',
     examples: [
@@ -21,17 +23,26 @@ export class UnbindCommand extends OutputCommand {
     ] as [string, string][],
   };
 
-  name = Option.String({ name: 'SERVICE' });
+  name = Option.String({ name: 'NAME' });
   to = Option.String('--to', { description: 'Bind it to this node, and move it there now' });
   replica = Option.String('--replica', { description: 'Only the replica with this index' });
 
   protected override async run(): Promise<void> {
+    await orApp(
+      this.client(),
+      { text: this.name, kinds: ['Service', 'Job'] },
+      () => this.#unbind(this.name),
+      async (app) => this.#unbind(memberToUnbind(app)),
+    );
+  }
+
+  async #unbind(text: string): Promise<void> {
     const options = { node: this.to, index: indexOf(this.replica) };
-    const job = nameOfKind('Job', this.name);
+    const job = nameOfKind('Job', text);
     const client = this.client();
     const unbound: Promise<Service | Job> =
       job === undefined
-        ? client.unbind(nameOfKind('Service', this.name) ?? this.name, options)
+        ? client.unbind(nameOfKind('Service', text) ?? text, options)
         : client.unbindJob(job, options);
     const object = await unbound.catch((error: unknown) => this.#rethrow(error));
     const name = objectName(object.kind, object.metadata.name);
@@ -66,6 +77,21 @@ export class UnbindCommand extends OutputCommand {
       `"${this.name}" runs only with the volume "${name}", and ${warnings[0] ?? outage}.`,
     );
   }
+}
+
+/** One member stands for an app with `together`. Throws `USAGE` if its members are bound apart from each other. */
+function memberToUnbind(app: AppMembers): string {
+  const members = membersOf(app);
+  const bound = members.filter(({ status }) => status.bindings !== undefined);
+  const candidates = bound.length > 0 ? bound : members;
+  const names = candidates.map(({ kind, metadata }) => objectName(kind, metadata.name));
+  const [first] = names;
+  if (first !== undefined && (names.length === 1 || candidates.every(({ spec }) => spec.app !== undefined)))
+    return first;
+  throw new OrionError(
+    'USAGE',
+    `the members of app/${app.name} are placed one by one: name one of ${names.join(', ')}`,
+  );
 }
 
 const outcome = ({ index, node, released }: Binding): string =>

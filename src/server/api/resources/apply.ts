@@ -152,7 +152,7 @@ const stopped = (view: View, { changes }: ApplyResponse): readonly string[] =>
   );
 
 /** Routes that lose their service: those of other owners, which stay. */
-function idleRoutes(view: View, { changes }: ApplyResponse): readonly string[] {
+export function idleRoutes(view: View, { changes }: ApplyResponse): readonly string[] {
   const gone = changes.filter(({ action }) => action === 'deleted');
   const isGone = (kind: 'Service' | 'Route', name: string | undefined): boolean =>
     gone.some((one) => one.kind === kind && one.name === name);
@@ -195,7 +195,7 @@ const directoryWriterWarnings = (manifests: readonly Manifest[]): readonly strin
 const mistakesOf = ({ manifests }: ApplyCommand): readonly string[] =>
   manifests.flatMap(mistakesIn).slice(0, limits.issuesMax).map(mistakeText);
 
-function responseOf(status: ApplyResponse['status'], applied: Applied): ApplyResponse {
+export function responseOf(status: ApplyResponse['status'], applied: Applied): ApplyResponse {
   const result = accepted(applied.result);
   assert(result.kind === 'applied', 'a manifest is applied or refused');
   return { status, resourceVersion: String(applied.index), changes: result.changes };

@@ -71,7 +71,6 @@ function revisionView(row: RevisionRow): RevisionView {
     kind: _kind,
     service: _service,
     serviceUid: _uid,
-    index: _index,
     isFailureTold: _isTold,
     level: _level,
     pullsImage: _pulls,

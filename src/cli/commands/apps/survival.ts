@@ -1,0 +1,20 @@
+// Reads whether an app survives the loss of its machine, for the commands that end with that.
+
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError } from '../../../lib/errors.ts';
+import type { AppView } from '../../../protocol/api/apps.ts';
+import { survivalLine } from '../../../views/apps/survival.ts';
+
+/** Undefined if the peers are of a release that does not report it. */
+export async function survivalOf(
+  client: OrionClient,
+  name: string,
+): Promise<{ readonly status: AppView['status']; readonly line: string } | undefined> {
+  try {
+    const app = await client.app(name);
+    return { status: app.status, line: survivalLine(app) };
+  } catch (error) {
+    if (isOrionError(error, 'NOT_FOUND')) return undefined;
+    throw error;
+  }
+}

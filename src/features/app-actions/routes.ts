@@ -1,0 +1,119 @@
+// `POST /api/apps/NAME/stop`, `/start`, `/restart` and `/undo`, and `DELETE /api/apps/NAME`.
+
+import type { FastifyReply } from 'fastify';
+import { appNamed } from '../../model/apps.ts';
+import type { ApplyResponse } from '../../protocol/api/api.ts';
+import type { BodyName } from '../../protocol/api/request-bodies.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { type Call, handle, type Handler } from '../../server/api/handle.ts';
+import { idleRoutes, responseOf } from '../../server/api/resources/apply.ts';
+import {
+  idempotencyKey,
+  jsonResponse,
+  type NamedRoute,
+  type Spec,
+  submitting,
+} from '../../server/api/spec/route.ts';
+import { originOf, submit } from '../../server/api/submit.ts';
+import type { AppCommand } from './schema.ts';
+import { planUndo } from './state/undo-plan.ts';
+import { assertLastChange, undoWarnings } from './undo-gaps.ts';
+
+const common = {
+  access: 'developer',
+  linked: true,
+  tag: 'apps',
+  headers: [idempotencyKey],
+  responses: { 202: jsonResponse('ApplyAnswer', 'the change is committed for all members') },
+} as const;
+
+const action = <Body extends BodyName>(
+  verb: string,
+  schema: Body,
+  about: Pick<NamedRoute, 'summary' | 'description'>,
+): NamedRoute<Body> => ({
+  ...common,
+  ...about,
+  method: 'post',
+  path: `/api/apps/{name}/${verb}`,
+  body: { schema, required: false },
+  errors: ['NOT_FOUND', 'INVALID', ...submitting],
+});
+
+export const appActionSpec = {
+  stop: action('stop', 'StopBody', {
+    summary: 'Stop all services of an app',
+    description: 'Its jobs keep their schedules and triggers.',
+  }),
+  start: action('start', 'StartBody', { summary: 'Start the stopped services of an app' }),
+  restart: action('restart', 'RestartBody', {
+    summary: 'Restart the services of an app',
+    description: 'Skips stopped services, and completed ones unless their image is pulled.',
+  }),
+  undo: action('undo', 'UndoBody', {
+    summary: 'Undo the last change of an app',
+    description:
+      'Only the services that it changed go back. `revision` is the `index` of a revision of any service: all return to what they ran then. `warnings` names what stays.',
+  }),
+  delete: {
+    ...common,
+    method: 'delete',
+    path: '/api/apps/{name}',
+    summary: 'Delete an app, and keep its data',
+    description:
+      'Deletes its services, jobs, routes, alert rules and channels, and pauses the repository that deploys it. Volumes, secrets, settings and backup targets stay.',
+    errors: ['NOT_FOUND', ...submitting],
+  },
+} as const satisfies Spec;
+
+export const appActionRoutes: readonly Handler[] = [
+  ...(['stop', 'start'] as const).map((verb) =>
+    handle(appActionSpec[verb], async (call) => {
+      await call.readFields();
+      return run(call, { kind: `app.${verb}`, name: call.params.name });
+    }),
+  ),
+
+  handle(appActionSpec.restart, async (call) => {
+    const { pull } = await call.readBody();
+    return run(call, { kind: 'app.restart', name: call.params.name, ...(pull === true && { pull }) });
+  }),
+
+  handle(appActionSpec.undo, async (call) => {
+    const command = { kind: 'app.undo', name: call.params.name, ...(await call.readBody()) } as const;
+    const warnings = await checkUndo(call, command);
+    return run(call, command, () => warnings);
+  }),
+
+  handle(appActionSpec.delete, (call) =>
+    run(call, { kind: 'app.delete', name: call.params.name }, (response) => idleRoutes(call.view, response)),
+  ),
+];
+
+type AppCall = Pick<Call, 'context' | 'request' | 'reply' | 'readView' | 'readPreconditions'>;
+
+async function run(
+  { context, request, reply, readPreconditions }: AppCall,
+  command: AppCommand,
+  warningsOf: (response: ApplyResponse) => readonly string[] = () => [],
+): Promise<FastifyReply> {
+  readPreconditions(); // Refuses them: an app has no version.
+  const response = responseOf('accepted', await submit(context, request, command));
+  const warnings = warningsOf(response);
+  return sendJson(reply, 202, warnings.length === 0 ? response : { ...response, warnings });
+}
+
+/** Returns the warnings of an undo. Apply responds to a repeated request, and refuses one that has no plan. */
+async function checkUndo(
+  { request, readView }: AppCall,
+  { name, revision }: Extract<AppCommand, { kind: 'app.undo' }>,
+): Promise<readonly string[]> {
+  const { operation } = originOf(request);
+  const view = await readView();
+  const app = appNamed(name, [...view.services.values(), ...view.table('job').values()]);
+  if (app === undefined || view.operation(operation) !== undefined) return [];
+  const plan = planUndo(app, view, revision);
+  if (!('targets' in plan)) return [];
+  if (revision === undefined) assertLastChange(view, app, plan);
+  return undoWarnings(view, app, plan);
+}

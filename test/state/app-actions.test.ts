@@ -1,0 +1,66 @@
+// The commands on whole apps: each is one entry, and an undo takes back one change at a time.
+
+import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/model/command.ts';
+import { applying, Lab } from './lab.ts';
+import { asDeveloper, secure } from './roles.ts';
+
+const undo = { kind: 'app.undo', name: 'shop' } as const;
+
+/** Applies `shop` with these entries of its services. */
+const shop = (entries: Record<string, string>): CommandBody =>
+  applying('shop', Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, { entry }])));
+
+const entriesIn = (lab: Lab): string =>
+  [...lab.state.services.values()].map(({ metadata, spec }) => `${metadata.name}:${spec.entry}`).join(' ');
+
+function labWith(...commands: readonly CommandBody[]): Lab {
+  const lab = new Lab();
+  lab.raiseLevel(4);
+  for (const command of commands) expect(lab.refusal(command)).toBeUndefined();
+  return lab;
+}
+
+test('each undo returns the services of one change, and skips restarts', () => {
+  const lab = labWith(
+    shop({ db: '1', web: '1' }),
+    shop({ db: '2', web: '1' }),
+    shop({ cache: '1', db: '2', web: '2' }),
+    { kind: 'app.restart', name: 'shop' },
+  );
+  const { revision } = lab.service('db').status;
+  lab.run(undo);
+  expect([entriesIn(lab), lab.service('db').status.revision]).toEqual(['cache:1 db:2 web:1', revision]);
+  lab.run(undo);
+  expect(entriesIn(lab)).toBe('cache:1 db:1 web:1');
+  expect(lab.run(undo)).toMatchObject({ code: 'CONFLICT', message: expect.stringContaining('No earlier') });
+
+  lab.run({ ...undo, revision: lab.state.revisionsOf('cache')[0]?.index });
+  expect(entriesIn(lab)).toBe('cache:1 db:2 web:2');
+  expect(lab.refusal({ ...undo, revision: 1 })).toBe('CONFLICT');
+});
+
+test('an undo of a change that only added a service leaves the change before it alone', () => {
+  const lab = labWith(shop({ db: '1' }), shop({ db: '2' }), shop({ db: '2', web: '1' }));
+  expect(lab.run(undo)).toMatchObject({ message: expect.stringContaining('orion delete service web') });
+  expect(entriesIn(lab)).toBe('db:2 web:1');
+});
+
+test('a restart leaves stopped services alone, and is refused for a stopped app', () => {
+  const lab = labWith(shop({ db: '1', web: '1' }), { kind: 'service.stop', name: 'web' });
+  lab.run({ kind: 'app.restart', name: 'shop', pull: true });
+  expect(['db', 'web'].map((name) => lab.service(name).status.revision)).toEqual([2, 1]);
+  lab.run({ kind: 'app.stop', name: 'shop' });
+  expect(lab.refusal({ kind: 'app.restart', name: 'shop' })).toBe('CONFLICT');
+});
+
+test('a developer changes no member of an app that has a privileged one', () => {
+  const lab = secure(4);
+  const root = { runtime: 'container', image: 'tool', container: { privileged: true } } as const;
+  lab.run(applying('shop', { db: {}, tool: root }));
+  lab.run(applying('shop', { db: { entry: '2' }, tool: { ...root, image: 'tool:2' } }));
+  const before = [...lab.state.services.values()];
+  for (const kind of ['app.stop', 'app.start', 'app.restart', 'app.undo', 'app.delete'] as const)
+    expect([kind, asDeveloper(lab, { kind, name: 'shop' })]).toEqual([kind, 'FORBIDDEN']);
+  expect([...lab.state.services.values()]).toEqual(before);
+});
