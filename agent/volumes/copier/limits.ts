@@ -14,6 +14,8 @@ export const copierLimits = {
   volumesMax: 256,
   /** The entries that a scan keeps in memory. */
   batchEntries: 1_024,
+  /** The entries that a mirror keeps in memory until their data is durable. */
+  journalEntriesMax: 50_000,
   /** The files of one call of getfattr. */
   attributeFilesMax: 256,
   /** How long synchronous work keeps the event loop. */
