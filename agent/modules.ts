@@ -20,6 +20,7 @@ import { Tunnels } from './tunnels/tunnels.ts';
 import { upgradeModule } from './upgrades/module.ts';
 import { UsageMeter } from './usage/meter.ts';
 import { volumeBackupModule } from './volume-backups/module.ts';
+import { conversionModule } from './volumes/conversion/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
 import { VolumeReconciler } from './volumes/orders/reconciler.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
@@ -64,6 +65,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   });
   const maskedLogs = maskedLogModule(host);
   const git = gitModule(host);
+  conversionModule(host, { reconciler });
   checksModule(host);
   imageModule(host);
   pathModule(host);

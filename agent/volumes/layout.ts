@@ -4,6 +4,7 @@
 //   .copies/UID/           the copy of another node's volume
 //   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
+//   .filling/UID/          the unfinished copy of a conversion (copier/mirror.ts)
 //   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
 //
@@ -22,7 +23,7 @@ import { entriesIn, removeAll } from './directories.ts';
 import { dataName, volumesDirectoryOf } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 
-export type Area = 'copies' | 'sending' | 'staged' | 'kept' | 'scratch';
+export type Area = 'copies' | 'sending' | 'staged' | 'filling' | 'kept' | 'scratch';
 
 const keptName = 'kept.json';
 

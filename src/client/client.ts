@@ -33,6 +33,7 @@ import type {
 } from '../model/objects.ts';
 import { keepsNoSecrets } from '../model/security/security.ts';
 import type { StoredImage } from '../model/services/stored-image.ts';
+import type { ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
 import { type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage, UsageRange } from '../protocol/agent/usage.ts';
 import type {
@@ -85,6 +86,7 @@ const listTriesMax = 3;
 const lockTriesMax = 5;
 /** Timeout of a join, during which the peer calls the hub. */
 const joinHubMs = 30_000;
+const surveyMs = 60_000;
 
 const appPath = (name: string): string => `/api/apps/${encodeURIComponent(name)}`;
 
@@ -278,6 +280,18 @@ export class OrionClient {
   /** A queue needs no declaration: it exists while it has messages. */
   queue(name: string): QueueClient {
     return new QueueClient(this.#connection, name);
+  }
+
+  /** Inspects directories and engine volumes of a node. Repeat it while the result `isMeasuring`. */
+  async survey(node: string, body: SurveyBody): Promise<Survey> {
+    const path = `${objectPath('nodes', node)}/survey`;
+    return this.#connection.json({ method: 'POST', path, ...jsonBody(body), answerMs: surveyMs });
+  }
+
+  /** Begins to turn data of a node into volumes of an app. `status.results` of each volume gets the returned id. */
+  async convert(app: string, body: ConvertBody, options: WriteOptions = {}): Promise<{ id: string }> {
+    const path = `/api/apps/${encodeURIComponent(app)}/convert`;
+    return this.#connection.json({ method: 'POST', path, ...jsonBody(body), ...keyOf(options) });
   }
 
   /** Copies, backs up, moves, fails over and restores a volume. */

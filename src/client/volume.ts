@@ -97,7 +97,7 @@ export class VolumeClient {
     const request = { ...this.#post('restore', { at, as }, options), answerMs: historyMs };
     const { id, volume, entry } = await this.#connection.json<RestoreStarted>(request);
     onStart?.(entry);
-    return new VolumeClient(this.#connection, volume).#wait({ id, kind: 'restore' }, options);
+    return new VolumeClient(this.#connection, volume).wait({ id, kind: 'restore' }, options);
   }
 
   /** Continues its group from a copy while its node is down. Writes since that copy are lost. */
@@ -124,10 +124,11 @@ export class VolumeClient {
 
   async #perform(kind: Work['kind'], body: object, options: WaitOptions): Promise<Volume> {
     const { id } = await this.#connection.json<{ id: string }>(this.#post(kind, body, options));
-    return this.#wait({ id, kind }, options);
+    return this.wait({ id, kind }, options);
   }
 
-  async #wait({ id, kind }: Work, options: WaitOptions): Promise<Volume> {
+  /** Waits for a task or operation that has begun. */
+  async wait({ id, kind }: Work, options: WaitOptions): Promise<Volume> {
     const work = `The ${kind === 'verify' ? 'verification' : kind} of the volume "${this.#name}"`;
     for (;;) {
       const volume = await this.#poll(work, options);

@@ -20,8 +20,10 @@ interface EngineVolume {
   readonly Options?: { readonly o?: string; readonly device?: string } | null;
 }
 
-interface RunningContainer {
+export interface ListedContainer {
   readonly Names: readonly string[];
+  readonly State?: string;
+  readonly Labels?: Readonly<Record<string, string>> | null;
   readonly Mounts?:
     | readonly { readonly Name?: string; readonly Source?: string; readonly RW?: boolean }[]
     | null;
@@ -30,15 +32,28 @@ interface RunningContainer {
 /** The files of the kernel, and the sockets and secrets of running programs. */
 const systemDirectories = ['/dev', '/proc', '/run', '/sys'];
 
+export class MissingSource extends Error {}
+
+export interface ImportSurroundings {
+  readonly engine: ImportEngine;
+  readonly agentDirectory: string;
+}
+
 /** Without links. Throws a message for the user. */
-export async function directoryOf(
+export async function directoryOf(source: ImportSource, surroundings: ImportSurroundings): Promise<string> {
+  const path = await pathOf(source, surroundings);
+  if (fs.statSync(path).isDirectory()) return path;
+  throw new Error(`${source.kind === 'path' ? source.path : path} is not a directory`);
+}
+
+/** Like {@link directoryOf}, but it may be a file. */
+export async function pathOf(
   source: ImportSource,
-  { engine, agentDirectory }: { readonly engine: ImportEngine; readonly agentDirectory: string },
+  { engine, agentDirectory }: ImportSurroundings,
 ): Promise<string> {
   const named = source.kind === 'path' ? source.path : await mountpointOf(source.volume, engine);
   const path = resolved(named);
-  if (path === undefined) throw new Error(`${named} does not exist on this node`);
-  if (!fs.statSync(path).isDirectory()) throw new Error(`${named} is not a directory`);
+  if (path === undefined) throw new MissingSource(`${named} does not exist on this node`);
   if (isWithin(path, systemDirectories) && !isWithin(path, ['/run/media']))
     throw new Error(`${named} is a directory of the system`);
   const own = [agentDirectory, volumesDirectoryOf(agentDirectory)].flatMap((one) => resolved(one) ?? []);
@@ -53,7 +68,7 @@ export async function directoryOf(
 /** I2. Throws a message for the user. */
 export async function assertUnused(source: ImportSource, path: string, engine: ImportEngine): Promise<void> {
   const running = await engine
-    .ask<readonly RunningContainer[]>({ path: '/containers/json' })
+    .ask<readonly ListedContainer[]>({ path: '/containers/json' })
     .catch((error: unknown) => {
       if (source.kind === 'path' && error instanceof EngineGone) return [];
       throw error;
@@ -75,7 +90,9 @@ async function mountpointOf(name: string, engine: ImportEngine): Promise<string>
     .ask<EngineVolume>({ path: `/volumes/${encodeURIComponent(name)}` })
     .catch((error: unknown) => {
       if (!isStatus(error, 404)) throw error;
-      throw new Error(`the container engine has no volume ${name}: Compose names its volumes PROJECT_NAME`);
+      throw new MissingSource(
+        `the container engine has no volume ${name}: Compose names its volumes PROJECT_NAME`,
+      );
     });
   const { o = '', device } = Options ?? {};
   if (Driver === 'local' && device === undefined) return Mountpoint;
@@ -84,7 +101,7 @@ async function mountpointOf(name: string, engine: ImportEngine): Promise<string>
   throw new Error(`the engine mounts ${name} only for containers: mount it yourself, and import that path`);
 }
 
-function resolved(path: string): string | undefined {
+export function resolved(path: string): string | undefined {
   try {
     return fs.realpathSync(path);
   } catch (error) {
@@ -97,7 +114,7 @@ function resolved(path: string): string | undefined {
 function daemonAround(path: string): string | undefined {
   const above = [path];
   for (let at = path; at !== '/'; at = dirname(at)) above.push(dirname(at));
-  const children = subdirectoriesOf(path);
+  const children = fs.statSync(path).isDirectory() ? subdirectoriesOf(path) : [];
   return [...above, ...children, ...children.flatMap(subdirectoriesOf)].find(isOfDaemon);
 }
 

@@ -2,9 +2,10 @@
 
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { DataSource, Generation } from '../../../src/model/volumes/status-schema.ts';
-import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts';
+import type { Task } from './tasks.ts';
 
 /** One volume at one point in time. */
 export interface HeldGeneration extends VolumeId {
@@ -48,6 +49,8 @@ export type ExtensionState = Partial<Pick<VolumeState, 'progress' | 'warnings' |
 export interface VolumeExtension {
   /** Returns undefined for a source that is not its own. Rejects with a message for the user. */
   stage?(staging: Staging): Promise<void> | undefined;
+  /** Further work that the orders for a group ask of this node. */
+  tasks?(group: GroupOrder): readonly Task[];
   /** Called with each order of a leader. */
   onOrders?(orders: VolumeOrders): void;
   /** Added to the node's report. */

@@ -26,7 +26,10 @@ export interface TaskContext {
 }
 
 export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
-  const stagings = stagingsOf(group, context);
+  const stagings = [
+    ...stagingsOf(group, context),
+    ...context.extensions.flatMap((extension) => extension.tasks?.(group) ?? []),
+  ];
   const { volumes, owner, copyTasks, verifyTasks = [] } = group;
   if (owner !== context.nodeId || volumes.some((volume) => context.ownership.isComing(volume)))
     return stagings;

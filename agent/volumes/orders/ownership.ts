@@ -10,7 +10,6 @@
 //     ended without a commit.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -23,8 +22,8 @@ import { recordedIndexIn } from '../copier/ledger.ts';
 import { writeSeal } from '../copier/seals.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import { type KeptRecord, keptRecordOf, type VolumeLayout } from '../layout.ts';
-import { dataName } from '../paths.ts';
 import type { Generations } from '../replication/calls.ts';
+import { hasStagedData, takeOriginal } from './moved-original.ts';
 
 const retryMs = 2_000;
 
@@ -99,7 +98,7 @@ export class Ownership {
     const missing = this.owned
       .flatMap(({ volumes }) => volumes)
       .filter((volume) => !this.has(volume) && !this.isComing(volume))
-      .filter(({ operation }) => operation?.source === undefined); // A restore or an import brings its data.
+      .filter(({ operation }) => (operation?.source ?? operation?.conversion) === undefined); // A restore or an import brings its data.
     return {
       missing: missing.map(({ name, uid, epoch }) => ({ name, uid, epoch })),
       warnings: [...this.#errors].map(([uid, message]) => ({ uid, message })),
@@ -162,7 +161,7 @@ export class Ownership {
   #hasOrigin(volume: Ordered): boolean {
     const { name, uid, origin } = volume;
     if (origin?.kind === 'directory') return this.has({ name, uid, epoch: origin.epoch });
-    if (!fs.existsSync(join(this.#sourceOf(volume), dataName))) return false;
+    if (!hasStagedData(this.#sourceOf(volume))) return false;
     const copies = this.#options.copies();
     if (!isFromCopy(volume) || copies === undefined) return true;
     return isRecent(copies.find((copy) => copy.uid === uid)?.generation, volume);
@@ -203,6 +202,7 @@ export class Ownership {
       directories.mark(name, marker);
     } else {
       if (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
+      if (origin?.kind === 'staged') takeOriginal(this.#sourceOf(volume));
       directories.install(name, this.#sourceOf(volume), marker);
     }
     log({ volume: name, uid, epoch, origin }, 'volume promoted');

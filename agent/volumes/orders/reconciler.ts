@@ -288,6 +288,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     const obstacle = place.obstacle();
     if (obstacle !== undefined) throw new Error(obstacle);
     if (layout.entriesOf('copies').includes(volume.uid)) await this.#copier.process.call('remove', volume);
+    await layout.discard(layout.pathOf('filling', volume.uid));
     for (const { uid, path } of layout.kept()) if (uid === volume.uid) await layout.discard(dirname(path));
     this.onChange();
   }

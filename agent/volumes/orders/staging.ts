@@ -8,6 +8,7 @@ import { isDirectory } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Staging, VolumeExtension } from './extension.ts';
+import { hasMovedOriginal } from './moved-original.ts';
 
 /** Does nothing if an earlier agent has completed it. */
 export async function stage(
@@ -37,5 +38,6 @@ export function abandonedStagings(layout: VolumeLayout, { groups }: VolumeOrders
   return layout
     .entriesOf('staged')
     .filter((entry) => !needed.has(entry))
-    .map((entry) => layout.pathOf('staged', entry));
+    .map((entry) => layout.pathOf('staged', entry))
+    .filter((path) => !hasMovedOriginal(path));
 }

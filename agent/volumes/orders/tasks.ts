@@ -5,16 +5,16 @@
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { Progress, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
+import type { Generation, Progress, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
-import type { Generations } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
 
 export interface Task {
   readonly id: string;
   readonly step?: VolumeOperation['step'];
   readonly volumes: readonly VolumeId[];
-  readonly run: (work: Work) => Promise<Generations | void>;
+  /** May return a generation for each uid. */
+  readonly run: (work: Work) => Promise<Readonly<Record<string, Generation>> | void>;
 }
 
 interface Started {

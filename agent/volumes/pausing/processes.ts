@@ -12,6 +12,7 @@ import {
   readMark,
   readStat,
 } from '../../runtimes/process/process-table.ts';
+import { unlessUnreadable } from '../directories.ts';
 
 /** The ways in which a process can belong to a replica. */
 export interface Traits {
@@ -83,6 +84,12 @@ export function mappedInodesOf(pids: Iterable<number>): ReadonlySet<bigint> {
     }
   }
   return inodes;
+}
+
+/** Those of all processes that the agent may inspect. */
+export function allMappedInodes(): ReadonlySet<bigint> {
+  const pids = fs.readdirSync('/proc').map(Number).filter(Number.isInteger);
+  return new Set(pids.flatMap((pid) => [...(unlessUnreadable(() => mappedInodesOf([pid])) ?? [])]));
 }
 
 function readMaps(pid: number): string {

@@ -3,7 +3,9 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
 import { copyTree } from '../copier/local-copy.ts';
+import { type Mirror, type MirrorOptions, mirrorTree } from '../copier/mirror.ts';
 import { findDamageIn } from '../copier/seals.ts';
+import { allMappedInodes } from '../pausing/processes.ts';
 
 export interface Work {
   /** Aborted when the work is not wanted any more, or the agent stops. */
@@ -19,6 +21,8 @@ export interface JobContext extends Work {
   copyLocally(volumes: readonly VolumeId[], directory: string): Promise<Pick<Generation, 'time'>>;
 }
 
+let lastMirror = Promise.resolve();
+
 export const jobs = {
   copyLocally: (
     { volumes, directory }: { readonly volumes: readonly VolumeId[]; readonly directory: string },
@@ -32,6 +36,17 @@ export const jobs = {
       signal,
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
     }),
+  /** One at a time, since an aborted one may still write. */
+  mirrorTree: (mirror: Mirror, { signal, onProgress }: JobContext) => {
+    const options: MirrorOptions = {
+      signal,
+      mappedInodes: allMappedInodes,
+      onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
+    };
+    const done = lastMirror.then(() => mirrorTree(mirror, options));
+    lastMirror = done.catch(() => {});
+    return done;
+  },
   /** `directory` has kept data or a pinned copy. */
   findDamage: ({ directory }: { readonly directory: string }, { signal, onProgress }: JobContext) =>
     findDamageIn(directory, {

@@ -17,6 +17,7 @@ import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
+import { refusedOriginals } from './apply-conversion.ts';
 import { volumeLimits } from './limits.ts';
 
 /** A place at which a manifest names a volume. */
@@ -31,6 +32,8 @@ interface Mention {
 
 export const createVolumes: SectionApplier = (overlay, command) => {
   const { manifests } = command;
+  const returning = refusedOriginals(overlay, manifests);
+  if (returning?.kind === 'refused') return returning;
   const mentions = manifests.flatMap((one, number) => mentionsIn(overlay, one, rootOf(manifests, number)));
   const changes = new Map<string, ObjectChange>();
   let count = overlay.sizeBefore('volume');

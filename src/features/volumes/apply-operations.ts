@@ -1,5 +1,6 @@
 // The commands of moves, restores and imports (X1 to X6 of src/model/volumes/operations.ts).
 
+import { agentSupports } from '../../model/capabilities.ts';
 import type { ApplyResult } from '../../model/command.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
@@ -7,6 +8,7 @@ import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
 import type { OperationStep } from '../../model/volumes/operation-commands.ts';
 import {
+  convertedAppOf,
   type Intent,
   obstacleToBegin,
   obstacleToOperation,
@@ -15,7 +17,13 @@ import {
   usersAsApp,
   usersOf,
 } from '../../model/volumes/operations.ts';
-import type { DataSource, Origin, VolumeOperation, VolumeResult } from '../../model/volumes/status-schema.ts';
+import type {
+  DataSource,
+  Origin,
+  Original,
+  VolumeOperation,
+  VolumeResult,
+} from '../../model/volumes/status-schema.ts';
 import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { placeReplica } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -24,6 +32,7 @@ import { letResume } from '../../server/state/apply/maintenance.ts';
 import { withdrawn } from '../../server/state/apply/succession.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { switchToVolumes } from './apply-conversion.ts';
 import { startEmpty, strandedCaches } from './apply-emptying.ts';
 import { commitEpoch } from './apply-epoch.ts';
 import { withResult } from './apply-tasks.ts';
@@ -34,6 +43,7 @@ type Running = Intent & VolumeOperation;
 
 export const operationAppliers = {
   'volume.begin': beginOperation,
+  'volume.convert': beginConversion,
   'volume.evacuate': evacuate,
   'volume.stop': inStep(['preparing'], stopUsers),
   'volume.finish': inStep(['stopping'], finish),
@@ -65,6 +75,33 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   if (obstacle !== undefined)
     return refused('CONFLICT', ['operation-blocked', name, kind, ['detail', obstacle]]);
   return begin(overlay, intent, { id, ...outage }, sources);
+}
+
+function beginConversion(
+  overlay: Overlay,
+  { id, app, to, volumes }: CommandOf<'volume.convert'>,
+): ApplyResult {
+  const blocked = (obstacle: string): ApplyResult =>
+    refused('CONFLICT', ['conversion-blocked', app, ['detail', obstacle]]);
+  const filled: Volume[] = [];
+  for (const { volume: name, ...original } of volumes) {
+    const volume = overlay.get('volume', name) ?? create(overlay, name);
+    const { phase, operation: other } = volume.status;
+    if (other !== undefined)
+      return blocked(`the ${other.kind} of the volume ${name} has not ended: wait for it`);
+    if (phase === 'ready') return blocked(`the volume ${name} has data already`); // N3 of conversion.ts
+    if ((volume.metadata.owner ?? app) !== app) return blocked(`the volume ${name} belongs to another app`);
+    const conversion = { app, ...original };
+    const operation = { id, kind: 'import', to, step: 'preparing', since: overlay.time, conversion } as const;
+    putOperation(overlay, volume, operation);
+    filled.push({ ...volume, status: { ...volume.status, operation } });
+  }
+  if (overlay.volumes().length > volumeLimits.volumesMax)
+    return refused('CONFLICT', ['too-many-volumes-to-fill', volumeLimits.volumesMax]);
+  const node = overlay.get('node', to);
+  if (node !== undefined && !agentSupports(node, 'level4')) return blocked(`the agent of ${to} is too old`);
+  const obstacle = obstacleToBegin({ kind: 'import', to, volumes: filled }, overlay, id);
+  return obstacle === undefined ? { kind: 'done' } : blocked(obstacle);
 }
 
 const movedWith = (volume: Volume, overlay: Overlay): readonly Volume[] =>
@@ -174,13 +211,15 @@ function finish(overlay: Overlay, running: Running): ApplyResult {
 function commit(
   overlay: Overlay,
   running: Running,
-  { generations }: CommandOf<'volume.commit'>,
+  { generations, readAt = {} }: CommandOf<'volume.commit'>,
 ): ApplyResult {
   const { id, kind, to, step, volumes } = running;
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
   const obstacle = obstacleToOperation(running, overlay); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
+  const app = convertedAppOf(volumes);
+  if (app !== undefined && step !== 'finishing') return stale('the conversion has no final copy');
   for (const cache of strandedCaches(overlay, running)) startEmpty(overlay, cache, `a ${kind} on ${to}`);
   for (const volume of volumes) {
     const { name } = volume.metadata;
@@ -199,9 +238,23 @@ function commit(
       message: `it was ${participles[kind]} ${where}`,
     });
   }
+  if (app !== undefined) switchToVolumes(overlay, app, originalsOf(overlay, running, readAt));
   letResume(overlay, to, usersOf(volumes, overlay));
   return { kind: 'done' };
 }
+
+const originalsOf = (
+  { time }: Overlay,
+  { to, volumes }: Running,
+  readAt: Readonly<Record<string, string>>,
+): ReadonlyMap<string, Original> =>
+  new Map(
+    volumes.flatMap(({ metadata: { name }, status: { operation } }) =>
+      operation?.conversion === undefined
+        ? []
+        : [[name, { ...operation.conversion, node: to, readAt: readAt[name] ?? time }] as const],
+    ),
+  );
 
 /** X1. The controllers then start the users where they were. */
 function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reason: string): ApplyResult {
@@ -215,7 +268,8 @@ function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reaso
     putResult(overlay, volume, { id, kind, error });
     const message = `the ${kind} ${kind === 'move' ? 'to' : 'on'} ${to} failed, and changed nothing: ${error}`;
     report(overlay, volume, { type: 'Warning', reason: reasons[kind].failed, message });
-    if (step !== 'preparing') letResume(overlay, volume.status.node ?? '', members);
+    if (step !== 'preparing')
+      letResume(overlay, convertedAppOf(volumes) === undefined ? (volume.status.node ?? '') : to, members);
   }
   return { kind: 'done' };
 }

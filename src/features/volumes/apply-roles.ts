@@ -31,6 +31,12 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     to: 'developer',
     isOwnerOutdated: 'developer',
   },
+  'volume.convert': {
+    volumes: () => ['import-needs-admin'],
+    app: 'developer',
+    id: 'developer',
+    to: 'developer',
+  },
   'volume.failover': {
     volumes: ({ volumes }, privileges) => each(volumes, privileges),
     emptied: ({ emptied = [] }, privileges) => each(emptied, privileges),

@@ -18,6 +18,7 @@ export const volumeFeature = {
   start: (host) => {
     const { peer, propose, usage, clock, logError } = host;
     const facts = { view: peer.view, states: volumeFeedOf(host).states };
+    const spareBytesOf = (node: string): number | undefined => usage.spareBytesOf(node);
     const common = {
       ...facts,
       propose,
@@ -25,11 +26,8 @@ export const volumeFeature = {
       onError: logError('failed to update a volume'),
     };
     return {
-      controllers: [
-        new VolumeController({ ...common, spareBytesOf: (node) => usage.spareBytesOf(node) }),
-        new OperationController(common),
-      ],
-      routes: volumeRoutes({ ...host, states: facts.states, backups: backupListsOf(host) }),
+      controllers: [new VolumeController({ ...common, spareBytesOf }), new OperationController(common)],
+      routes: volumeRoutes({ ...host, states: facts.states, backups: backupListsOf(host), spareBytesOf }),
       ports: { ...volumePorts(facts), volumePlanner },
       metrics: volumeMetrics(facts, () => peer.controlTerm() !== undefined),
     };

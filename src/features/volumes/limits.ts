@@ -44,6 +44,8 @@ export const operationLimits = {
   /** How long the last copy of a move may take without progress, and in all. */
   finishingSilenceMs: 60_000,
   finishingMs: 300_000,
+  /** The same for a conversion, which has no other way to succeed, and walks directories that no cache has. */
+  conversion: { finishingSilenceMs: 600_000, finishingMs: 3_600_000 },
   /** Before a drain tries a failed move again. */
   drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
 } as const;

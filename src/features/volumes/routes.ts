@@ -14,6 +14,7 @@ import { originOf } from '../../server/api/submit.ts';
 import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { assertUnprotected } from './access.ts';
+import { type ConversionParts, conversionRoutes, conversionSpec } from './conversion-routes.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
 import { type HistoryParts, historyRoutes } from './history-routes.ts';
 import { historySpec } from './history-spec.ts';
@@ -37,6 +38,7 @@ export const volumeSpec = {
   }),
   ...historySpec,
   ...failoverSpec,
+  ...conversionSpec,
   delete: deletion('Volume', {
     linked: true,
     summary: 'Delete a volume and its data',
@@ -45,7 +47,8 @@ export const volumeSpec = {
   }),
 } as const satisfies Spec;
 
-interface VolumeParts extends HistoryParts, Pick<FeatureHost, 'onEvent'> {
+interface VolumeParts extends HistoryParts, ConversionParts, Pick<FeatureHost, 'onEvent'> {
+  readonly agents: HistoryParts['agents'] & ConversionParts['agents'];
   readonly tunnels: Pick<Tunnels, 'assertReachable' | 'attach'>;
 }
 
@@ -87,5 +90,6 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
   }),
 
   ...historyRoutes(parts),
+  ...conversionRoutes(parts),
   ...failoverRoutes(parts.states),
 ];

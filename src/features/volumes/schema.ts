@@ -22,6 +22,8 @@ import { objectHead } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { Phrase } from '../../model/refusals/template.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
+import { convertBodySchema, surveyBodySchema, surveySchema } from '../../model/volumes/conversion-schema.ts';
+import { usesOriginalLabel } from '../../model/volumes/conversion.ts';
 import {
   type CopyCommand,
   copyCommandLevels,
@@ -104,8 +106,14 @@ export const volumeModel = {
     FailoverVolumeBody: failoverBodySchema,
     RestoreVolumeBody: restoreBodySchema,
     ImportVolumeBody: importBodySchema,
+    SurveyBody: surveyBodySchema,
+    ConvertBody: convertBodySchema,
   },
-  responses: { VolumeHistory: volumeHistorySchema, RestoreStarted: restoreStartedSchema },
+  responses: {
+    Survey: surveySchema,
+    VolumeHistory: volumeHistorySchema,
+    RestoreStarted: restoreStartedSchema,
+  },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
   refusals: {
@@ -115,6 +123,10 @@ export const volumeModel = {
     'too-many-volumes-to-fill': (max: number) => `A cluster has at most ${max} volumes: delete some.`,
     'operation-blocked': (name: string, operation: string, cause: Phrase) =>
       `The volume "${name}" cannot be ${operation === 'import' ? 'imported' : `${operation}d`}: ${cause}.`,
+    'conversion-blocked': (app: string, cause: Phrase) =>
+      `The data of "${app}" cannot become volumes: ${cause}.`,
+    'original-mounted': (service: string, path: string, volume: string) =>
+      `"${service}" would write to ${path}, whose data has been in the volume "${volume}" since it was protected. Mount that volume, as \`orion start\` of 0.4.0 does. To return to the old files, give the service the label ${usesOriginalLabel}, or list the path in x-orion.local.`,
     'import-needs-admin': () => 'An import reads any directory of a node. This needs the role admin.',
     'volume-changed': (name: string) =>
       `The volume "${name}" has changed: see \`orion describe volume ${name}\`.`,

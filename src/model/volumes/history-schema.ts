@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
-import { keptSchema } from './status-schema.ts';
+import { keptSchema, originalSourceSchema } from './status-schema.ts';
 
 const entryShape = {
   id: z.string().describe('Identifies it among the entries of this volume.'),
@@ -54,27 +54,11 @@ export const restoreStartedSchema = z.strictObject({
   entry: historyEntrySchema.describe('What is restored.'),
 });
 
+const [pathSource, engineSource] = originalSourceSchema.options;
+
 export const importBodySchema = z.strictObject({
   node: nameSchema.describe('The node that has the data.'),
-  source: z
-    .discriminatedUnion('kind', [
-      z.strictObject({
-        kind: z.literal('path').describe('A directory of the node.'),
-        path: z
-          .string()
-          .max(4_096)
-          .regex(/^\/[^\0]*$/, 'must be an absolute path')
-          .describe('Its absolute path.'),
-      }),
-      z.strictObject({
-        kind: z.literal('docker').describe('A volume of Docker or Podman.'),
-        volume: z
-          .string()
-          .regex(/^[A-Za-z0-9][\w.-]{0,254}$/, 'must be the name of a volume of Docker or Podman')
-          .describe('Its name.'),
-      }),
-    ])
-    .describe('The data. It is only read.'),
+  source: z.discriminatedUnion('kind', [pathSource, engineSource]).describe('The data. It is only read.'),
 });
 
 export type HistoryEntry = z.infer<typeof historyEntrySchema>;

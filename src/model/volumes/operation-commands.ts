@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import type { Fenced } from '../preconditions.ts';
+import type { Converted } from './conversion-schema.ts';
 import type { DataSource, Generation } from './status-schema.ts';
 
 export const moveBodySchema = z.strictObject({ to: nameSchema.describe('The node that gets the volume.') });
@@ -24,10 +25,11 @@ export type OperationRequest = {
 export type OperationStep = { readonly name: string; readonly id: string } & (
   | { readonly kind: 'volume.stop' }
   | { readonly kind: 'volume.finish' }
-  /** `generations`: of a move, the final data of each volume by name. */
+  /** By the name of each volume: the final data of a move, and when a conversion has last read the original. */
   | {
       readonly kind: 'volume.commit';
       readonly generations: Readonly<Record<string, Pick<Generation, 'epoch' | 'number'>>>;
+      readonly readAt?: Readonly<Record<string, string>>;
     }
   | { readonly kind: 'volume.abort'; readonly error: string }
 );
@@ -41,10 +43,19 @@ export interface Evacuation {
 
 export type OperationCommand =
   | ({ readonly kind: 'volume.begin'; readonly id: string } & OperationRequest)
+  /** Begins a conversion (conversion.ts). */
+  | {
+      readonly kind: 'volume.convert';
+      readonly id: string;
+      readonly app: string;
+      readonly to: string;
+      readonly volumes: readonly Converted[];
+    }
   | (Fenced & (OperationStep | Evacuation));
 
 export const operationCommandLevels = {
   'volume.begin': 3,
+  'volume.convert': 4,
   'volume.evacuate': 3,
   'volume.stop': 3,
   'volume.finish': 3,

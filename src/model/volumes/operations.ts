@@ -1,7 +1,8 @@
 // Operations: a move, a restore or an import gives volumes another node or other data. Apply and the controllers share these functions.
 //
 // X1. An operation ends with one entry that raises the epoch, or changes nothing.
-// X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps.
+// X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps. Those of a conversion
+//     (conversion.ts) include its app.
 // X3. From the step `stopping` on, no user gets a replica. The final copy and the commit wait until all replicas have ended.
 // X4. Held replicas prepare the target. Only the end of the operation releases or stops them.
 // X5. The target must fit all users. That is checked at the beginning, before they stop, and at the commit.
@@ -22,7 +23,7 @@ import {
 } from '../scheduling/app.ts';
 import { freeCapacityOf } from '../scheduling/fit.ts';
 import { shownNodeState } from '../scheduling/node.ts';
-import { activeBindings } from '../services/binding.ts';
+import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
 import { placeProblem } from './places.ts';
@@ -39,6 +40,7 @@ export interface OperationRows extends AppRows {
   /** The active feature level. */
   readonly level: number;
   get<Name extends keyof Tables>(table: Name, name: string): Tables[Name] | undefined;
+  all(table: 'volume'): readonly Volume[];
   assignmentsOfNode(name: string): readonly Assignment[];
 }
 
@@ -59,12 +61,22 @@ const withApp = (user: Service, rows: AppRows): readonly Service[] =>
 const volumesOf = (user: Service, rows: OperationRows): readonly Volume[] =>
   volumeNamesOf(user.spec).flatMap((name) => rows.get('volume', name) ?? []);
 
+/** The app whose conversion fills `volumes`, if any. */
+export const convertedAppOf = (volumes: readonly Volume[]): string | undefined =>
+  volumes[0]?.status.operation?.conversion?.app;
+
+/** The volumes that a conversion of `app` fills now. */
+export const conversionOf = (app: string, rows: OperationRows): readonly Volume[] =>
+  rows.all('volume').filter(({ status }) => status.operation?.conversion?.app === app);
+
 /** Lists the services and jobs that mount one of the volumes, and the others of their apps (X2). */
 export function usersOf(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
   const users = volumes
     .flatMap(({ status }) => status.usedBy)
     .flatMap((name) => userNamed(name, rows) ?? [])
     .flatMap((user) => withApp(user, rows));
+  const app = convertedAppOf(volumes);
+  if (app !== undefined) users.push(...rows.membersOf(app));
   return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
 }
 
@@ -80,7 +92,7 @@ export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): rea
       .assignmentsOfNode(status.node ?? '')
       .filter(({ spec }) => mountsVolume(spec.workload, metadata.name)),
   );
-  const isInPlace = volumes.some(({ status }) => status.node === to);
+  const isInPlace = volumes.some(({ status }) => status.node === to) || convertedAppOf(volumes) !== undefined;
   return [...new Set([...ofUsers, ...mounting])].filter(
     (one) => isReserving(one) && (isInPlace || !preparesTarget(one, to)),
   );
@@ -89,6 +101,9 @@ export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): rea
 /** X3, X4, X6: the volume whose operation keeps the controllers from changing the replicas of `user`. */
 export function suspendingVolume(user: Service, rows: OperationRows): Volume | undefined {
   if ((user.spec.volumes ?? user.spec.app) === undefined) return undefined;
+  const { app } = user.spec;
+  const [converted] = app === undefined || rows.level < 4 ? [] : conversionOf(app, rows);
+  if (converted !== undefined && converted.status.operation?.step !== 'preparing') return converted;
   const members = withApp(user, rows);
   const isPreparing = (to: string): boolean =>
     members.some(({ metadata }) =>
@@ -130,6 +145,7 @@ export function obstacleToOperation(intent: Intent, rows: OperationRows): string
   const isInPlace = intent.volumes.every(({ status }) => status.node === intent.to);
   const obstacle = obstacleInUsers(intent, app);
   if (obstacle !== undefined || isInPlace) return obstacle;
+  if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
   if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
   // A user should not follow a hint only to learn that the target is too small.
   return (
@@ -139,6 +155,15 @@ export function obstacleToOperation(intent: Intent, rows: OperationRows): string
     directoryLeftBehind(app, intent.to) ??
     obstacleInTies(intent, app, rows)
   );
+}
+
+/** The app stays where it is, so its data must be there, too. */
+function obstacleToConversion(intent: Intent, app: App, rows: OperationRows): string | undefined {
+  const elsewhere = app.replicas.find(
+    (one) => isReserving(one) && one.spec.node !== intent.to && dataMountsOf(one.spec.workload).length > 0,
+  );
+  if (elsewhere !== undefined) return `${elsewhere.spec.service} has its data on ${elsewhere.spec.node}`;
+  return directoryLeftBehind(app, intent.to) ?? obstacleInTies(intent, app, rows);
 }
 
 /** An attempt of a job may be stopped, and is retried by the rules of its job. Nothing would start a one-shot service again. */
@@ -226,10 +251,15 @@ function misfitOfTarget(to: string, app: App, rows: OperationRows): string | und
   return state === 'ready' ? misfitOfUsers(app, to, rows) : `${to} is ${state}`;
 }
 
-/** Why the operation cannot begin. */
-export function obstacleToBegin(intent: Intent, rows: OperationRows): string | undefined {
-  const mounted = usersOf(intent.volumes, rows).flatMap((user) => volumesOf(user, rows));
-  const busy = [...intent.volumes, ...mounted].find(({ status }) => status.operation !== undefined);
+/** Why the operation cannot begin. `id`: its own, if its volumes have it already. */
+export function obstacleToBegin(intent: Intent, rows: OperationRows, id?: string): string | undefined {
+  const users = usersOf(intent.volumes, rows);
+  const mounted = users.flatMap((user) => volumesOf(user, rows));
+  const apps = new Set([convertedAppOf(intent.volumes), ...users.map(({ spec }) => spec.app)]);
+  const converted = [...apps].flatMap((app) => (app === undefined ? [] : conversionOf(app, rows)));
+  const busy = [...intent.volumes, ...mounted, ...converted].find(
+    ({ status: { operation } }) => operation !== undefined && operation.id !== id,
+  );
   if (busy !== undefined)
     return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`;
   return (

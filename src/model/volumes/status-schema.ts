@@ -4,8 +4,14 @@
 // every move and failover. The *owner* is their node. A *holder* is another node that keeps a copy.
 
 import { z } from 'zod';
+import { nameSchema } from '../name-schema.ts';
 
 const time = z.iso.datetime();
+
+const absolutePath = z
+  .string()
+  .max(4_096)
+  .regex(/^\/[^\0]*$/, 'must be an absolute path');
 
 export const generationSchema = z.strictObject({
   epoch: z.int().min(1).describe('The epoch of the volume in which it was made.'),
@@ -28,6 +34,45 @@ export const originSchema = z.discriminatedUnion('kind', [
     epoch: z.int().min(1).describe('The epoch in its marker.'),
   }),
 ]);
+
+/** Data of a node that a conversion turns into a volume (conversion.ts). */
+export const originalSourceSchema = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('path').describe('A directory or file of the node.'),
+    path: absolutePath.describe('Its absolute path.'),
+  }),
+  z.strictObject({
+    kind: z.literal('docker').describe('A volume of Docker or Podman.'),
+    volume: z
+      .string()
+      .regex(/^[A-Za-z0-9][\w.-]{0,254}$/, 'must be the name of a volume of Docker or Podman')
+      .describe('Its name.'),
+  }),
+  z.strictObject({
+    kind: z.literal('image').describe("The engine's volume for a VOLUME of an image."),
+    service: nameSchema.describe('The service, which has one replica.'),
+    path: absolutePath.describe('The path in its container.'),
+  }),
+]);
+
+export const conversionShape = {
+  isFile: z.literal(true).optional().describe('The original is a file. The volume has it under its name.'),
+  isMove: z
+    .literal(true)
+    .optional()
+    .describe('The original is renamed instead of copied, if that is possible.'),
+};
+
+const conversionSchema = z.strictObject({
+  app: z.string().describe('The app that has used the original.'),
+  source: originalSourceSchema.describe('The original.'),
+  ...conversionShape,
+});
+
+const originalSchema = conversionSchema.extend({
+  node: z.string().describe('The node that has the original.'),
+  readAt: time.describe("When it was last read, by that node's clock."),
+});
 
 /** The data that a restore or an import puts into a volume. */
 const dataSourceSchema = z.discriminatedUnion('kind', [
@@ -69,6 +114,9 @@ export const operationSchema = z.strictObject({
     ),
   since: time.describe('When the step began.'),
   source: dataSourceSchema.optional().describe('Of a restore or an import.'),
+  conversion: conversionSchema
+    .optional()
+    .describe('Of an import by `orion start --protect`, instead of `source`.'),
   isForDrain: z
     .literal(true)
     .optional()
@@ -157,6 +205,7 @@ export const storedStatusShape = {
     .optional()
     .describe('The VOLUME of an image for which it was made.'),
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
+  original: originalSchema.optional().describe('The data with which `orion start --protect` has filled it.'),
   fence: z
     .strictObject({
       id: z.string().describe('Changes whenever the node must acknowledge again.'),
@@ -259,6 +308,8 @@ export const liveStatusShape = {
 
 export type Generation = z.infer<typeof generationSchema>;
 export type Origin = z.infer<typeof originSchema>;
+export type OriginalSource = z.infer<typeof originalSourceSchema>;
+export type Original = z.infer<typeof originalSchema>;
 export type DataSource = z.infer<typeof dataSourceSchema>;
 export type VolumeOperation = z.infer<typeof operationSchema>;
 export type VolumeTask = z.infer<typeof taskSchema>;

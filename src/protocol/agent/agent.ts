@@ -23,6 +23,7 @@ import { otelOrder, otelReport } from './otel.ts';
 import { checkPaths } from './paths.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
+import { surveyOriginals } from './survey.ts';
 import { tunnelOrder } from './tunnel.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
@@ -47,6 +48,7 @@ const calls = [
   checkPaths,
   orderUpgrade,
   readUsage,
+  surveyOriginals,
 ];
 
 /** The other messages of agents. */

@@ -27,6 +27,7 @@ function rowsOf(objects: Objects): OperationRows {
     level: supportedLevel,
     get: ((table: keyof typeof tables, name: string) =>
       tables[table].find(({ metadata }) => metadata.name === name)) as OperationRows['get'],
+    all: () => volumes,
     membersOf: (app) => membersIn(objects).filter(({ spec }) => spec.app === app),
     assignmentsOfService: (name) => assignments.filter(({ spec }) => spec.service === name),
     assignmentsOfNode: (name) => assignments.filter(({ spec }) => spec.node === name),

@@ -12,6 +12,7 @@ import { rolloutDefaults } from '../../../model/services/rollout-policy.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
 import {
+  convertedAppOf,
   type OperationRows,
   preparesTarget,
   replicasToEnd,
@@ -52,12 +53,16 @@ export function stepOfOperation(
   const failure = failureOf(running, observed);
   if (failure !== undefined) return { kind: 'volume.abort', ...about, error: failure };
   if (running.step === 'preparing' && isPrepared(running, observed)) return { kind: 'volume.stop', ...about };
+  const isConversion = convertedAppOf(running.volumes) !== undefined;
   if (running.step === 'stopping' && replicasToEnd(running, observed.rows).length === 0) {
-    return running.kind === 'move'
+    return running.kind === 'move' || isConversion
       ? { kind: 'volume.finish', ...about }
       : { kind: 'volume.commit', ...about, generations: {} };
   }
-  const generations = running.step === 'finishing' ? finalGenerations(running, observed) : undefined;
+  const isFinishing = running.step === 'finishing';
+  const readAt = isFinishing && isConversion ? finalReads(running, observed) : undefined;
+  if (readAt !== undefined) return { kind: 'volume.commit', ...about, generations: {}, readAt };
+  const generations = isFinishing && !isConversion ? finalGenerations(running, observed) : undefined;
   if (generations !== undefined) return { kind: 'volume.commit', ...about, generations };
   const error = delayOf(running, observed, elapsed);
   return error === undefined ? undefined : { kind: 'volume.abort', ...about, error };
@@ -129,13 +134,24 @@ function finalGenerations(
   return generations;
 }
 
+/** Returns undefined until the node has staged the final data of each original. */
+function finalReads(running: Running, observed: Observed): Record<string, string> | undefined {
+  const times: Record<string, string> = {};
+  for (const volume of running.volumes) {
+    const time = resultOf(volume, running, observed)?.generation?.time;
+    if (time === undefined) return undefined;
+    times[volume.metadata.name] = time;
+  }
+  return times;
+}
+
 /** Explains that the step has exceeded its time limit, if it has (S4). */
 function delayOf(
   running: Running,
   { rows }: Observed,
   { inStepMs, sinceProgressMs }: Elapsed,
 ): string | undefined {
-  const { preparingSilenceMs, stoppingSlackMs, finishingSilenceMs, finishingMs } = operationLimits;
+  const { preparingSilenceMs, stoppingSlackMs } = operationLimits;
   switch (running.step) {
     case 'preparing': {
       const isBuilding = heldReplicas(running, rows).some(
@@ -155,11 +171,14 @@ function delayOf(
       });
       return late && `${late.spec.service} did not end on ${late.spec.node}`;
     }
-    case 'finishing':
+    case 'finishing': {
+      const isMove = running.kind === 'move';
+      const { finishingMs, finishingSilenceMs } = isMove ? operationLimits : operationLimits.conversion;
       if (inStepMs > finishingMs) return `the last copy took more than ${finishingMs / 1_000} s`;
       return sinceProgressMs > finishingSilenceMs
         ? `the last copy made no progress for ${finishingSilenceMs / 1_000} s`
         : undefined;
+    }
     default:
       return unreachable(running.step);
   }

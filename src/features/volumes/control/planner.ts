@@ -24,9 +24,14 @@ function planOfSuspended(key: string, view: View): ServicePlan | undefined {
   const app = appOfKey(key);
   const members = app === undefined ? [view.services.get(key) ?? []].flat() : view.membersOf(app);
   const [first] = members;
-  const { phase, operation, node = '' } = (first && suspendingVolume(first, rowsOf(view)))?.status ?? {};
+  const {
+    phase,
+    operation,
+    node = operation?.to ?? '',
+  } = (first && suspendingVolume(first, rowsOf(view)))?.status ?? {};
   // The users of a volume that has no data yet report what they wait for (dependencies.ts).
-  if (phase !== 'ready') return undefined;
+  if (phase !== 'ready' && (operation?.conversion === undefined || operation.step === 'preparing'))
+    return undefined;
   // The app claims for its members.
   const claims = operation?.step !== 'preparing' && first?.spec.app === app;
   const claim = claims ? claimOfApp({ name: app ?? '', members, replicas: [] }, node) : undefined;

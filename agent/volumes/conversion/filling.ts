@@ -1,0 +1,122 @@
+// Brings the data of a conversion into the area `staged` (src/model/volumes/conversion.ts). An unfinished copy stays in the area
+// `filling` until the volume has data or is deleted, so that the next attempt continues it.
+
+import * as fs from 'node:fs';
+import { basename, join } from 'node:path';
+import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { OriginalSource, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
+import { bulkTool, run } from '../../../src/platform/process/run.ts';
+import { assertUnused } from '../history/import-source.ts';
+import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import { stageMove } from '../orders/moved-original.ts';
+import type { Task } from '../orders/tasks.ts';
+import { dataName } from '../paths.ts';
+import type { Work } from '../replication/jobs.ts';
+import { canMove, locate, type Surroundings } from './originals.ts';
+
+interface Options extends Surroundings {
+  readonly host: VolumeHost;
+  readonly nodeId: string;
+  readonly log: Log;
+}
+
+interface Filling extends Pick<VolumeOperation, 'id'>, NonNullable<VolumeOperation['conversion']> {
+  readonly volume: VolumeId;
+  readonly source: OriginalSource;
+}
+
+export function conversions(options: Options): VolumeExtension {
+  const { host, nodeId, log } = options;
+  return {
+    tasks: ({ volumes }) =>
+      volumes.flatMap(({ name, uid, operation }): readonly Task[] => {
+        if (operation?.conversion === undefined || operation.to !== nodeId) return [];
+        const { id, step, conversion } = operation;
+        const filling = { ...conversion, id, volume: { name, uid } };
+        const about = { id, volumes: [filling.volume] };
+        if (step !== 'finishing')
+          return [{ ...about, step: 'preparing', run: (work) => draft(filling, work, options) }];
+        const finishing: Task['run'] = async (work) => {
+          await finish(filling, work, options);
+          return { [uid]: { epoch: 1, number: 1, time: new Date().toISOString() } };
+        };
+        return [{ ...about, step, run: finishing }];
+      }),
+    onOrders({ groups }) {
+      const { layout } = host;
+      const unfinished = layout.entriesOf('filling');
+      for (const { uid, operation } of groups.flatMap(({ volumes }) => volumes)) {
+        if (operation?.conversion !== undefined || !unfinished.includes(uid)) continue;
+        layout
+          .discard(layout.pathOf('filling', uid))
+          .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
+      }
+    },
+  };
+}
+
+async function draft(filling: Filling, work: Work, options: Options): Promise<void> {
+  const { path } = await find(filling, options);
+  if (filling.isFile !== true && !moves(filling, path, options))
+    await mirror(filling, { from: path, isFinal: false }, work, options.host);
+}
+
+/** The app has stopped. Does nothing if an earlier agent has completed it. */
+async function finish(filling: Filling, work: Work, options: Options): Promise<void> {
+  const { host, engine } = options;
+  const { layout } = host;
+  const entry = layout.stagedEntryOf(filling.volume, filling.id);
+  if (fs.existsSync(layout.pathOf('staged', entry))) return;
+  const { path, source } = await find(filling, options);
+  await assertUnused(source, path, engine);
+  await layout.withScratch(async (directory) => {
+    const data = join(directory, dataName);
+    const isMirrored = filling.isFile !== true && !moves(filling, path, options);
+    if (isMirrored) await mirror(filling, { from: path, isFinal: true }, work, host);
+    else if (filling.isFile === true) await copyFile(path, join(data, nameOf(filling)), work);
+    else stageMove(directory, path);
+    await assertUnused(source, path, engine);
+    work.signal.throwIfAborted();
+    if (isMirrored) fs.renameSync(join(layout.pathOf('filling', filling.volume.uid), dataName), data);
+    await run(['sync', '-f', directory], { ...bulkTool, signal: work.signal });
+    layout.move(directory, 'staged', entry);
+  });
+}
+
+/** Throws a message for the user. */
+async function find({ source, isFile }: Filling, options: Options): ReturnType<typeof locate> {
+  const found = await locate(source, options);
+  const stats = fs.statSync(found.path);
+  if (isFile === true ? stats.isFile() : stats.isDirectory()) return found;
+  throw new Error(`${found.path} is not a ${isFile === true ? 'file' : 'directory'}`);
+}
+
+const moves = ({ source, isMove }: Filling, path: string, { host }: Options): boolean =>
+  isMove === true && source.kind === 'path' && canMove(path, host.layout.prepare('staged'));
+
+/** The name under which the app mounts it, which may be that of a link. */
+const nameOf = ({ source }: Filling): string =>
+  basename(source.kind === 'docker' ? source.volume : source.path);
+
+async function mirror(
+  { volume }: Filling,
+  pass: { readonly from: string; readonly isFinal: boolean },
+  work: Work,
+  host: VolumeHost,
+): Promise<void> {
+  const directory = host.layout.prepare('filling', volume.uid);
+  try {
+    await host.run('mirrorTree', { ...pass, directory }, work);
+  } catch (error) {
+    // The app and the other volumes need the space.
+    if (isOrionError(error, 'DISK_FULL')) await host.layout.discard(directory);
+    throw error;
+  }
+}
+
+async function copyFile(from: string, to: string, { signal }: Work): Promise<void> {
+  fs.mkdirSync(join(to, '..'), 0o755);
+  await run(['cp', '-p', '--', from, to], { ...bulkTool, signal });
+}

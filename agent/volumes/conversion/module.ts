@@ -1,0 +1,18 @@
+// Adds surveys and conversions to the volumes of this node (src/model/volumes/conversion.ts).
+
+import { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
+import type { AgentModule } from '../../module.ts';
+import type { VolumeReconciler } from '../orders/reconciler.ts';
+import { conversions } from './filling.ts';
+import { Surveyor } from './survey.ts';
+
+export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconciler }, void> = (
+  { serve, directory, runtimes, nodeId, log },
+  { reconciler },
+) => {
+  const { engine, imageVolumes } = runtimes.container;
+  const surroundings = { engine, imageVolumes, agentDirectory: directory };
+  const surveyor = new Surveyor(surroundings, reconciler);
+  reconciler.extend(conversions({ ...surroundings, host: reconciler, nodeId, log }));
+  serve(surveyOriginals, (body) => surveyor.survey(body));
+};

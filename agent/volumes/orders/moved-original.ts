@@ -1,0 +1,28 @@
+// Staged data that is still at its place, for `orion start --protect --move`. It is renamed only after the cluster has committed the
+// conversion, so a failure before that leaves it where it was.
+
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durable-file.ts';
+import { dataName } from '../paths.ts';
+
+const recordName = 'original';
+
+export const stageMove = (directory: string, original: string): void =>
+  writeDurably(join(directory, recordName), original);
+
+/** Whether `directory` has the files of a volume, or says where they are. */
+export const hasStagedData = (directory: string): boolean =>
+  [dataName, recordName].some((name) => fs.existsSync(join(directory, name)));
+
+/** Whether `directory` has a renamed original, of which there is no other copy. */
+export const hasMovedOriginal = (directory: string): boolean =>
+  [dataName, recordName].every((name) => fs.existsSync(join(directory, name)));
+
+/** Afterwards, `directory` has a durable `data`. */
+export function takeOriginal(directory: string): void {
+  if (fs.existsSync(join(directory, dataName))) return;
+  const original = fs.readFileSync(join(directory, recordName), 'utf8');
+  fs.renameSync(original, join(directory, dataName));
+  for (const parent of [directory, dirname(original)]) fsyncDirectorySync(parent);
+}

@@ -1,0 +1,138 @@
+// Points an app at the volumes of a conversion, and keeps it there (N2 and N4 of src/model/volumes/conversion.ts).
+
+import { present } from '../../lib/assert.ts';
+import type { ApplyResult, Manifest } from '../../model/command.ts';
+import type { Job, Service, ServiceSpec, Volume } from '../../model/objects.ts';
+import { dataMountsOf, keptVolumesOf, normalPath } from '../../model/services/binding.ts';
+import type { Binding } from '../../model/services/data-schema.ts';
+import { imageMountOf } from '../../model/services/image-volumes.ts';
+import type { VolumeMount } from '../../model/services/volume-schema.ts';
+import { writesVolume } from '../../model/services/volumes.ts';
+import { byTarget, replacedBy, type Replacement, usesOriginalLabel } from '../../model/volumes/conversion.ts';
+import type { Original } from '../../model/volumes/status-schema.ts';
+import { writersOf } from '../../model/volumes/writers.ts';
+import { refused } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
+
+type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'image' | 'dockerfile' | 'container'>;
+
+/** What takes the place of the originals, for one member of the app. */
+interface Change {
+  readonly paths: readonly Replacement[];
+  /** For the volumes of its image. */
+  readonly images: readonly VolumeMount[];
+}
+
+const replacementsOf = ({ metadata, status: { original } }: Volume): readonly Replacement[] =>
+  original?.source.kind === 'path'
+    ? [{ volume: metadata.name, path: original.source.path, isFile: original.isFile }]
+    : [];
+
+/** N2. `originals`: by the name of a volume that has just got its data. */
+export function switchToVolumes(
+  overlay: Overlay,
+  app: string,
+  originals: ReadonlyMap<string, Original>,
+): void {
+  const volumes: Volume[] = [];
+  for (const [name, original] of originals) {
+    const volume = present(overlay.get('volume', name), 'a converted volume exists');
+    const metadata = { ...volume.metadata, owner: app };
+    volumes.push({ ...volume, metadata, status: { ...volume.status, original } });
+  }
+  const members = [...overlay.services(), ...overlay.jobs()]
+    .filter(({ spec }) => spec.app === app)
+    .map((member) => switchMember(overlay, member, changeFor(member, volumes)));
+  for (const volume of volumes) {
+    // They have shared the directory, too.
+    const isShared = members.some(
+      (one) => writesVolume(one.spec, volume.metadata.name) && writersOf(one).limit > 1,
+    );
+    overlay.put('volume', isShared ? { ...volume, spec: { ...volume.spec, manyWriters: true } } : volume);
+  }
+}
+
+const changeFor = ({ kind, metadata }: Service | Job, volumes: readonly Volume[]): Change => ({
+  paths: volumes.flatMap(replacementsOf),
+  images: volumes.flatMap(({ metadata: { name }, status: { original } }) => {
+    const source = original?.source;
+    return kind === 'Service' && source?.kind === 'image' && source.service === metadata.name
+      ? imageMountOf(name, source.path)
+      : [];
+  }),
+});
+
+/** No replica runs, so it needs no new revision. */
+function switchMember(overlay: Overlay, member: Service | Job, change: Change): Service | Job {
+  const bindings = member.status.bindings?.flatMap((binding) => withoutOriginals(binding, change));
+  if (member.kind === 'Job') {
+    const job = {
+      ...member,
+      spec: switched(member.spec, change),
+      status: withField(member.status, 'bindings', bindings),
+    };
+    overlay.put('job', job);
+    return job;
+  }
+  const service = {
+    ...member,
+    spec: switched(member.spec, change),
+    status: withField(member.status, 'bindings', bindings),
+  };
+  overlay.put('service', service);
+  for (const row of overlay.revisionsOf(member.metadata.name))
+    overlay.putRevision({ ...row, spec: switched(row.spec, change) });
+  return service;
+}
+
+function switched<Spec extends Storage>(spec: Spec, { paths, images }: Change): Spec {
+  const { mounts = [], volumes = [] } = spec;
+  const partOf = (source: string): ReturnType<typeof replacedBy> =>
+    paths.map((one) => replacedBy(one, source)).find((part) => part !== undefined);
+  const replacing = mounts.flatMap(({ source, target, readOnly }): VolumeMount | [] => {
+    const part = partOf(source);
+    return part === undefined ? [] : { ...part, target, ...(readOnly && { readOnly }) };
+  });
+  const uncovered = keptVolumesOf(spec, {
+    mounts: [],
+    imageVolumes: images.map(({ target = '' }) => target),
+  });
+  const added = [...replacing, ...images.filter(({ target = '' }) => uncovered.includes(target))];
+  if (added.length === 0) return spec;
+  const { mounts: _mounts, ...rest } = spec;
+  const all = [...volumes, ...added];
+  const left = mounts.filter(({ source }) => partOf(source) === undefined);
+  return {
+    ...(rest as Spec),
+    ...(left.length > 0 && { mounts: left }),
+    volumes: replacing.length > 0 ? all.sort(byTarget) : all,
+  };
+}
+
+function withoutOriginals(binding: Binding, { paths, images }: Change): readonly Binding[] {
+  const mounts = binding.mounts.filter((path) => paths.every((one) => replacedBy(one, path) === undefined));
+  const imageVolumes = binding.imageVolumes.filter((path) =>
+    images.every(({ target }) => normalPath(target) !== normalPath(path)),
+  );
+  return mounts.length + imageVolumes.length === 0 ? [] : [{ ...binding, mounts, imageVolumes }];
+}
+
+/** N4. */
+export function refusedOriginals(overlay: Overlay, manifests: readonly Manifest[]): ApplyResult | undefined {
+  for (const volume of overlay.volumes()) {
+    const [replacement] = replacementsOf(volume);
+    if (replacement === undefined) continue;
+    const returning = manifests
+      .filter(({ owner }) => owner === volume.status.original?.app)
+      .flatMap(({ services, jobs = [] }) => [services, jobs].flat())
+      .find(
+        ({ labels, spec }) =>
+          !Object.hasOwn(labels, usesOriginalLabel) &&
+          dataMountsOf(spec).some((source) => replacedBy(replacement, source) !== undefined),
+      );
+    if (returning !== undefined)
+      return refused('CONFLICT', ['original-mounted', returning.name, replacement.path, replacement.volume]);
+  }
+  return undefined;
+}

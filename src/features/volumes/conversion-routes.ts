@@ -1,0 +1,80 @@
+// The routes with which `orion start --protect` inspects the data of a node, and turns it into volumes.
+
+import { OrionError } from '../../lib/errors.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import { surveyOriginals } from '../../protocol/agent/survey.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { findObject } from '../../server/api/resources/reading.ts';
+import { action } from '../../server/api/spec/object-writes.ts';
+import {
+  idempotencyKey,
+  jsonResponse,
+  type Spec,
+  submitting,
+  unavailable,
+} from '../../server/api/spec/route.ts';
+import { originOf } from '../../server/api/submit.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
+import { operationBegun } from './operation-routes.ts';
+
+export const conversionSpec = {
+  survey: action('Node', 'survey', {
+    access: 'admin',
+    tag: 'volumes',
+    summary: 'Inspect directories and engine volumes of a node',
+    description: 'It changes nothing. A large directory is measured in the background, for a later request.',
+    headers: [],
+    body: { schema: 'SurveyBody', required: true },
+    responses: { 200: jsonResponse('Survey', 'what the node has') },
+    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', ...unavailable],
+  }),
+  convert: {
+    method: 'post',
+    path: '/api/apps/{name}/convert',
+    access: 'admin',
+    tag: 'volumes',
+    summary: "Turn an app's directories and engine volumes into volumes",
+    description:
+      'Copies the data while the app runs, stops it, copies the rest, and starts it on the volumes. After a failure it runs on the originals, and the next request continues the copy. The app need not exist yet.',
+    headers: [idempotencyKey],
+    body: { schema: 'ConvertBody', required: true },
+    responses: { 202: operationBegun },
+    errors: ['INVALID', ...submitting],
+  },
+} as const satisfies Spec;
+
+export interface ConversionParts {
+  readonly agents: Pick<Agents, 'call'>;
+  readonly spareBytesOf: (node: string) => number | undefined;
+}
+
+export const conversionRoutes = ({ agents, spareBytesOf }: ConversionParts): readonly Handler[] => [
+  handle(conversionSpec.survey, async ({ reply, params: { name }, view, readBody, isLeader, forward }) => {
+    if (!isLeader()) return forward(2 * surveyOriginals.timeoutMs);
+    const body = await readBody();
+    findObject(view, 'Node', name);
+    const found = await agents.call(name, surveyOriginals, body);
+    if (found === undefined)
+      throw new OrionError(
+        'CONFLICT',
+        `The agent of ${name} does not respond, or is older than 0.4.0: see \`orion describe node ${name}\`.`,
+      );
+    const { findings, isMeasuring, spareBytes } = found;
+    const others = [...view.nodes.values()].flatMap(({ metadata }) =>
+      metadata.name === name ? [] : [spareBytesOf(metadata.name)],
+    );
+    const known = others.filter((bytes) => bytes !== undefined);
+    const holder = known.length > 0 && known.length === others.length && { holderBytes: Math.max(...known) };
+    return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder });
+  }),
+
+  handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {
+    if (!nameSchema.safeParse(name).success)
+      throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
+    const { node, volumes } = await readBody();
+    const id = originOf(request).operation;
+    await commit({ kind: 'volume.convert', id, app: name, to: node, volumes });
+    return sendJson(reply, 202, { id });
+  }),
+];

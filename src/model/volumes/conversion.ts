@@ -1,0 +1,40 @@
+// A conversion is an import (operations.ts) after which an app mounts new volumes in place of their *originals*: directories and files
+// of a node, and volumes of its engine. Apply and the Compose importer share these functions. Loads without zod.
+//
+// N1. The data is copied while the app runs. The app then stops, and the rest is copied, so no write is lost.
+// N2. One entry gives the volumes their data, and changes the mounts of the app in all its revisions. Before it, nothing but the app has
+//     changed an original. After it, no undo or revert returns to one.
+// N3. Only a volume without data is filled.
+// N4. A manifest of the app cannot return to an original by accident, as an old file or an older CLI would.
+
+import { basename, relative } from '../../lib/posix-path.ts';
+import type { VolumeMount } from '../services/volume-schema.ts';
+
+/** On the services of an app that `orion start` protects. */
+export const protectLabel = 'orion/protect';
+
+/** N4. On a service that may mount an original again. */
+export const usesOriginalLabel = 'orion/uses-original';
+
+/** A path of a node, and the volume that takes its place. */
+export interface Replacement {
+  readonly volume: string;
+  readonly path: string;
+  /** The volume has this one file. */
+  readonly isFile?: boolean | undefined;
+}
+
+/** The part of a volume that stands for `source`. Undefined if `source` is not within its original. */
+export function replacedBy(
+  { volume, path, isFile }: Replacement,
+  source: string,
+): { readonly volume: string; readonly subPath?: string } | undefined {
+  const below = relative(path, source);
+  if (below.split('/').includes('..')) return undefined;
+  const subPath = isFile === true ? basename(path) : below;
+  return { volume, ...(subPath !== '' && { subPath }) };
+}
+
+/** The order of the volume mounts of a service in which a volume has replaced a path, so that a conversion and the next start agree. */
+export const byTarget = (a: Pick<VolumeMount, 'target'>, b: Pick<VolumeMount, 'target'>): number =>
+  (a.target ?? '') < (b.target ?? '') ? -1 : 1;

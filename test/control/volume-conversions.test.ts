@@ -1,0 +1,143 @@
+// Conversions of an app's directories into volumes, with the real state and controllers.
+
+import { expect, test } from 'vitest';
+import type { CommandResult } from '../../src/model/command.ts';
+import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
+import type { Converted } from '../../src/model/volumes/conversion-schema.ts';
+import { usesOriginalLabel } from '../../src/model/volumes/conversion.ts';
+import { applyingApp, type Members } from './app-world.ts';
+import { OperationWorld } from './operation-world.ts';
+
+const shop = (version: string, db: object = {}): Members => ({
+  db: { env: { VERSION: version }, mounts: [{ source: '/srv/shop/db', target: '/db' }], ...db },
+  web: {
+    mounts: [
+      { source: '/srv/shop/db/dumps', target: '/dumps' },
+      { source: '/etc/localtime', target: '/etc/localtime', readOnly: true },
+    ],
+  },
+});
+
+const data: Converted = { volume: 'data', source: { kind: 'path', path: '/srv/shop/db' } };
+
+const running = (members = shop('1')): Promise<OperationWorld> =>
+  OperationWorld.with(members, { together: true }, 4);
+
+const begin = (world: OperationWorld, volumes = [data], to = 'n1'): CommandResult =>
+  world.run({ kind: 'volume.convert', id: `op-${world.lab.log.length}`, app: 'shop', to, volumes });
+
+async function convert(world: OperationWorld, volumes = [data]): Promise<void> {
+  expect(begin(world, volumes)).toEqual({ kind: 'done' });
+  await world.complete();
+  await world.complete();
+  await world.settle();
+}
+
+/** What the processes of a service mount. */
+const mountsOf = (world: OperationWorld, name: string): unknown[] =>
+  world.running(name).flatMap(
+    ({
+      spec: {
+        workload: { volumes = [], mounts = [] },
+      },
+    }) => [volumes, mounts.map(({ source }) => source)].flat(),
+  );
+
+test('the app runs during the copy, is stopped for the last one, and starts on the volume', async () => {
+  const world = await running();
+  expect(begin(world)).toEqual({ kind: 'done' });
+  await world.pass(3);
+  expect(world.where()).toEqual(['db@n1', 'web@n1']);
+  await world.complete();
+  await world.pass(3);
+  expect([world.volume().operation?.step, world.where()]).toEqual(['finishing', []]);
+  await world.complete();
+  await world.settle();
+  expect(world.where()).toEqual(['db@n1', 'web@n1']);
+  expect(mountsOf(world, 'db')).toEqual([{ volume: 'data', target: '/db' }]);
+  expect(mountsOf(world, 'web')).toEqual([
+    { volume: 'data', subPath: 'dumps', target: '/dumps' },
+    '/etc/localtime',
+  ]);
+  expect(world.lab.service('db').status.bindings).toBeUndefined();
+  expect(world.volume()).toMatchObject({ phase: 'ready', node: 'n1', original: { app: 'shop', node: 'n1' } });
+});
+
+test.each(['preparing', 'finishing'])(
+  'after a failure while %s, the app runs on its originals',
+  async (step) => {
+    const world = await running();
+    begin(world);
+    if (step === 'finishing') await world.complete();
+    world.report({ error: 'the disk is full' });
+    await world.react();
+    await world.settle();
+    expect(world.volume()).toMatchObject({ phase: 'pending', results: [{ error: 'the disk is full' }] });
+    expect(mountsOf(world, 'db')).toEqual(['/srv/shop/db']);
+    await convert(world);
+    expect(mountsOf(world, 'db')).toEqual([{ volume: 'data', target: '/db' }]);
+  },
+);
+
+test('no undo returns to the original, and a manifest does so only with a label', async () => {
+  const world = await running();
+  await world.deployApp(shop('2'), { together: true });
+  await convert(world);
+  expect(world.run({ kind: 'service.undo', name: 'db' }).kind).toBe('object');
+  await world.settle();
+  expect(world.running('db')[0]?.spec.workload.env).toMatchObject({ VERSION: '1' });
+  expect(mountsOf(world, 'db')).toEqual([{ volume: 'data', target: '/db' }]);
+  expect(world.run(applyingApp(shop('3')))).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringMatching(/\/srv\/shop\/db/),
+  });
+  expect(world.run(applyingApp(shop('3', { labels: { [usesOriginalLabel]: 'true' } }))).kind).toBe('applied');
+});
+
+test('a revision that is applied during the copy is converted, too', async () => {
+  const world = await running();
+  begin(world);
+  await world.deployApp(shop('2'), { together: true });
+  await world.complete();
+  await world.complete();
+  await world.settle();
+  expect(mountsOf(world, 'db')).toEqual([{ volume: 'data', target: '/db' }]);
+});
+
+test('files and the volumes of images are converted, and replicas that shared a directory share the volume', async () => {
+  const cache = { image: 'volume:1', mounts: [{ source: '/srv/state.db', target: '/state.db' }] };
+  const world = await running({ ...shop('1', { replicas: 2 }), cache });
+  const volume = imageVolumeNameOf('cache', '/var/db');
+  await convert(world, [
+    data,
+    { volume: 'state', source: { kind: 'path', path: '/srv/state.db' }, isFile: true },
+    { volume, source: { kind: 'image', service: 'cache', path: '/var/db' } },
+  ]);
+  expect(mountsOf(world, 'cache')).toEqual([
+    { volume: 'state', subPath: 'state.db', target: '/state.db' },
+    expect.objectContaining({ volume, target: '/var/db' }),
+  ]);
+  expect(world.lab.state.table('volume').get('data')?.spec.manyWriters).toBe(true);
+  expect(world.running('db')).toHaveLength(2);
+});
+
+test('it is refused for another node, during another conversion, and for a volume with data', async () => {
+  const world = await running();
+  const other: Converted = { volume: 'other', source: { kind: 'docker', volume: 'shop_other' } };
+  expect(begin(world, [data], 'n2')).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringMatching(/data on n1/),
+  });
+  expect([...world.lab.state.table('volume').values()]).toEqual([]);
+  begin(world);
+  expect(begin(world, [other])).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringMatching(/has not ended/),
+  });
+  await world.complete();
+  await world.complete();
+  expect(begin(world)).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringMatching(/has data already/),
+  });
+});
