@@ -17,15 +17,23 @@ export async function confirm(
       `${consequence}: there is no terminal to confirm this; pass --yes to proceed`,
     );
   }
+  if (!(await agrees({ stdin, stderr }, `${consequence}. Go on? [y/N] `)))
+    throw new OrionError('USAGE', 'not confirmed: nothing was changed');
+}
+
+/** Asks at the terminal. Throws `USAGE` for Ctrl-C and Ctrl-D. */
+export async function agrees(
+  { stdin, stderr }: Pick<Context, 'stdin' | 'stderr'>,
+  question: string,
+): Promise<boolean> {
   const terminal = createInterface({ input: stdin, output: stderr });
   try {
-    const response = await terminal.question(`${escaped(consequence)}. Go on? [y/N] `);
-    if (/^y(es)?$/i.test(response.trim())) return;
+    return /^y(es)?$/i.test((await terminal.question(escaped(question))).trim());
   } catch (error) {
     if (!(error instanceof Error && error.name === 'AbortError')) throw error;
-    stderr.write('\n'); // Ctrl-C or Ctrl-D in place of an answer: a no.
+    stderr.write('\n');
+    throw new OrionError('USAGE', 'not confirmed: nothing was changed');
   } finally {
     terminal.close();
   }
-  throw new OrionError('USAGE', 'not confirmed: nothing was changed');
 }

@@ -66,6 +66,10 @@ export class ServiceDraft extends Findings {
     if (remark !== undefined) this.say(remark, field);
   }
 
+  label(key: string, value: string): void {
+    this.set('labels', { ...(this.get('labels') as object | undefined), [key]: value });
+  }
+
   get(field: string): unknown {
     return this.#fields.get(field);
   }
@@ -88,6 +92,7 @@ export interface ManifestDraft {
   readonly together?: true;
   readonly services: readonly ServiceDraft[];
   readonly jobs?: readonly ServiceDraft[];
+  readonly imageVolumes?: object;
   /** Further lists of `spec`, such as `routes`. */
   readonly lists?: Readonly<Record<string, readonly object[]>>;
   /** Comments on the whole file, or on omitted services. A string has the urgency `check`. */
@@ -103,7 +108,8 @@ export const hasBuild = (draft: ManifestDraft): boolean =>
   programsOf(draft).some((one) => one.get('dockerfile') !== undefined);
 
 /** The manifest without its comments. */
-export function documentOfDraft({ name, together, services, jobs = [], lists }: ManifestDraft): object {
+export function documentOfDraft(draft: ManifestDraft): object {
+  const { name, together, services, jobs = [], lists, imageVolumes } = draft;
   const others = Object.entries({ jobs: jobs.map(({ fields }) => fields), ...lists });
   return {
     apiVersion: 'orion/v1',
@@ -113,6 +119,7 @@ export function documentOfDraft({ name, together, services, jobs = [], lists }: 
       ...(together && { together }),
       services: services.map(({ fields }) => fields),
       ...Object.fromEntries(others.filter(([, list]) => list.length > 0)),
+      ...(imageVolumes && { imageVolumes }),
     },
   };
 }

@@ -3,10 +3,11 @@
 
 import { z } from 'zod';
 import { limits } from '../lib/limits.ts';
+import { dataFactsOf, dataFactsSchema, type DataSources } from './data-facts.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
 import { stackFactsOf, stackFactsSchema, type StackSource } from './network/stack-facts.ts';
-import { type Node, type Service, serviceSchema } from './objects.ts';
+import { type Node, serviceSchema } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
 
@@ -29,6 +30,7 @@ export const clusterFactsSchema = z.object({
   /** The published and fixed ports of all services. */
   takenPorts: z.array(z.int()).optional(),
   stacks: stackFactsSchema.optional(),
+  data: dataFactsSchema.optional(),
 });
 
 export type ClusterFacts = z.infer<typeof clusterFactsSchema>;
@@ -63,12 +65,10 @@ const prefixChars = 48;
 
 export function clusterFactsOf(
   app: string,
-  cluster: {
+  cluster: DataSources & {
     readonly isSecure: boolean;
     readonly nodes?: readonly Node[];
-    readonly services: readonly Service[];
     readonly settings: readonly Named[];
-    readonly volumes: readonly Named[];
     readonly stacks?: StackSource | undefined;
   },
 ): ClusterFacts {
@@ -77,7 +77,9 @@ export function clusterFactsOf(
   const services = cluster.services.filter(({ metadata }) => metadata.owner === app);
   const service = services.find(({ metadata }) => metadata.name === app);
   const stacks = cluster.stacks && stackFactsOf(cluster.stacks, cluster.services, cluster.nodes ?? []);
+  const data = dataFactsOf(cluster, app);
   return {
+    ...(data !== undefined && { data }),
     isSecure: cluster.isSecure,
     ...(stacks && { stacks }),
     ...(!mayHaveEngine(cluster.nodes ?? []) && { lacksEngine: true }),

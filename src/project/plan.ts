@@ -27,7 +27,7 @@ import { ownedManifest } from '../model/manifest/owned.ts';
 import { isHttpPort } from '../model/network/port-schemes.ts';
 import { assertInCheckout, inCheckout } from './checkout.ts';
 import { chooseProgram } from './detect/dockerfile.ts';
-import { importLabels } from './detect/origin.ts';
+import { labelAsImported } from './detect/origin.ts';
 import { detectedIn } from './detect/paths.ts';
 import { processFileAt } from './detect/process-files.ts';
 import { isContainer, type Program } from './detect/program.ts';
@@ -133,7 +133,7 @@ async function imported(draft: ManifestDraft, file: string, request: PlanRequest
   if (programsOf(draft).length === 0) throw refusal(`nothing in ${file} can be started`);
   if (request.ignoresEdits !== true && findingsOf(draft).some(({ urgency }) => urgency === 'todo'))
     throw refusal(`${file} needs an edit: change it, or commit the result of orion import as orion.yaml`);
-  for (const program of programsOf(draft)) program.set('labels', importLabels(draft.directory));
+  labelAsImported(draft);
   return { files: await ManifestFiles.of(documentOfDraft(draft), context), notes };
 }
 

@@ -1,6 +1,7 @@
 // Compares a parsed manifest with the project that Compose resolved. It uses no code of the import: each key of a Compose
 // service is either equal to what the manifest stores, or a comment on that service or on the file names it.
 
+import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Manifest, ManifestService } from '../../src/model/command.ts';
@@ -15,6 +16,12 @@ export interface Difference {
   readonly actual: unknown;
   readonly isCommented: boolean;
 }
+
+/** Stands for the files of a mount that travel with the app. */
+export const readMounted = (path: string): { digest: string; bytes: number } => ({
+  digest: `sha256:${createHash('sha256').update(path).digest('hex')}`,
+  bytes: 1,
+});
 
 const mapOf = (value: Json | undefined): JsonMap => (value ?? {}) as JsonMap;
 const listOf = (value: Json | undefined): readonly Json[] => (value ?? []) as readonly Json[];
@@ -415,9 +422,12 @@ class Comparison {
         driver = 'local',
         driver_opts: device,
         external,
+        name: engineName,
       } = mapOf(mapOf(project['volumes'])[textOf(source)]);
       const isPlain = driver === 'local' && device === undefined;
-      const volume = `${isPlain ? nameOf(textOf(source)) : 'elsewhere'}${subpath === undefined ? '' : `/${textOf(subpath)}`}`;
+      const isGlobal = external === true || engineName !== `${textOf(project['name'])}_${textOf(source)}`;
+      const name = isGlobal && engineName !== undefined ? slug(textOf(engineName)) : nameOf(textOf(source));
+      const volume = `${isPlain ? name : 'elsewhere'}${subpath === undefined ? '' : `/${textOf(subpath)}`}`;
       if (type === 'tmpfs')
         this.#same(
           'tmpfs',
@@ -460,15 +470,20 @@ class Comparison {
       }
     }
     const { mounts = [] } = askedIn(spec) as { readonly mounts?: readonly JsonMap[] };
-    const actual = mounts.map(
-      ({ source, volume, subPath, target, readOnly }) =>
-        `${textOf(source ?? volume)}${subPath === undefined ? '' : `/${textOf(subPath)}`} at ${textOf(target)}${readOnly === true ? ' ro' : ''}`,
+    const sentFrom = (files: Json): string | undefined =>
+      [...expected.keys()]
+        .map((mount) => mount.replace(/ at .*/, ''))
+        .find((path) => readMounted(path).digest === mapOf(files)['digest']);
+    const actual = mounts.map(({ source, volume, files, subPath, target, readOnly }) =>
+      files === undefined
+        ? `${textOf(source ?? volume)}${subPath === undefined ? '' : `/${textOf(subPath)}`} at ${textOf(target)}${readOnly === true ? ' ro' : ''}`
+        : `${sentFrom(files)} at ${textOf(target)} ro`,
     );
     // A mount in another form is explained by whatever explains the original.
     const targetOf = (mount: string): string | undefined => / at (.*?)(?: ro)?$/.exec(mount)?.[1];
     const explanationOf = (mount: string): string =>
       [...expected].find(([other]) => targetOf(other) === targetOf(mount))?.[1] ??
-      (this.#subject.service['volumes_from'] ? 'has the mounts of' : '\0');
+      (this.#subject.service['volumes_from'] ? 'has the mounts of' : `what is written at ${targetOf(mount)}`);
     this.#take('volumes_from');
     this.#sameItems('volumes', expected, actual, explanationOf);
   }

@@ -16,7 +16,7 @@ import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { importCompose } from '../../src/project/import/compose/compose.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { lockedLab } from '../state/locked-lab.ts';
-import { differencesOf } from './compare.ts';
+import { differencesOf, readMounted } from './compare.ts';
 import { askOracle, environment, type JsonMap } from './oracle.ts';
 
 interface Result {
@@ -64,7 +64,9 @@ function resultOf(oracle: string, file: string): Result {
   );
   const result = (kind: Result['kind'], reasons: readonly string[]): Result => ({ kind, reasons, hasBuild });
   if ('error' in imported) return result('needs an edit', edits);
-  const parsed = tried(() => parseManifests(imported.value, 'yaml', { readSource })[0] as Manifest);
+  const parsed = tried(
+    () => parseManifests(imported.value, 'yaml', { readSource, readMounted })[0] as Manifest,
+  );
   if ('error' in parsed)
     return edits.length > 0 ? result('needs an edit', edits) : result('wrong', [parsed.error]);
   const differences = differencesOf(verdict.project, parsed.value, imported.value);

@@ -17,6 +17,7 @@ import type { CommandBody, CommandResult, Origin } from '../../src/model/command
 import type { CommitPlan, StoredValue } from '../../src/model/commit-plan.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { SealedSecret } from '../../src/model/security/security.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { createBodies } from '../../src/server/api/bodies.ts';
 import type { Applied } from '../../src/server/peer/control-plane.ts';
 import type { CommandOf } from '../../src/server/state/apply/validate.ts';
@@ -83,6 +84,7 @@ export class FollowRig {
     peer: {
       readBarrier: async () => undefined,
       view: this.state,
+      cluster: () => ({ level: { active: this.state.level }, peers: [] }) as unknown as ClusterView,
       propose: this.propose,
       proposeAsLeader: (_term, body) => this.propose(body),
     },

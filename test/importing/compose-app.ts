@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import type { LoadOptions } from '../../src/importing/compose/load/project.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import type { DataReport } from '../../src/importing/compose/translate/storage.ts';
 import { summaryOf, textOfDraft } from '../../src/importing/draft.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Manifest } from '../../src/model/command.ts';
@@ -17,6 +18,7 @@ export class ComposeApp {
   readonly text: string;
   readonly summary: readonly string[];
   readonly stored: readonly StoredValue[];
+  readonly data: DataReport;
 
   /** The project is named `app`, unless `options` has a name, even an undefined one. */
   constructor(directory: string, options: Partial<LoadOptions> = {}, cluster?: Cluster) {
@@ -29,6 +31,7 @@ export class ComposeApp {
     this.text = textOfDraft(draft, 'compose.yaml');
     this.summary = summaryOf(draft);
     this.stored = draft.stored;
+    this.data = draft.data;
   }
 
   /** Throws if it is not valid. */

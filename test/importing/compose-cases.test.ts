@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { supportedLevel } from '../../src/model/level.ts';
 import { servicePorts } from '../../src/model/network/published-ports.ts';
+import { readMounted } from '../compose/compare.ts';
 import { Lab } from '../state/lab.ts';
 import { type ComposeApp, storedApp } from './compose-app.ts';
 
@@ -38,15 +39,15 @@ test('01: a container keeps its port and the address of another one', () => {
   expect(app.service('blog-store').container).toEqual({ aliases: ['blog-store'] });
 });
 
-test('02: a name in a mounted file resolves, and the summary says that the file is not uploaded', () => {
+test('02: a name in a mounted file resolves, and the file travels with the app', () => {
   const app = imported('02-names');
   const source = join(app.directory, 'conf');
   expect(app.service('back').container?.aliases).toEqual(['back']);
   expect(app.service('front')).toMatchObject({
     dependsOn: ['app-back'],
-    mounts: [{ source, readOnly: true }],
+    mountedFiles: [{ files: readMounted(source) }],
   });
-  expect(app.summary).toEqual([expect.stringContaining(source)]);
+  expect(app.summary).toEqual([]);
 });
 
 test('03: no variable is changed or added', () => {

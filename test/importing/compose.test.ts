@@ -367,10 +367,10 @@ describe('passwords and files', () => {
     expect(editsWith(join(directory, 'data'))).toEqual([]);
   });
 
-  test('an app with paths next to its file stays on the node of this machine', () => {
-    const localNodes = { kind: 'some', labels: { 'orion/node': 'pi-1' } } as const;
+  test('below level 4, an app with paths next to its file stays on the node of this machine', () => {
+    const localNodes = { kind: 'some', name: 'pi-1' } as const;
     const app = storedApp('cases/06-missing-folder', {}, clusterWith({ localNodes }));
-    expect(app.service('notes').placement.labels).toEqual(localNodes.labels);
+    expect(app.service('notes').placement.labels).toEqual({ 'orion/node': 'pi-1' });
   });
 });
 

@@ -8,6 +8,7 @@ import type { Manifest, ManifestJob, ManifestService } from '../../src/model/com
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { parseEnvFile } from '../../src/project/env-file.ts';
 import { textOf } from '../../src/project/project.ts';
+import { readMounted } from '../compose/compare.ts';
 import { projectRoot } from '../e2e/program.ts';
 
 /** Absolute; it goes with the test. */
@@ -34,6 +35,7 @@ export function copyOfCase(name: string): string {
 export const manifestIn = (text: string): Manifest | undefined =>
   parseManifests(text, 'yaml', {
     readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1 }),
+    readMounted,
     readEnvFile: (file) => parseEnvFile(textOf(file), file),
   })[0];
 

@@ -13,6 +13,8 @@ function clusterWith(stacks: Partial<StackFacts>): ReturnType<typeof remoteClust
   const source = { level: 4, isAdmin: true, routes: [] };
   const facts = clusterFactsOf('app', {
     isSecure: true,
+    level: 4,
+    voters: 3,
     services: [],
     settings: [],
     volumes: [],

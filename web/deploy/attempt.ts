@@ -4,6 +4,7 @@
 import { type AppForm, emptyForm } from '../../src/importing/form/fields.ts';
 import { type Proposal, proposalOf } from '../../src/importing/form/proposal.ts';
 import { clusterFactsOf } from '../../src/model/commit-plan.ts';
+import { clusterSizeOf } from '../../src/model/data-facts.ts';
 import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import { effectOf } from '../editor/review.ts';
 import { store } from '../live/store.ts';
@@ -73,6 +74,7 @@ export function plan(isSecure: boolean): void {
       factsFor: (app) =>
         clusterFactsOf(app, {
           isSecure,
+          ...clusterSizeOf(store.world.cluster),
           services: [...services.values()].filter(({ metadata }) => metadata.owner !== app),
           settings: [...settings.values()],
           volumes: [...objects.Volume.values()],

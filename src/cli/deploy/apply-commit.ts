@@ -4,6 +4,7 @@ import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { type ClusterFacts, clusterFactsOf } from '../../model/commit-plan.ts';
+import { clusterSizeOf } from '../../model/data-facts.ts';
 import type { Service } from '../../model/objects.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
 import type { PlannedCommit } from '../../project/plan.ts';
@@ -17,16 +18,25 @@ import { readStackSource } from '../connection/stack-source.ts';
 import { objectName } from '../kinds.ts';
 
 export async function readClusterFacts(client: OrionClient, app: string): Promise<ClusterFacts> {
-  const [{ mode }, services, settings, volumes, nodes] = await Promise.all([
+  const [{ mode }, services, settings, volumes, nodes, cluster] = await Promise.all([
     client.security(),
     listIfKnown(client, 'services'),
     listIfKnown(client, 'settings'),
     listIfKnown(client, 'volumes'),
     listIfKnown(client, 'nodes'),
+    client.cluster(),
   ]);
   const isSecure = mode === 'locked';
   const stacks = await readStackSource(client, isSecure);
-  return clusterFactsOf(app, { isSecure, services, settings, volumes, nodes, stacks });
+  return clusterFactsOf(app, {
+    isSecure,
+    services,
+    settings,
+    volumes,
+    nodes,
+    stacks,
+    ...clusterSizeOf(cluster),
+  });
 }
 
 /** Throws `CONFLICT` if the next commit of a followed repository would undo a push to `app`. */

@@ -10,6 +10,7 @@ import {
   type CommitPlan,
   type StoredValue,
 } from '../../model/commit-plan.ts';
+import { clusterSizeOf } from '../../model/data-facts.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import type { StackSource } from '../../model/network/stack-facts.ts';
 import { commitUse } from '../../model/security/secret-uses.ts';
@@ -29,6 +30,7 @@ export function factsFor({ host, planned }: Scope, { preview }: Pick<Target, 'pr
   const shown = <T>(rows: Iterable<T>): readonly T[] => (preview === true ? [] : [...rows]);
   return clusterFactsOf(planned.name, {
     isSecure: view.security.cluster?.mode === 'locked',
+    ...clusterSizeOf(host.peer.cluster()),
     nodes: [...view.nodes.values()],
     services: shown(view.services.values()),
     settings: shown(view.settings.values()),

@@ -2,6 +2,7 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { clusterFactsOf } from '../../model/commit-plan.ts';
+import { clusterSizeOf } from '../../model/data-facts.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
 import { stackSourceIn } from './content.ts';
 import { gitLimits } from './limits.ts';
@@ -60,6 +61,7 @@ export class RepositoryPlanner {
     const { branch, commit } = mainHead(heads, wanted, listed.defaultBranch);
     const cluster = clusterFactsOf(app, {
       isSecure: view.security.cluster?.mode === 'locked',
+      ...clusterSizeOf(this.#host.peer.cluster()),
       nodes: [...view.nodes.values()],
       // The plan must not keep the variables and ports of an earlier attempt.
       services: [...view.services.values()].filter(({ metadata }) => metadata.owner !== app),

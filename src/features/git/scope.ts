@@ -18,7 +18,7 @@ export interface GitHost extends Pick<
   FeatureHost,
   'bodies' | 'registrar' | 'openSecret' | 'clock' | 'random' | 'log'
 > {
-  readonly peer: Pick<ControlPlane, 'view' | 'propose' | 'proposeAsLeader' | 'readBarrier'>;
+  readonly peer: Pick<ControlPlane, 'view' | 'cluster' | 'propose' | 'proposeAsLeader' | 'readBarrier'>;
   readonly git: Pick<GitCalls, 'canUse' | 'list' | 'prepare' | 'report'>;
   readonly archives: () => Pick<Archives, 'ensure' | 'sort'>;
 }

@@ -7,6 +7,7 @@
 
 import { basename, dirname } from '../../lib/posix-path.ts';
 import type { StoredValue } from '../../model/commit-plan.ts';
+import { protectLabel } from '../../model/volumes/conversion.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
 import { costOfText } from './load/budget.ts';
@@ -31,11 +32,13 @@ import { checkPortConflicts } from './translate/port-conflicts.ts';
 import { setPorts } from './translate/ports.ts';
 import { setProgram } from './translate/program.ts';
 import { setNetworks } from './translate/shared-networks.ts';
+import { type DataReport, Storage } from './translate/storage.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
-import { listedVolumesOf } from './translate/volume-options.ts';
+import { volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
 
 export interface ComposeDraft extends ManifestDraft {
   readonly stored: readonly StoredValue[];
+  readonly data: DataReport;
 }
 
 /** `paths`: files, or one directory. Throws `USAGE`, MALFORMED or INVALID, with file and line. */
@@ -55,22 +58,24 @@ export function convertCompose(
   const findings = new Findings((text) => project.model.spend(costOfText(text)));
   reportFiles(project, findings);
   const volumes = project.model.get('volumes')?.entries() ?? [];
+  const volumeNames = new Names(
+    project.name,
+    volumes.map(([key]) => key),
+  );
   const app: App = {
     project,
     cluster,
     unset,
     findings,
     members: membersOf(project, findings),
-    volumeNames: new Names(
-      project.name,
-      volumes.map(([key]) => key),
-    ),
+    volumeNames,
+    storage: new Storage({ project, cluster, volumeNames }),
     valueNames: new Names(project.name),
     stored: new Map(),
     randomSecrets: new Map(),
     routes: [],
   };
-  const listedVolumes = translate(app, unset);
+  const { listed, ofImages } = translate(app, unset);
   // C3.
   return validated({
     name: validName(project.name),
@@ -79,16 +84,29 @@ export function convertCompose(
     services: [...app.members.values()].map((member) => member.draft),
     lists: {
       routes: app.routes,
-      volumes: listedVolumes,
+      volumes: listed,
       secrets: [...app.randomSecrets].map(([name, recipe]) => Object.assign({ name }, recipe)),
     },
+    ...(ofImages !== undefined && { imageVolumes: ofImages }),
     notes: findings.all,
+    data: dataReportOf(app.storage, listed),
     stored: [...app.stored.values()],
   });
 }
 
-/** Returns the entries of `spec.volumes`. */
-function translate(app: App, unset: UnsetVariables): readonly object[] {
+const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataReport => ({
+  isNew: storage.services.length === 0,
+  isProtected: storage.isProtected,
+  reviewsAll: storage.reviewsAll,
+  isOpen: storage.isCurrent && !storage.isProtected && storage.extension.protect === undefined,
+  paths: storage.paths,
+  volumes: new Set([...storage.keys.values()].filter((volume) => volume !== undefined)),
+  engineVolumes: storage.engineVolumes,
+  sent: [...storage.sent],
+  hasCopies: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).copies !== 0,
+});
+
+function translate(app: App, unset: UnsetVariables): VolumeOptions {
   const { project, findings } = app;
   const members = [...app.members.values()];
   const steps = oneShotStepsOf(app);
@@ -101,12 +119,12 @@ function translate(app: App, unset: UnsetVariables): readonly object[] {
     checkClientAddresses(member);
     setLifecycle(member, app, steps);
     setHealth(member, app);
-    setMounts(member, app);
     readEnvironment(member, app);
     unset.checkCommands(member);
   }
   checkPortConflicts(app);
   checkFixedAddresses(app);
+  setMounts(app);
   // Routes depend on the ports of all members, and add to them.
   const labels = new Map(members.map((member) => [member, labelsOf(member.service, app)]));
   for (const [member, own] of labels) unset.addRoutes(member, own, app);
@@ -117,7 +135,7 @@ function translate(app: App, unset: UnsetVariables): readonly object[] {
   if (members.some(({ ports }) => ports.some(({ publish }) => publish !== undefined))) {
     findings.note('All services run on one node. Every node serves their published ports.');
   }
-  const listedVolumes = listedVolumesOf(app);
+  const volumeOptions = volumeOptionsOf(app);
   for (const key of ['version', 'name', 'include', 'services']) project.model.get(key)?.accept();
   // Compose, too, ignores a definition that no service uses.
   for (const key of ['volumes', 'networks', 'secrets', 'configs']) {
@@ -125,13 +143,14 @@ function translate(app: App, unset: UnsetVariables): readonly object[] {
       if (!definition.isRead) definition.accept();
   }
   reportLeftovers(project.model, findings);
-  return listedVolumes;
+  return volumeOptions;
 }
 
 function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): void {
   const { service, draft, container, placement, ports } = member;
   setEnvironment(member, app);
   draft.set('container', withoutAbsent({ ...container, labels: withoutAbsent(Object.fromEntries(labels)) }));
+  if (app.storage.isProtected) draft.label(protectLabel, 'true');
   draft.set('placement', withoutAbsent(placement));
   if (ports.length > 0) draft.set('ports', ports);
   app.unset.checkText(JSON.stringify([draft.get('container'), draft.get('mounts')]), app);

@@ -24,6 +24,8 @@ export const projectExtensionSchema = z.strictObject({
   local: z.array(z.string()).optional().describe('Paths that stay directories of the node.'),
 });
 
+export type ProjectExtension = z.input<typeof projectExtensionSchema>;
+
 export const serviceExtensionSchema = z.strictObject({
   host: z
     .union([z.string(), z.array(z.string()).min(1)], { error: 'must be a host name, or a list of them' })

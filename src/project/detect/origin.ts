@@ -2,6 +2,7 @@
 // enough: many directories are called `app`.
 
 import { realpathSync } from 'node:fs';
+import { type ManifestDraft, programsOf } from '../../importing/draft.ts';
 import { hash128 } from '../../lib/hash.ts';
 import { importLabel } from '../../model/metadata.ts';
 import type { Job, Service } from '../../model/objects.ts';
@@ -19,10 +20,11 @@ function originOf({ fields: { source } }: Program): string | undefined {
   return typeof source === 'string' ? digestOf(source) : undefined;
 }
 
-/** The same for what a file in that directory lists. Unlike a single program, it keeps no changes when it is started again. */
-export const importLabels = (directory: string): Service['metadata']['labels'] => ({
-  [importLabel]: digestOf(directory),
-});
+/** Unlike a single program, what a file lists keeps no changes when it is started again. */
+export function labelAsImported(draft: ManifestDraft): void {
+  const digest = digestOf(draft.directory);
+  for (const program of programsOf(draft)) program.label(importLabel, digest);
+}
 
 export const isImportedFrom = ({ metadata }: Service | Job, directory: string): boolean =>
   metadata.labels[importLabel] === digestOf(directory);

@@ -20,7 +20,14 @@ export const preparationOf = (commit: string): Preparation => ({
   commit,
   path: '.',
   app: 'shop',
-  cluster: clusterFactsOf('shop', { isSecure: true, services: [], settings: [], volumes: [] }),
+  cluster: clusterFactsOf('shop', {
+    isSecure: true,
+    level: 3,
+    voters: 3,
+    services: [],
+    settings: [],
+    volumes: [],
+  }),
 });
 
 export class GitAgent {

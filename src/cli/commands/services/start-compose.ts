@@ -1,72 +1,283 @@
-// Prepares `orion start` for a Compose file: reads the cluster before the import,
-// and stores the secrets and settings that the manifest refers to.
+// The part of `orion start` that only a Compose file needs: an import that knows the cluster, and the protection of its data.
 
 import { networkInterfaces } from 'node:os';
 import type { OrionClient } from '../../../client/index.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
+import type { Protection } from '../../../importing/compose/translate/storage.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
-import type { Node } from '../../../model/objects.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
+import { localDisk } from '../../../project/import/compose/local-disk.ts';
+import { agrees, confirm } from '../../confirm.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { readStackSource } from '../../connection/stack-source.ts';
-import { type StoreOptions, storeValues } from './stored-values.ts';
+import type { Context } from '../../context.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { LiveLines } from '../../output/live-lines.ts';
+import type { TableStyle } from '../../output/table.ts';
+import {
+  type Candidate,
+  candidatesOf,
+  mayBeCopied,
+  planProtection,
+  type ProtectionPlan,
+} from './protect/plan.ts';
+import { followConversion } from './protect/progress.ts';
+import { editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
+import { renderPlan } from './protect/table.ts';
+import { storeValues } from './stored-values.ts';
 
-/** Keeps an app on the node that has its files. The value is the name of that node. */
-const nodeLabel = 'orion/node';
+export interface ComposeRequest {
+  readonly paths: readonly string[];
+  readonly options: LoadOptions;
+  readonly protect: boolean;
+  readonly move: boolean;
+  readonly yes: boolean;
+}
 
-/** Imports a Compose project for the cluster of `client`. */
-export async function importFor(
-  client: OrionClient,
-  paths: readonly string[],
-  options: LoadOptions,
-): Promise<ComposeDraft> {
-  const [{ mode }, settings, services, nodes, volumes] = await Promise.all([
+export interface Terminal {
+  readonly context: Context;
+  readonly say: (text: string) => void;
+  readonly style: TableStyle;
+}
+
+interface Reading {
+  readonly cluster: Cluster;
+  readonly nodes: readonly Node[];
+  readonly volumes: readonly Volume[];
+  readonly localNode: string | undefined;
+}
+
+/** The user has stopped waiting for a conversion, which continues. */
+export class Detached extends Error {}
+
+export class ComposeStart {
+  draft: ComposeDraft;
+  readonly #client: OrionClient;
+  readonly #request: ComposeRequest;
+  readonly #terminal: Terminal;
+  #reading: Reading;
+  #protection: Protection;
+  #plan: ProtectionPlan | undefined;
+
+  private constructor(client: OrionClient, request: ComposeRequest, terminal: Terminal, reading: Reading) {
+    this.#client = client;
+    this.#request = request;
+    this.#terminal = terminal;
+    this.#reading = reading;
+    this.#protection = { isAsked: request.protect, localNode: reading.localNode };
+    this.draft = this.#import({});
+  }
+
+  static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
+    return new ComposeStart(client, request, terminal, await readCluster(client));
+  }
+
+  /** The node on which new directories of the app must be, because it has their files. */
+  get bindTo(): string | undefined {
+    const { cluster, localNode } = this.#reading;
+    const written = this.draft.data.paths.filter(({ isWritable, isMounted }) => isWritable && !isMounted);
+    if (cluster.data === undefined || written.length === 0) return undefined;
+    if (this.#plan?.node !== undefined) return this.#plan.node;
+    const isHere = written.some(
+      ({ path, isInProject }) => isInProject || localDisk().contentAt(path) === 'files',
+    );
+    return isHere && cluster.localNodes.kind === 'some' ? localNode : undefined;
+  }
+
+  /** Decides what becomes of the data, and changes nothing. `draft` is final afterwards. */
+  async plan(): Promise<void> {
+    await this.#awaitConversion();
+    const { protect, move } = this.#request;
+    if (this.#reading.cluster.data === undefined && (protect || move))
+      throw new OrionError('CONFLICT', '--protect needs feature level 4: see `orion cluster status`.');
+    if (await this.#acceptsOffer()) this.draft = this.#import({ isAsked: true });
+    if (move && !this.draft.data.isProtected) throw new OrionError('USAGE', '--move needs --protect');
+    if (this.draft.data.isProtected) {
+      this.#plan = await this.#planProtection();
+      const { fates, conversions } = this.#plan;
+      this.draft = this.#import({ fates, filled: new Set(conversions.map(({ volume }) => volume)) });
+    }
+    this.draft = { ...this.draft, notes: [...this.draft.notes, ...(await this.#notesOnEdits())] };
+  }
+
+  /** Asks, and then gives the cluster what the manifest refers to. `dryRun` throws if the cluster would refuse it. */
+  async prepare(dryRun: () => Promise<unknown>): Promise<void> {
+    const [client, { context, say, style }] = [this.#client, this.#terminal];
+    const { draft } = this;
+    const plan = this.#plan;
+    if (plan !== undefined && plan.rows.length > 0) {
+      say(renderPlan(plan, !draft.data.isNew, style));
+      const asks = plan.conversions.length > 0 || (this.#request.protect && plan.fates.size > 0);
+      if (asks && !this.#request.yes) await confirm(context, `this protects ${draft.name} as shown`);
+    }
+    await storeValues(client, draft, { env: context.env, say, dryRun });
+    await this.#labelNode();
+    if (plan?.node === undefined || plan.conversions.length === 0) return;
+    await dryRun();
+    const { id } = await client.convert(draft.name, { node: plan.node, volumes: [...plan.conversions] });
+    await this.#follow(
+      id,
+      plan.conversions.map(({ volume }) => volume),
+    );
+  }
+
+  /** The draft with `failover: auto`, if only that keeps the applied app from surviving, and its file leaves that open. */
+  async withFailover(): Promise<ComposeDraft | undefined> {
+    if (!this.draft.data.isProtected) return undefined;
+    const { obstacles } = (await this.#client.app(this.draft.name)).status;
+    if (obstacles.some(({ kind, isPassing }) => isPassing !== true && kind !== 'manual-failover'))
+      return undefined;
+    const automatic = this.#import({ isAutomatic: true });
+    return settingsOf(automatic) === settingsOf(this.draft) ? undefined : automatic;
+  }
+
+  #import(decided: Partial<Protection>): ComposeDraft {
+    this.#protection = { ...this.#protection, ...decided };
+    const { paths, options } = this.#request;
+    return importCompose(paths, options, { ...this.#reading.cluster, protection: this.#protection });
+  }
+
+  /** One that an earlier command has begun. */
+  async #awaitConversion(): Promise<void> {
+    const filled = this.#reading.volumes.filter(
+      ({ status }) => status.operation?.conversion?.app === this.draft.name,
+    );
+    const id = filled[0]?.status.operation?.id;
+    if (id === undefined) return;
+    await this.#follow(
+      id,
+      filled.map(({ metadata }) => metadata.name),
+    );
+    this.#reading = await readCluster(this.#client);
+    this.draft = this.#import({});
+  }
+
+  async #follow(id: string, volumes: readonly string[]): Promise<void> {
+    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal.context.stderr)))
+      throw new Detached();
+  }
+
+  async #acceptsOffer(): Promise<boolean> {
+    const { name, data } = this.draft;
+    const { context } = this.#terminal;
+    const hasData = data.engineVolumes.size > 0 || data.paths.some(({ isWritable }) => isWritable);
+    const isOpen = data.isNew && data.isOpen && hasData && !this.#request.yes;
+    if (!isOpen || !isTerminal(context.stdin) || !isTerminal(context.stderr)) return false;
+    return agrees(
+      context,
+      `Protect ${name}? Its data then becomes volumes with copies on other nodes, as with --protect. [y/N] `,
+    );
+  }
+
+  async #planProtection(): Promise<ProtectionPlan> {
+    const { cluster, localNode } = this.#reading;
+    const facts = cluster.data ?? { keepsQuorum: false, services: [], volumes: [] };
+    const { draft: project } = this;
+    const candidates = candidatesOf(project, facts);
+    const own = facts.services.find(({ app, node }) => app === project.name && node !== undefined)?.node;
+    const { node, survey } = await this.#survey(candidates, own ?? localNode);
+    const isElsewhere = cluster.localNodes.kind !== 'all' && (node === undefined || node !== localNode);
+    const hasFilesElsewhere = (path: string): boolean =>
+      isElsewhere &&
+      (localNode !== undefined || isWithin(path, [project.directory])) &&
+      localDisk().contentAt(path) === 'files';
+    const isMove = this.#request.move;
+    return planProtection(candidates, { project, facts, node, survey, isMove, hasFilesElsewhere });
+  }
+
+  async #survey(
+    candidates: readonly Candidate[],
+    known: string | undefined,
+  ): Promise<{ readonly node: string | undefined; readonly survey: typeof emptySurvey }> {
+    const { nodes, localNode } = this.#reading;
+    if (candidates.length === 0) return { node: known, survey: emptySurvey };
+    try {
+      const node = known ?? (await nodeWithData(this.#client, nodes, candidates));
+      const lines = new LiveLines(this.#terminal.context.stderr);
+      return {
+        node,
+        survey: node === undefined ? emptySurvey : await surveyOn(this.#client, node, candidates, lines),
+      };
+    } catch (error) {
+      if (!isOrionError(error, 'FORBIDDEN')) throw error;
+      // Compose has filled no volume for a project that is started from another machine.
+      const needed = candidates.find(
+        (one) => mayBeCopied(one) && (one.source.kind !== 'docker' || localNode !== undefined),
+      );
+      if (needed === undefined) return { node: known, survey: emptySurvey };
+      throw new OrionError(
+        'FORBIDDEN',
+        `--protect reads ${needed.title} on a node. This needs the role admin.`,
+      );
+    }
+  }
+
+  async #notesOnEdits(): Promise<ComposeDraft['notes']> {
+    const { name, data } = this.draft;
+    const own = this.#reading.volumes.filter(({ metadata }) => data.volumes.has(metadata.name));
+    return (await editsOf(this.#client, own)).map(({ volume, from, file }) => ({
+      // An app that is not in the cluster may have run under Compose since.
+      urgency: data.isNew ? 'todo' : 'check',
+      path: [],
+      text: `${file} has changed since it was copied into the volume ${volume}, and ${name} does not see that. \`orion cp\` copies a file into a service, and x-orion.local keeps a path on its node. To replace all data of the volume: orion volume import ${volume} --from ${from}`,
+    }));
+  }
+
+  /** Below feature level 4, a label keeps the app on the node that has its files. */
+  async #labelNode(): Promise<void> {
+    const placements = this.draft.services.map(
+      (service) => service.get('placement') as { labels?: Record<string, string> } | undefined,
+    );
+    const name = placements.map((placement) => placement?.labels?.[nodeLabel]).find(Boolean);
+    const node = this.#reading.nodes.find(({ metadata }) => metadata.name === name);
+    if (name !== undefined && node !== undefined && node.metadata.labels[nodeLabel] !== name)
+      await this.#client.label(name, { [nodeLabel]: name });
+  }
+}
+
+const settingsOf = ({ lists, imageVolumes }: ComposeDraft): string => JSON.stringify([lists, imageVolumes]);
+
+async function readCluster(client: OrionClient): Promise<Reading> {
+  const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes] = await Promise.all([
     client.security(),
+    client.cluster(),
     client.listAll('settings'),
     client.listAll('services'),
     client.listAll('nodes'),
     listIfKnown(client, 'volumes'),
   ]);
-  return importCompose(paths, options, {
+  const local = localNodesOf(nodes);
+  const [name] = local;
+  const cluster: Cluster = {
     isSecure: mode === 'locked',
     settings: new Set(settings.items.map(({ metadata }) => metadata.name)),
     volumes: new Set(volumes.map(({ metadata }) => metadata.name)),
-    mountSources: new Set(
-      services.items.flatMap(({ spec }) => spec.mounts ?? []).map(({ source }) => source),
-    ),
-    stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services.items, nodes.items),
-    listenerOn: localNodesOf(nodes.items).kind === 'none' ? undefined : describeHolder,
-    localNodes: localNodesOf(nodes.items),
-  });
+    mountSources: new Set(services.flatMap(({ spec }) => spec.mounts ?? []).map(({ source }) => source)),
+    localNodes:
+      name === undefined
+        ? { kind: 'none' }
+        : local.length === nodes.length
+          ? { kind: 'all' }
+          : { kind: 'some', name },
+    stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes),
+    listenerOn: name === undefined ? undefined : describeHolder,
+    data: dataFactsOf({ ...clusterSizeOf(status), services, volumes }),
+  };
+  return { cluster, nodes, volumes, localNode: name };
 }
 
-function localNodesOf(nodes: readonly Node[]): Cluster['localNodes'] {
+function localNodesOf(nodes: readonly Node[]): readonly string[] {
   const own = new Set(
     Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
   );
-  const local = nodes.filter(({ status }) => own.has(status.address) || status.address.startsWith('127.'));
-  const [first] = local;
-  if (first === undefined) return { kind: 'none' };
-  return local.length === nodes.length
-    ? { kind: 'all' }
-    : { kind: 'some', labels: { [nodeLabel]: first.metadata.name } };
-}
-
-/** Gives the cluster what the manifest of `draft` refers to. */
-export async function prepareCluster(
-  client: OrionClient,
-  draft: ComposeDraft,
-  options: StoreOptions,
-): Promise<void> {
-  await storeValues(client, draft, options);
-  const placements = draft.services.map(
-    (service) => service.get('placement') as { labels?: Record<string, string> } | undefined,
-  );
-  const node = placements.map((placement) => placement?.labels?.[nodeLabel]).find(Boolean);
-  if (node !== undefined && (await client.get('nodes', node)).metadata.labels[nodeLabel] !== node) {
-    await client.label(node, { [nodeLabel]: node });
-  }
+  return nodes
+    .filter(({ status }) => own.has(status.address) || status.address.startsWith('127.'))
+    .map(({ metadata }) => metadata.name);
 }

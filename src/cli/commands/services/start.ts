@@ -18,7 +18,7 @@ import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { imageProgram } from '../../../project/detect/images.ts';
 import { startedJob } from '../../../project/detect/job.ts';
-import { hasSameOrigin, importLabels } from '../../../project/detect/origin.ts';
+import { hasSameOrigin, labelAsImported } from '../../../project/detect/origin.ts';
 import { detectedIn, programAt } from '../../../project/detect/paths.ts';
 import { processFileAt } from '../../../project/detect/process-files.ts';
 import type { Program } from '../../../project/detect/program.ts';
@@ -26,10 +26,13 @@ import { startedService } from '../../../project/detect/service.ts';
 import { isCompose } from '../../../project/import/compose/file-names.ts';
 import { draftOfFile } from '../../../project/import/importing.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
+import type { ApplyResponse } from '../../../protocol/api/api.ts';
+import { survivalLine } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { parseCount, parsePublishedPort, parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
+import { exitInterrupted } from '../../exit.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { adaptProgram, hasEngine } from '../../project/adapt-program.ts';
 import { replicaUrl } from '../../project/replica-url.ts';
@@ -37,7 +40,9 @@ import { maybeStartApps } from '../apps/actions.ts';
 import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
+import { settledApp } from './protect/progress.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
+import type { ComposeStart } from './start-compose.ts';
 import { assertSameProject, isListed, ownerOf, programsIn } from './start-owner.ts';
 import { changedServices } from './trace-ids.ts';
 
@@ -48,12 +53,13 @@ export class StartCommand extends FollowCommand {
     description:
       'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:
-      'NAME is looked up as a service, then as a file or directory, then as an app, then as a container image. A directory is uploaded to the nodes, which build its Dockerfile or else install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as an app, then as a container image. A directory is uploaded to the nodes, which build its Dockerfile or else install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. `--protect` turns its directories and Compose volumes into volumes with their data, so that it survives the loss of its machine. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
     examples: [
       ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
       ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
       ['Run an image that listens on port 80', '$0 start nginx:alpine --port 8080:80'],
       ['Run a Compose app', '$0 start compose.yaml'],
+      ['Take it over from Compose with its data, and make it survive', '$0 start compose.yaml --protect'],
       ['Run any other command', "$0 start ./api --command 'python3 api.py' --port 8000"],
       ['Run a job every night at 03:00', '$0 start backup.js --every "0 3 * * *"'],
       ['Start a stopped service', '$0 start hello'],
@@ -85,12 +91,26 @@ export class StartCommand extends FollowCommand {
   prune = Option.Boolean('--prune', false, {
     description: 'Delete what the imported file no longer lists; volumes stay',
   });
-  yes = Option.Boolean('--yes', false, { description: 'Start an imported file although it needs edits' });
+  protect = Option.Boolean('--protect', false, {
+    description: 'Make a Compose app survive the loss of its machine; later starts remember it',
+  });
+  move = Option.Boolean('--move', false, {
+    description: 'With --protect: rename directories instead of copying them, where possible',
+  });
+  yes = Option.Boolean('--yes', false, {
+    description: 'Do not ask: protect as planned, and start an imported file although it needs edits',
+  });
 
   protected override async run(): Promise<void> {
     this.timeoutMs();
     const client = this.client();
     const [first = ''] = this.names;
+    if ((this.protect || this.move) && (this.every !== undefined || !isCompose(first)))
+      throw new OrionError(
+        'USAGE',
+        '--protect and --move are for Compose files: name the file, as in orion start compose.yaml --protect',
+      );
+    if (this.protect || this.move) return this.#protect(client, first);
     if (this.every !== undefined) return this.#startJob(client, first, this.every);
     if (this.timeZone !== undefined)
       throw new OrionError('USAGE', '--time-zone needs a schedule: add --every');
@@ -125,6 +145,12 @@ export class StartCommand extends FollowCommand {
     const objects = names.map((name) => objectName('service', name));
     await this.showOutcome(services, objects, outcome);
     if (this.follows) await this.follow(client, names);
+  }
+
+  /** The user means the Compose file, even if a service has the name of its directory. */
+  async #protect(client: OrionClient, path: string): Promise<void> {
+    if (await this.#isCompose(client, path)) return this.#startCompose(client);
+    throw new OrionError('USAGE', `${path} runs as a single program: --protect is for its Compose file`);
   }
 
   /** The given options that apply only to a new program. */
@@ -173,8 +199,11 @@ export class StartCommand extends FollowCommand {
     const { names, name, profiles, envFiles, context } = this;
     const [first = ''] = names;
     const options = { name, profiles, envFiles, env: context.env, isExact: names.length > 1 };
-    const { importFor, prepareCluster } = await import('./start-compose.ts');
-    const draft = await importFor(client, names, options);
+    const { ComposeStart, Detached } = await import('./start-compose.ts');
+    const { protect, move, yes } = this;
+    const terminal = { context, say: (text: string) => this.say(text), style: this.tableStyle('table') };
+    const compose = await ComposeStart.read(client, { paths: names, options, protect, move, yes }, terminal);
+    const { draft } = compose;
     const program = detectedIn(first);
     if (program !== undefined && draft.services.length === 0) {
       this.say(
@@ -191,20 +220,19 @@ export class StartCommand extends FollowCommand {
         `note: this starts the services of the Compose file, not ${program.description}. To start that: orion start ${first} --port PORT`,
       );
     }
-    const say = (text: string): void => this.say(text);
-    await this.#startImported(client, draft, (dryRun) =>
-      prepareCluster(client, draft, { env: context.env, say, dryRun }),
-    );
+    try {
+      await compose.plan();
+      await this.#startImported(client, compose.draft, compose);
+    } catch (error) {
+      if (!(error instanceof Detached)) throw error;
+      this.exitCode = exitInterrupted;
+      this.say('detached; the copy continues. Run the same command again to finish.');
+    }
   }
 
-  /** Applies the manifest of an import. `prepare` runs once nothing speaks against that. */
-  async #startImported(
-    client: OrionClient,
-    draft: ManifestDraft,
-    prepare?: (dryRun: () => Promise<unknown>) => Promise<void>,
-  ): Promise<void> {
+  /** Applies the manifest of an import, and follows its rollout. */
+  async #startImported(client: OrionClient, draft: ManifestDraft, compose?: ComposeStart): Promise<void> {
     const { prune } = this;
-    const { stderr } = this.context;
     const given = this.names.join(' ');
     const names = draft.services.map(({ name }) => name);
     for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
@@ -213,21 +241,10 @@ export class StartCommand extends FollowCommand {
     }
     const programs = await programsIn(client);
     assertSameProject(draft, programs, { given, isNamed: this.name !== undefined });
-    for (const program of programsOf(draft)) program.set('labels', importLabels(draft.directory));
     if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
       await confirm(this.context, `${given} needs an edit; see EDIT above, and orion import ${given}`);
     }
-    const response = await ManifestFiles.of(documentOfDraft(draft), this.context)
-      .then(async (files) => {
-        await prepare?.(() => applyFiles(client, files, { dryRun: true, prune, stderr }));
-        return applyFiles(client, files, { prune, stderr });
-      })
-      .catch((error: unknown) => {
-        if (!isOrionError(error) || error.issues.length === 0) throw error;
-        // The user has no manifest to which lines could refer.
-        const issues = error.issues.map(({ path, message }) => ({ path: namedPath(draft, path), message }));
-        throw new OrionError(error.code, `${given} cannot be started:`, { issues, cause: error });
-      });
+    const response = await this.#apply(client, draft, compose);
     for (const one of programs.filter((program) => ownerOf(program) === draft.name)) {
       const { name } = one.metadata;
       if (isListed(draft, one)) {
@@ -238,9 +255,49 @@ export class StartCommand extends FollowCommand {
     await this.show(response, applyViews);
     this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
-    if (this.wait === false || names.length === 0) return;
-    await this.follow(client, names);
-    await this.#printUrls(client, names, { orReplica: false });
+    if (this.wait !== false && names.length > 0) {
+      await this.follow(client, names);
+      await this.#printUrls(client, names, { orReplica: false });
+    }
+    if (this.exitCode !== 0) return;
+    const automatic = await compose?.withFailover();
+    if (automatic !== undefined) await this.#apply(client, automatic);
+    await this.#saySurvival(
+      client,
+      draft.name,
+      compose?.draft.data.isProtected === true && this.wait !== false,
+    );
+  }
+
+  async #apply(client: OrionClient, draft: ManifestDraft, compose?: ComposeStart): Promise<ApplyResponse> {
+    const options = { prune: this.prune, bindTo: compose?.bindTo, stderr: this.context.stderr };
+    labelAsImported(draft);
+    try {
+      const files = await ManifestFiles.of(documentOfDraft(draft), this.context);
+      await compose?.prepare(() => applyFiles(client, files, { ...options, dryRun: true }));
+      return await applyFiles(client, files, options);
+    } catch (error) {
+      if (!isOrionError(error) || error.issues.length === 0) throw error;
+      // The user has no manifest to which lines could refer.
+      const issues = error.issues.map(({ path, message }) => ({ path: namedPath(draft, path), message }));
+      throw new OrionError(error.code, `${this.names.join(' ')} cannot be started:`, {
+        issues,
+        cause: error,
+      });
+    }
+  }
+
+  /** The last line of a start. `settles`: it first waits for what is in progress, such as the first copy. */
+  async #saySurvival(client: OrionClient, name: string, settles = false): Promise<void> {
+    if (this.exitCode !== 0) return;
+    try {
+      const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
+      this.say(printable(survivalLine(app)));
+    } catch (error) {
+      // The start has succeeded. A peer of 0.3.0 has no such route.
+      if (!isOrionError(error)) throw error;
+      if (error.code !== 'NOT_FOUND') this.say(`warning: \`orion get app ${name}\` failed: ${error.message}`);
+    }
   }
 
   async #printUrls(
@@ -291,9 +348,11 @@ export class StartCommand extends FollowCommand {
     await this.show(response, applyViews);
     this.warn(warningsOf(response, files).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
-    if (this.wait === false) return;
-    await this.follow(client, [name]);
-    await this.#printUrls(client, [name], { orReplica: true });
+    if (this.wait !== false) {
+      await this.follow(client, [name]);
+      await this.#printUrls(client, [name], { orReplica: true });
+    }
+    await this.#saySurvival(client, name);
   }
 
   async #startJob(client: OrionClient, given: string, schedule: readonly string[]): Promise<void> {

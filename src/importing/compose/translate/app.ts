@@ -2,6 +2,7 @@
 
 import type { RandomRecipe } from '../../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
+import type { DataFacts } from '../../../model/data-facts.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
 import { costOfSearch } from '../load/budget.ts';
@@ -9,6 +10,7 @@ import type { Field } from '../load/field.ts';
 import type { Scope } from '../load/interpolation.ts';
 import type { LoadOptions, Project } from '../load/project.ts';
 import type { Names } from './names.ts';
+import type { Protection, Storage } from './storage.ts';
 
 /** What `orion start` knows about the cluster. `orion import` only prints, and knows none of it. */
 export interface Cluster {
@@ -24,9 +26,11 @@ export interface Cluster {
   /** The program that listens on a TCP port of this machine, if that is a node. */
   readonly listenerOn?: ((port: number) => string | undefined) | undefined;
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */
-  readonly localNodes:
-    | { readonly kind: 'all' | 'none' }
-    | { readonly kind: 'some'; readonly labels: Readonly<Record<string, string>> };
+  readonly localNodes: { readonly kind: 'all' | 'none' } | { readonly kind: 'some'; readonly name: string };
+  /** Absent below feature level 4. */
+  readonly data?: DataFacts | undefined;
+  /** Only `orion start` can turn paths into volumes. */
+  readonly protection?: Protection;
 }
 
 /** For a project whose files are on no node. */
@@ -37,6 +41,7 @@ export const remoteCluster = (cluster: ClusterFacts): Cluster => ({
   mountSources: new Set(cluster.mountSources),
   stacks: cluster.stacks,
   localNodes: { kind: 'none' },
+  data: cluster.data,
 });
 
 export interface Port {
@@ -87,6 +92,7 @@ export interface App {
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;
   readonly volumeNames: Names;
+  readonly storage: Storage;
   /** Of secrets and settings. */
   readonly valueNames: Names;
   /** Comments on the whole app. */

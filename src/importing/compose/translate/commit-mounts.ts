@@ -4,12 +4,13 @@
 import { limits } from '../../../lib/limits.ts';
 import { join, relative } from '../../../lib/posix-path.ts';
 import { utf8Bytes } from '../../../lib/utf8.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { type File, type Mount, type Place, storedFile } from './host-paths.ts';
 
-/** Of one mounted directory. Each becomes a secret or setting. */
+/** Of one mounted directory whose files become secrets or settings. */
 const filesMax = 32;
 
 const imageHint = 'copy it into the image with a Dockerfile';
@@ -32,7 +33,7 @@ export function commitMounts(
     throw notPasted(field);
   if (disk.isFile(source)) {
     if (place.readOnly !== true) member.draft.say(`${source} comes from the commit, and keeps no changes.`);
-    return [committedFile(member, app, field, place.target)];
+    return [(place.readOnly === true ? committedFile : storedText)(member, app, field, place.target)];
   }
   const files = disk.filesBelow(source);
   if (files.length === 0) return [dataVolume(member, app, source, place)];
@@ -41,14 +42,34 @@ export function commitMounts(
       `${source} has committed files, and what is written there would be lost: mount it with :ro, or remove its files from the repository to keep it in a volume`,
     );
   }
+  if (travels(member, app, place.target)) return [sentFiles(app, field, place.target)];
   if (files.length > filesMax) throw field.error(`${source} has more than ${filesMax} files: ${imageHint}`);
   return files.map((file) =>
-    committedFile(member, app, field.part(file), join(place.target, relative(source, file))),
+    storedText(member, app, field.part(file), join(place.target, relative(source, file))),
   );
 }
 
 /** The file that `field` names, at `path` in the container. Throws INVALID. */
-export function committedFile({ title, draft }: Member, app: App, field: Field, path: string): File {
+export const committedFile = (member: Member, app: App, field: Field, path: string): Mount | File =>
+  app.project.disk.isFile(sourceOf(field)) && travels(member, app, path)
+    ? sentFiles(app, field, path)
+    : storedText(member, app, field, path);
+
+/** A service that has these files as secrets or settings keeps them so (S1 of storage.ts). */
+const travels = ({ draft }: Member, { project, storage }: App, target: string): boolean =>
+  storage.isCurrent &&
+  project.disk.kind === 'commit' &&
+  storage.serviceNamed(draft.name)?.filePaths.some((path) => isWithin(path, [target])) !== true;
+
+function sentFiles({ project }: App, field: Field, target: string): Mount {
+  const source = sourceOf(field);
+  const obstacle = project.disk.whyNotSent(source, []);
+  if (obstacle !== undefined)
+    throw field.error(`${source} cannot travel with the app: ${obstacle}; ${imageHint}`);
+  return { files: source, target };
+}
+
+function storedText({ title, draft }: Member, app: App, field: Field, path: string): File {
   const { disk } = app.project;
   const source = sourceOf(field);
   if (disk.kind === 'pasted') throw notPasted(field);
@@ -75,7 +96,8 @@ function dataVolume({ draft }: Member, app: App, source: string, place: Place): 
   const [, top = '', subPath] =
     /^((?:\.\.\/)*[^/]*)(?:\/(.+))?$/s.exec(relative(app.project.directory, source)) ?? [];
   const volume = app.volumeNames.of(`./${top}`, { hasDigest: true });
-  const { cluster } = app;
+  const { cluster, storage } = app;
+  storage.keys.set(source, volume);
   if (cluster?.volumes.has(volume) !== true) {
     const earlier = [...(cluster?.mountSources ?? [])].find((path) =>
       path.endsWith(join('/', top, subPath ?? '')),

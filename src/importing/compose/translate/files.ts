@@ -8,15 +8,15 @@ import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { committedFile } from './commit-mounts.ts';
-import { type File, hostMount, isCommitPath, type Mount, storedFile } from './host-paths.ts';
+import { type Bind, bindOf, type File, isCommitPath, type Mount, storedFile } from './host-paths.ts';
 import { validName } from './names.ts';
 
-export const filesOf = (member: Member, app: App): readonly (Mount | File)[] =>
+export const filesOf = (member: Member, app: App): readonly (Mount | File | Bind)[] =>
   (['secrets', 'configs'] as const).flatMap((section) =>
     (member.service.get(section)?.items() ?? []).map((item) => fileOf(member, app, section, item)),
   );
 
-function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: Field): Mount | File {
+function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: Field): Mount | File | Bind {
   const { project, cluster, findings, unset } = app;
   const isSecret = section === 'secrets';
   const source = item.get('source');
@@ -40,7 +40,7 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
     if (data !== undefined) return storedFile(app, { title, path, data, isSecret });
     if (isCommitPath(file)) {
       const sent = committedFile(member, app, file, path);
-      if (isSecret && sent.secret === undefined)
+      if (isSecret && ('path' in sent ? sent.secret === undefined : cluster?.isSecure !== true))
         findings.todo(
           `The secret ${key} would be a setting, which is not encrypted. Only a secure cluster keeps secrets.`,
         );
@@ -51,8 +51,7 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
         'In a secure cluster, orion start stores the files of "secrets" as secrets.',
         'mounts',
       );
-    // In an insecure cluster everyone could read it, so it is not sent.
-    return hostMount(member, app, file, { target: path, readOnly: true }, { maySend: !isSecret });
+    return bindOf(member, app, file, { target: path, readOnly: true }, isSecret);
   }
   const variable = definition.get('environment')?.text();
   const data = variable === undefined ? definition.get('content')?.text() : definition.variable(variable);

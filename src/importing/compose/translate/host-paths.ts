@@ -1,20 +1,28 @@
-// Bind mounts. Compose runs on the machine that has its file, but a manifest may run on any node. So a path next to the
-// Compose file always gets a comment.
+// Bind mounts. Compose runs on the machine that has its file, but an app may run on any node. So a path becomes a volume, travels with
+// the app, or stays a path of the node, with a comment.
 
 import { limits } from '../../../lib/limits.ts';
+import { join, relative } from '../../../lib/posix-path.ts';
 import { utf8Bytes } from '../../../lib/utf8.ts';
+import { nodeLabel } from '../../../model/data-facts.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
+import { isDataMount } from '../../../model/services/binding.ts';
+import { replacedBy, usesOriginalLabel } from '../../../model/volumes/conversion.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
+import { isSystemPath } from './system-paths.ts';
 
 export interface Mount {
   readonly source?: string;
   readonly volume?: string;
+  readonly files?: string;
   readonly target: string;
   readonly readOnly?: boolean;
   readonly shared?: true;
+  readonly remote?: true;
   readonly subPath?: string;
+  readonly exclude?: readonly string[];
 }
 
 export interface File {
@@ -23,77 +31,211 @@ export interface File {
   readonly path: string;
 }
 
-const engineSocket = /\/(?:docker|podman)\.sock$/;
-const onEveryNode = /^\/(?:|etc|etc\/localtime|proc|sys|dev)$/;
-
 export type Place = Pick<Mount, 'target' | 'readOnly'>;
+
+/** A mount of a path. What it becomes depends on the other mounts of the app. */
+export interface Bind {
+  readonly member: Member;
+  /** Absolute. */
+  readonly hostPath: string;
+  /** It was written as a relative path, or is in the project's directory. */
+  readonly isInProject: boolean;
+  readonly place: Place;
+  /** It must not be stored without encryption. */
+  readonly isSecret: boolean;
+}
+
+const engineSocket = /\/(?:docker|podman)\.sock$/;
 
 /** Whether `field` is a path in a commit or a pasted file, not on a node. */
 export const isCommitPath = (field: Field): boolean =>
   field.place.origin.disk.kind !== 'directory' && !field.text().startsWith('/');
 
-/** `orion start` sends a small read-only file that no node has, unless `maySend` is false. */
-export function hostMount(
-  member: Member,
-  app: App,
-  field: Field,
-  place: Place,
-  { maySend = true } = {},
-): Mount | File {
-  const { title, draft } = member;
-  const { project, cluster } = app;
-  const source = field.filePath();
-  const isReadOnly = place.readOnly === true;
+export function bindOf(member: Member, { project }: App, field: Field, place: Place, isSecret = false): Bind {
+  const hostPath = field.filePath();
+  const isInProject =
+    !field.text().startsWith('/') || (project.directory !== '/' && isWithin(hostPath, [project.directory]));
+  return { member, hostPath, isInProject, place, isSecret };
+}
+
+/** `written`: the paths to which services of the app write. */
+export function mountsOfBind(bind: Bind, written: readonly string[], app: App): readonly (Mount | File)[] {
+  if (isSystemPath(bind.hostPath)) return [systemMount(bind, app)];
+  const inner = written.filter((path) => path !== bind.hostPath && isWithin(path, [bind.hostPath]));
+  const own = volumeMount(bind, app) ?? sentMount(bind, { written, inner }, app) ?? nodeMount(bind, app);
+  return [own, ...('target' in own ? innerMounts(bind, own, inner, app) : [])];
+}
+
+/** A directory also shows what is written below it. That takes another mount if the two are no longer in one place. */
+function innerMounts(bind: Bind, outer: Mount, inner: readonly string[], app: App): readonly Mount[] {
+  const placeOf = ({ volume, files }: Mount): string | undefined => volume ?? files;
+  return inner.flatMap((hostPath) => {
+    const place = { ...bind.place, target: join(bind.place.target, relative(bind.hostPath, hostPath)) };
+    const mount = volumeMount({ ...bind, hostPath, place }, app) ?? { source: hostPath, ...place };
+    return placeOf(mount) === placeOf(outer) ? [] : mount;
+  });
+}
+
+/** The mount that its service has in the cluster. */
+const mountedAs = (
+  { member, hostPath }: Bind,
+  { storage }: App,
+): Pick<Mount, 'shared' | 'remote'> | undefined => {
+  const known = storage.serviceNamed(member.draft.name)?.mounts.find(({ source }) => source === hostPath);
+  return known && { ...(known.shared && { shared: true }), ...(known.remote && { remote: true }) };
+};
+
+/** S1 of storage.ts. */
+function keepsForm(bind: Bind, app: App): boolean {
+  const { storage } = app;
+  const hasFile =
+    storage.serviceNamed(bind.member.draft.name)?.filePaths.includes(bind.place.target) === true;
+  return !storage.isCurrent || hasFile || (!storage.reviewsAll && mountedAs(bind, app) !== undefined);
+}
+
+function systemMount(bind: Bind, app: App): Mount {
+  const { member, hostPath: source, place } = bind;
   if (engineSocket.test(source)) {
-    draft.say(
-      `${source} gives it control of its node, and needs the role admin. Podman's socket is /run/podman/podman.sock. Only orion may replace orion's containers.`,
+    const which = app.storage.isCurrent
+      ? "It gets the socket of its node's engine."
+      : "Podman's socket is /run/podman/podman.sock.";
+    member.draft.say(
+      `${source} gives it control of its node, and needs the role admin. ${which} Only orion may replace orion's containers.`,
       'mounts',
     );
-  } else if (
-    !field.text().startsWith('/') ||
-    (project.directory !== '/' && isWithin(source, [project.directory]))
-  ) {
-    const isSent = maySend && isReadOnly && cluster?.localNodes.kind === 'none';
-    const data = isSent ? project.disk.smallTextAt(source, limits.settingBytesMax) : undefined;
-    if (data !== undefined) {
-      const isSecret = utf8Bytes(data) <= limits.secretBytesMax;
-      const file = storedFile(app, { title: `${title} ${place.target}`, path: place.target, data, isSecret });
-      if (file.secret !== undefined) draft.say(`${source} is sent as a secret.`);
-      else if (project.disk.isPrivate(source) || showsPassword(data)) {
-        draft.todo(
-          `${source} looks private, but would be sent as a setting, which everyone who can read the cluster sees. Copy it to the nodes instead, and mount it from a path outside the project.`,
-        );
-      } else draft.say(`${source} is sent as a setting, which is not encrypted.`);
-      return file;
-    }
-    checkLocalPath(member, app, source, isReadOnly);
-  } else if (isReadOnly && !onEveryNode.test(source)) {
-    // Many Compose files mount /etc/timezone, which recent distributions lack.
-    const urgency = source === '/etc/timezone' ? 'check' : 'note';
-    draft.add(urgency, `${source} must exist on its node: orion creates no read-only source.`, 'mounts');
   }
+  if (keepsForm(bind, app)) return { source, ...place, ...mountedAs(bind, app) };
+  const isBinding = isDataMount({
+    source,
+    target: place.target,
+    ...(place.readOnly === true && { readOnly: true }),
+  });
+  return { source, ...place, ...(isBinding && { shared: true }) };
+}
+
+function volumeMount(bind: Bind, app: App): Mount | undefined {
+  const { member, hostPath, place } = bind;
+  const { storage } = app;
+  const replacement = storage.replacementOf(hostPath);
+  const part = replacement && replacedBy(replacement, hostPath);
+  if (part === undefined) return undefined;
+  const title = storage.titleOf(hostPath);
+  const owner = storage.volumeNamed(part.volume)?.owner ?? storage.app;
+  const isUsed = storage.serviceNamed(member.draft.name)?.volumes.includes(part.volume) === true;
+  if (storage.isLocal(hostPath)) {
+    member.draft.label(usesOriginalLabel, 'true');
+    if (isUsed)
+      member.draft.todo(
+        `${title} is in x-orion.local, so it returns to the files from before --protect. Its later data stays in the volume ${part.volume}: \`orion volume export ${part.volume}\` gets it.`,
+        'mounts',
+      );
+    return undefined;
+  }
+  if (owner !== storage.app && !isUsed) {
+    // Its own data may be there by now.
+    if (mountedAs(bind, app) !== undefined && !storage.reviewsAll) return undefined;
+    member.draft.add(
+      mountedAs(bind, app) === undefined ? 'check' : 'todo',
+      `${title} has become the volume ${part.volume} of ${owner}, which it mounts instead. The two apps run on one node.`,
+      'mounts',
+    );
+  }
+  storage.keys.set(hostPath, part.volume);
+  return { ...part, ...place };
+}
+
+/** Read-only files of the project travel with the app. */
+function sentMount(
+  bind: Bind,
+  { written, inner }: Readonly<Record<'written' | 'inner', readonly string[]>>,
+  app: App,
+): Mount | undefined {
+  const { member, hostPath, isInProject, place, isSecret } = bind;
+  const { project, cluster, storage } = app;
+  const isInDirectory = isInProject && isWithin(hostPath, [project.directory]);
+  if (place.readOnly !== true || !isInDirectory || keepsForm(bind, app)) return undefined;
+  if (isWithin(hostPath, written) || storage.isWrittenByOthers(hostPath)) return undefined;
+  if (storage.isLocal(hostPath) || storage.hasLocalWithin(hostPath)) return undefined;
+  if (isSecret && cluster?.isSecure !== true && !storage.isProtected) return undefined;
+  if (project.disk.contentAt(hostPath) === 'nothing') return undefined;
+  const exclude = inner.map((path) => relative(hostPath, path));
+  const obstacle = project.disk.whyNotSent(hostPath, exclude);
+  if (obstacle !== undefined) {
+    member.draft.say(`${storage.titleOf(hostPath)} does not travel with the app: ${obstacle}.`, 'mounts');
+    return undefined;
+  }
+  storage.sent.add(storage.titleOf(hostPath));
+  member.draft.note('Its read-only files are read at each start, and travel with it.', 'mounts');
+  return { files: hostPath, target: place.target, ...(exclude.length > 0 && { exclude }) };
+}
+
+function nodeMount(bind: Bind, app: App): Mount | File {
+  const { member, hostPath: source, isInProject, place } = bind;
+  const { storage } = app;
+  if (!storage.keys.has(source)) storage.keys.set(source, undefined);
+  const fate = storage.fateOf(source);
+  const form = fate?.kind === 'remote' ? ({ shared: true, remote: true } as const) : mountedAs(bind, app);
+  if (form?.shared === true) return { source, ...place, ...form };
+  if (isInProject) return smallFile(bind, app) ?? localMount(bind, app);
+  if (place.readOnly === true)
+    member.draft.note(
+      `It runs only on nodes that have ${source}: orion creates no read-only source.`,
+      'mounts',
+    );
   return { source, ...place };
 }
 
-/** For a path next to the Compose file: keeps the app on this machine, or says that the node needs it. */
-function checkLocalPath(
-  { draft, placement }: Member,
-  { project, cluster, findings }: App,
-  source: string,
-  isReadOnly: boolean,
-): void {
+/** The form in which release 0.3.0 sent a text file that no node has. */
+function smallFile(bind: Bind, app: App): File | undefined {
+  const { member, hostPath: source, place, isSecret } = bind;
+  const { project, cluster, storage } = app;
+  const { title, draft } = member;
+  const hasFile = storage.serviceNamed(draft.name)?.filePaths.includes(place.target) === true;
+  if (isSecret || place.readOnly !== true || !(hasFile || cluster?.localNodes.kind === 'none'))
+    return undefined;
+  const data = project.disk.smallTextAt(source, limits.settingBytesMax);
+  if (data === undefined) return undefined;
+  const fitsSecret = utf8Bytes(data) <= limits.secretBytesMax;
+  const file = storedFile(app, {
+    title: `${title} ${place.target}`,
+    path: place.target,
+    data,
+    isSecret: fitsSecret,
+  });
+  if (file.secret !== undefined) draft.say(`${source} is sent as a secret.`);
+  else if (project.disk.isPrivate(source) || showsPassword(data)) {
+    draft.todo(
+      `${source} looks private, but would be sent as a setting, which everyone who can read the cluster sees. Copy it to the nodes instead, and mount it from a path outside the project.`,
+    );
+  } else draft.say(`${source} is sent as a setting, which is not encrypted.`);
+  return file;
+}
+
+/** For a path next to the Compose file, which the node needs. */
+function localMount(bind: Bind, app: App): Mount {
+  const { member, hostPath: source, place } = bind;
+  const { project, cluster, storage } = app;
+  const { draft, placement } = member;
+  const isReadOnly = place.readOnly === true;
   const content = project.disk.contentAt(source);
   const localNodes = cluster?.localNodes;
-  if (localNodes?.kind === 'some') placement['labels'] = localNodes.labels;
+  const isOnNode = localNodes !== undefined && localNodes.kind !== 'none';
+  const labelled = storage.isProtected ? undefined : storage.serviceNamed(draft.name)?.labelledNode;
+  const node = storage.isCurrent || localNodes?.kind !== 'some' ? labelled : localNodes.name;
+  if (node !== undefined) placement['labels'] = { [nodeLabel]: node };
+  const isKnown = cluster?.mountSources.has(source) === true;
   if (content === 'nothing' && isReadOnly) {
-    draft.say(
+    const isWritten = [...storage.written].some((path) => isWithin(source, [path]));
+    draft.add(
+      isOnNode && !isKnown && !isWritten ? 'todo' : 'check',
       `${source} does not exist, and orion creates no read-only source: create it on the node.`,
       'mounts',
     );
-  } else if (localNodes !== undefined && localNodes.kind !== 'none') {
-    findings.say('It mounts paths next to its Compose file, so it runs on the node of this machine.');
-  } else if (content !== 'files' && !isReadOnly) {
-    draft.note(`${source} is a path on its node, which may be another machine.`, 'mounts');
+  } else if (isOnNode || (content !== 'files' && !isReadOnly)) {
+    draft.note(
+      `${source} is a path on its node${isOnNode ? '' : ', which may be another machine'}.`,
+      'mounts',
+    );
   } else if (cluster === undefined) {
     draft.say(
       `${source} is not uploaded. Unless the app runs on this machine, copy it to the same path on its node first.`,
@@ -101,13 +243,13 @@ function checkLocalPath(
     );
   } else {
     // Only the first start of a writable mount would create an empty directory. Any other start fails without it.
-    const urgency = isReadOnly || cluster.mountSources.has(source) ? 'check' : 'todo';
     draft.add(
-      urgency,
+      isReadOnly || isKnown ? 'check' : 'todo',
       `${source} is on this machine, which is not a node. The nodes need a copy at the same path.`,
       'mounts',
     );
   }
+  return { source, ...place };
 }
 
 /** A file in the container with `data`. It is a secret if it `isSecret` and the cluster keeps secrets. */

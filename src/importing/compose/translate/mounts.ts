@@ -1,18 +1,79 @@
-// `volumes`, `volumes_from` and `tmpfs` of a service. Named and anonymous volumes become volumes of orion.
+// `volumes`, `volumes_from` and `tmpfs` of the services. Named and anonymous volumes become volumes of orion.
 
-import { join, normalize } from '../../../lib/posix-path.ts';
-import { nameFrom } from '../../../model/names.ts';
+import { normalize } from '../../../lib/posix-path.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
+import { byTarget } from '../../../model/volumes/conversion.ts';
+import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import type { App, Member } from './app.ts';
 import { commitMounts } from './commit-mounts.ts';
 import { filesOf } from './files.ts';
-import { type File, hostMount, isCommitPath, type Mount, type Place } from './host-paths.ts';
+import {
+  type Bind,
+  bindOf,
+  type File,
+  isCommitPath,
+  type Mount,
+  mountsOfBind,
+  type Place,
+} from './host-paths.ts';
+import { namedMount } from './named-volumes.ts';
+import { hostPathsOf, reportNodeData } from './node-data.ts';
+import { isSystemPath } from './system-paths.ts';
 import { parseBytes } from './units.ts';
 
-export function setMounts(member: Member, app: App): void {
+type Item = Mount | File | Bind;
+
+export function setMounts(app: App): void {
+  const { project, members, storage } = app;
+  const items = new Map([...members.values()].map((member) => [member, itemsOf(member, app)]));
+  const binds = [...items.values()].flat().filter((one) => 'hostPath' in one);
+  for (const { hostPath, place } of binds)
+    if (place.readOnly !== true && !isSystemPath(hostPath)) storage.written.add(hostPath);
+  const written = [...storage.written];
+  project.model.spend(costOfSearch(binds.length * binds.length));
+  const all = [...items].flatMap(([{ draft }, own]) => {
+    const lists = own.map((one) => ('hostPath' in one ? mountsOfBind(one, written, app) : [one]));
+    const files = lists.flat().filter((one) => 'path' in one);
+    const mounts = withoutCovered(lists, draft);
+    const isConverted = lists.some(
+      ([first], at) => first !== own[at] && first !== undefined && 'volume' in first,
+    );
+    if (mounts.length > 0) draft.set('mounts', isConverted ? inConvertedOrder(mounts) : mounts);
+    if (files.length > 0) draft.set('files', files);
+    return mounts;
+  });
+  storage.paths = hostPathsOf(all, app);
+  reportNodeData(app);
+}
+
+/** Each list has the mount that the file names, and then those that it implies, which yield to any other at or above their target. */
+function withoutCovered(
+  lists: readonly (readonly (Mount | File)[])[],
+  draft: Member['draft'],
+): readonly Mount[] {
+  const mounts = lists.map((list) => list.filter((one) => 'target' in one));
+  const named = mounts.flatMap((list) => list.slice(0, 1));
+  return mounts.flatMap(([own, ...implied]) => {
+    if (own === undefined) return [];
+    const covering = named.filter((other) => other !== own && isWithin(other.target, [own.target]));
+    const targets = covering.map(({ target }) => target);
+    const added = implied.filter(({ target }) => !isWithin(target, targets));
+    for (const { target } of added)
+      draft.note(`A further mount shows what is written at ${target}.`, 'mounts');
+    return [own].concat(added);
+  });
+}
+
+const inConvertedOrder = (mounts: readonly Mount[]): readonly Mount[] => [
+  ...mounts.filter(({ volume }) => volume !== undefined).sort(byTarget),
+  ...mounts.filter(({ volume }) => volume === undefined),
+];
+
+function itemsOf(member: Member, app: App): readonly Item[] {
   const { service, draft, container } = member;
   const tmpfs = [...(service.get('tmpfs')?.texts() ?? [])];
-  const all: (Mount | File)[] = [];
+  const all: Item[] = [];
   for (const [target, { item, owner, isReadOnly }] of volumesOf(member, app)) {
     const type = item.get('type')?.text() ?? 'volume';
     const source = item.get('source');
@@ -27,20 +88,14 @@ export function setMounts(member: Member, app: App): void {
       const volume = app.volumeNames.of(`${owner.title} ${target}`, { hasDigest: true });
       draft.note(`The anonymous volume at ${target} is now ${volume}, which its replicas share.`, 'mounts');
       all.push({ volume, ...place });
-    } else
-      all.push(
-        ...namedMounts(member, app, source, {
-          ...place,
-          subPath: item.get('volume')?.get('subpath')?.text(),
-        }),
-      );
+    } else {
+      const subPath = item.get('volume')?.get('subpath')?.text();
+      const named = namedMount(member, app, source, { ...place, subPath });
+      all.push(...('path' in named ? bindMounts(member, app, named.path, named.place) : [named]));
+    }
   }
-  all.push(...filesOf(member, app));
-  const mounts = all.filter((one) => 'target' in one);
-  const files = all.filter((one) => 'path' in one);
-  if (mounts.length > 0) draft.set('mounts', mounts);
-  if (files.length > 0) draft.set('files', files);
   container['tmpfs'] = tmpfs;
+  return [...all, ...filesOf(member, app)];
 }
 
 interface Volume {
@@ -86,64 +141,5 @@ function tmpfsOf(item: Field, target: string, readOnly: boolean): string {
   return options.length === 0 ? target : `${target}:${options.join(',')}`;
 }
 
-const bindMounts = (member: Member, app: App, field: Field, place: Place): readonly (Mount | File)[] =>
-  isCommitPath(field) ? commitMounts(member, app, field, place) : [hostMount(member, app, field, place)];
-
-function namedMounts(
-  member: Member,
-  app: App,
-  source: Field,
-  { subPath, ...place }: Pick<Mount, 'target' | 'readOnly'> & { readonly subPath: string | undefined },
-): readonly (Mount | File)[] {
-  const { project, cluster, findings, volumeNames } = app;
-  const key = source.text();
-  const definition = definitionOf(project, 'volumes', source);
-  const volume = volumeNames.of(key);
-  const external = externalNameOf(definition, key);
-  const engineName = external ?? definition.get('name')?.text() ?? `${project.name}_${key}`;
-  const driver = definition.get('driver')?.text() ?? 'local';
-  const options = new Map(
-    definition
-      .get('driver_opts')
-      ?.entries()
-      .map(([name, field]) => [name, field.text()]),
-  );
-  const { type = 'auto', o: flags = '', device } = Object.fromEntries(options);
-  if (driver === 'local' && device !== undefined && /(?:^|,)r?bind(?:,|$)/.test(flags)) {
-    const readOnly = place.readOnly === true || /(?:^|,)ro(?:,|$)/.test(flags);
-    member.draft.note(`The volume ${key} is the directory ${device}.`, 'mounts');
-    return bindMounts(member, app, definition.part(join(device, subPath ?? '')), {
-      ...place,
-      ...(readOnly && { readOnly }),
-    });
-  }
-  if (driver !== 'local' || options.size > 0) {
-    // A shared source is never created, so the service cannot start on an empty directory.
-    const path = `/mnt/${volume}`;
-    const shownFlags = flags.replaceAll(/(pass\w*=)[^,]*/g, '$1...');
-    const remote =
-      device?.startsWith(':') === true ? `${/addr=([^,]*)/.exec(flags)?.[1] ?? ''}${device}` : device;
-    const how =
-      driver === 'local'
-        ? `: mount -t ${type}${flags === '' ? '' : ` -o ${shownFlags}`} ${remote} ${path}`
-        : ` (driver ${driver}).`;
-    findings.todo(`orion does not mount the volume ${key}. Mount it at ${path} on the nodes${how}`);
-    return [{ source: join(path, subPath ?? ''), ...place, shared: true }];
-  }
-  // Where the import of earlier releases kept its data.
-  const earlier = `/srv/${nameFrom(project.name)}/${nameFrom(key)}`;
-  if (cluster?.mountSources.has(earlier) === true) {
-    findings.todo(
-      `A service keeps data in ${earlier}, which the volume ${volume} does not have. To keep using it, write that path instead of ${key}.`,
-    );
-  } else if (external !== undefined) {
-    findings.todo(
-      `The external volume ${external} belongs to Docker, and its data is not in the new volume ${volume}. To copy that data, stop its containers and run: orion volume import ${volume} --from NODE:docker:${external}`,
-    );
-  } else if (cluster?.volumes.has(volume) !== true) {
-    findings.say(
-      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import. \`orion volume import\` copies such data.`,
-    );
-  }
-  return [{ volume, ...place, ...(subPath !== undefined && { subPath }) }];
-}
+const bindMounts = (member: Member, app: App, field: Field, place: Place): readonly Item[] =>
+  isCommitPath(field) ? commitMounts(member, app, field, place) : [bindOf(member, app, field, place)];

@@ -1,23 +1,91 @@
-// `x-orion.manyWriters` of a Compose file: for all its volumes, or in `x-orion.volumes` for one, by its name in the file.
+// The settings of an app's volumes: those of `x-orion` for all of them, and over them those of `x-orion.volumes`.
 
-import type { App } from './app.ts';
+import type { VolumeSettings } from '../extension.ts';
+import type { App, Member } from './app.ts';
 import type { Mount } from './host-paths.ts';
 
-/** The entries of `spec.volumes`. Call it after the mounts have been set. */
-export function listedVolumesOf({ project, members, volumeNames }: App): readonly object[] {
-  const extension = project.model.get('x-orion');
-  const isDefault = extension?.get('manyWriters')?.flag();
-  const own = new Map<string, boolean | undefined>();
-  for (const [key, options] of extension?.get('volumes')?.entries() ?? []) {
-    if (project.model.get('volumes')?.get(key) === undefined)
-      throw options.error(`there is no volume "${key}": use a name from the top-level "volumes"`);
-    own.set(volumeNames.of(key), options.get('manyWriters')?.flag());
+export interface VolumeOptions {
+  /** The entries of `spec.volumes`. */
+  readonly listed: readonly (VolumeSettings & { readonly name: string; readonly external?: true })[];
+  /** `spec.imageVolumes`. */
+  readonly ofImages: VolumeSettings | undefined;
+}
+
+const mountsOf = ({ draft }: Member): readonly Mount[] => (draft.get('mounts') ?? []) as readonly Mount[];
+
+/** Call it after the mounts have been set. Throws INVALID. */
+export function volumeOptionsOf(app: App): VolumeOptions {
+  const { members, storage } = app;
+  const { protect: _protect, volumes: _volumes, local: _local, ...written } = storage.extension;
+  const defaults: VolumeSettings = { ...(isAutomatic(app) && { failover: 'auto' }), ...written };
+  const settingsOf = (own: VolumeSettings): VolumeSettings => {
+    const { failover, ...others } = { ...defaults, ...own };
+    // A volume without copies follows the others.
+    const isInherited = own.failover === undefined && others.copies === 0;
+    return failover === undefined || isInherited ? others : { ...others, failover };
+  };
+  const own = ownSettingsOf(app);
+  const names = new Set([...members.values()].flatMap(mountsOf).flatMap(({ volume }) => volume ?? []));
+  const entryOf = (name: string): VolumeOptions['listed'] => {
+    if ((storage.volumeNamed(name)?.owner ?? storage.app) !== storage.app) return [{ name, external: true }];
+    const settings = {
+      ...(wasShared(app, name) && { manyWriters: true }),
+      ...settingsOf(own.get(name) ?? {}),
+    };
+    return Object.keys(settings).length === 0 ? [] : [{ name, ...settings }];
+  };
+  const listed = [...names].flatMap(entryOf);
+  const { services } = storage;
+  const hasImageVolumes =
+    services.length === 0 || storage.isProtected || services.some((one) => one.imageVolumes !== undefined);
+  return { listed, ofImages: storage.isCurrent && hasImageVolumes ? settingsOf({}) : undefined };
+}
+
+/** By volume. */
+function ownSettingsOf({ project, storage, findings }: App): ReadonlyMap<string, VolumeSettings> {
+  const settings = new Map<string, VolumeSettings>();
+  for (const [key, field] of project.model.get('x-orion')?.get('volumes')?.entries() ?? []) {
+    const isNamed = project.model.get('volumes')?.get(key) !== undefined || storage.keys.has(key);
+    const found = isNamed ? key : field.part(key).filePath();
+    if (!isNamed && !storage.keys.has(found))
+      throw field.error(
+        `there is no volume "${key}": use a name from the top-level "volumes", or a mounted path`,
+      );
+    const volume = storage.keys.get(found);
+    if (volume !== undefined)
+      settings.set(volume, { ...settings.get(volume), ...storage.extension.volumes?.[key] });
+    else if (storage.keys.has(found))
+      findings.say(`The settings for ${key} in x-orion have no effect, because it is not a volume.`);
   }
-  const mounts = [...members.values()].flatMap(
-    ({ draft }) => (draft.get('mounts') ?? []) as readonly Mount[],
+  return settings;
+}
+
+/** Several replicas that have written to one directory may write to the volume that replaces it. */
+function wasShared({ members, storage }: App, volume: string): boolean {
+  const isConverted = [...storage.keys].some(
+    ([path, one]) => one === volume && path.startsWith('/') && storage.replacementOf(path) !== undefined,
   );
-  return [...new Set(mounts.flatMap(({ volume }) => volume ?? []))].flatMap((name) => {
-    const manyWriters = own.get(name) ?? isDefault;
-    return manyWriters === undefined ? [] : { name, manyWriters };
-  });
+  const writes = (member: Member): boolean =>
+    mountsOf(member).some((one) => one.volume === volume && one.readOnly !== true);
+  return (
+    storage.isProtected &&
+    isConverted &&
+    [...members.values()].some((member) => Number(member.draft.get('replicas')) > 1 && writes(member))
+  );
+}
+
+const needsDevice = ({ draft, placement }: Member): boolean =>
+  (draft.get('devices') ?? placement['gpus']) !== undefined;
+
+/** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so others judge by the file. */
+function isAutomatic({ cluster, members, storage }: App): boolean {
+  if (!storage.isProtected) return false;
+  const wasAutomatic = storage.services.some(({ imageVolumes }) => imageVolumes?.isAutomatic === true);
+  if (wasAutomatic || storage.protection !== undefined)
+    return wasAutomatic || storage.protection?.isAutomatic === true;
+  return (
+    cluster?.data?.keepsQuorum === true &&
+    storage.paths.every(({ isWritable }) => !isWritable) &&
+    ![...members.values()].some(needsDevice)
+  );
 }

@@ -1,0 +1,221 @@
+// Decides what `orion start --protect` does with each path and engine volume of an app, from a survey of its node. Pure.
+//
+// P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
+// P2. A directory that another app uses stays, since that app would go on with the original.
+
+import { validName } from '../../../../importing/compose/translate/names.ts';
+import type { DataReport, Fate, HostPath } from '../../../../importing/compose/translate/storage.ts';
+import { isWideDirectory } from '../../../../importing/compose/translate/system-paths.ts';
+import { OrionError } from '../../../../lib/errors.ts';
+import type { DataFacts } from '../../../../model/data-facts.ts';
+import { isWithin } from '../../../../model/security/privileges.ts';
+import { imageVolumeNameOf } from '../../../../model/services/image-volumes.ts';
+import type { Converted, Finding, Survey } from '../../../../model/volumes/conversion-schema.ts';
+import type { OriginalSource } from '../../../../model/volumes/status-schema.ts';
+
+export interface Project {
+  readonly name: string;
+  readonly directory: string;
+  readonly data: DataReport;
+}
+
+/** Something of the app that may have data on a node. */
+export interface Candidate {
+  readonly title: string;
+  readonly volume: string;
+  readonly source: OriginalSource;
+  /** Absent for a volume of the engine. */
+  readonly path?: HostPath;
+}
+
+export interface Row {
+  readonly title: string;
+  readonly bytes?: number | undefined;
+  readonly result: string;
+}
+
+export interface ProtectionPlan {
+  /** Undefined if no node has anything of the app. */
+  readonly node: string | undefined;
+  readonly rows: readonly Row[];
+  readonly fates: ReadonlyMap<string, Fate>;
+  readonly conversions: readonly Converted[];
+}
+
+export interface Situation {
+  readonly project: Project;
+  readonly facts: DataFacts;
+  readonly node: string | undefined;
+  /** Its findings are in the order of the candidates. */
+  readonly survey: Survey;
+  readonly isMove: boolean;
+  /** Whether a path of the project has files on this machine, which is not that node. */
+  readonly hasFilesElsewhere: (path: string) => boolean;
+}
+
+export function candidatesOf({ name, data }: Project, facts: DataFacts): readonly Candidate[] {
+  const isFree = (volume: string): boolean =>
+    facts.volumes.every((one) => one.name !== volume || (!one.hasData && (one.owner ?? name) === name));
+  const ofEngine = [...data.engineVolumes].map(([volume, engineName]): Candidate => ({
+    title: `volume ${engineName}`,
+    volume,
+    source: { kind: 'docker', volume: engineName },
+  }));
+  const ofImages = facts.services
+    .filter(({ app }) => app === name && data.reviewsAll)
+    .flatMap(({ name: service, imagePaths }) =>
+      imagePaths.map((path): Candidate => ({
+        title: `${service}:${path}`,
+        volume: imageVolumeNameOf(service, path),
+        source: { kind: 'image', service, path },
+      })),
+    );
+  const ofPaths = data.paths
+    .filter(({ isMounted }) => data.reviewsAll || !isMounted)
+    .map((path): Candidate => ({
+      title: path.title,
+      volume: path.volume,
+      source: { kind: 'path', path: path.path },
+      path,
+    }));
+  return [...[...ofEngine, ...ofImages].filter(({ volume }) => isFree(volume)), ...ofPaths];
+}
+
+/** Whether its size matters. */
+export const mayBeCopied = ({ path }: Candidate): boolean =>
+  path === undefined || (path.isWritable && path.obstacle === undefined);
+
+type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly conversion?: Converted };
+
+/** Throws CONFLICT. */
+export function planProtection(candidates: readonly Candidate[], situation: Situation): ProtectionPlan {
+  const { survey, node, project } = situation;
+  const space = { own: survey.spareBytes, holder: survey.holderBytes ?? Infinity };
+  const found = candidates.map((candidate, at) => ({ candidate, finding: survey.findings[at] ?? missing }));
+  // What cannot stay gets its space first, and then the smallest, so that one large library keeps nothing else back.
+  const weightOf = ({ candidate, finding }: (typeof found)[number]): number =>
+    candidate.path === undefined ? -1 : (finding.bytes ?? 0);
+  const decisions = new Map<Candidate, Decision>();
+  for (const { candidate, finding } of found.toSorted((a, b) => weightOf(a) - weightOf(b)))
+    decisions.set(
+      candidate,
+      keep(candidate, finding, situation) ?? convert(candidate, finding, space, situation),
+    );
+  const decided = candidates.map((candidate) => ({ ...candidate, result: '', ...decisions.get(candidate) }));
+  return {
+    node,
+    rows: [
+      ...decided.map(({ title, bytes, result }) => ({ title, bytes, result })),
+      ...(project.data.reviewsAll ? project.data.sent : []).map((title) => ({
+        title,
+        result: 'travels with the app',
+      })),
+    ],
+    fates: new Map(decided.flatMap(({ path, fate }) => (path && fate ? [[path.path, fate] as const] : []))),
+    conversions: decided.flatMap(({ conversion }) => conversion ?? []),
+  };
+}
+
+const missing: Finding = { kind: 'missing' };
+
+const refusal = (text: string): OrionError => new OrionError('CONFLICT', `${text}. Nothing was changed.`);
+
+const stays = (reason: string, { node = 'its node' }: Situation, bytes?: number): Decision => ({
+  bytes,
+  result: `stays on ${node} without a copy: ${reason}`,
+});
+
+/** The decision for data that is not copied. Undefined for data that is. */
+function keep({ title, path }: Candidate, finding: Finding, situation: Situation): Decision | undefined {
+  const { node = 'any node', project, hasFilesElsewhere } = situation;
+  if (finding.kind === 'remote')
+    return { result: 'network file system: the app runs on nodes that mount it', fate: { kind: 'remote' } };
+  if (path?.isWritable === false) return { result: 'read-only: the app runs on nodes that have it' };
+  if (finding.kind === 'special') return { result: "socket or device: the app gets its node's own" };
+  if (path?.obstacle !== undefined) return stays(path.obstacle, situation);
+  const orKeep = path === undefined ? '' : `. To leave it as it is, list it in x-orion.local`;
+  if (finding.refusal !== undefined)
+    throw refusal(`${title} cannot become a volume: ${finding.refusal}${orKeep}`);
+  if ((finding.kind === 'missing' || finding.isEmpty === true) && path && hasFilesElsewhere(path.path))
+    throw refusal(
+      `${title} has files on this machine, but not on ${node}: copy the project to a node, and start it there`,
+    );
+  if (finding.kind === 'missing') {
+    if (path?.isMounted === true)
+      throw refusal(
+        `${project.name} mounts ${title}, which ${node} does not have: mount its disk, or create it`,
+      );
+    return { result: 'new, empty volume', fate: { kind: 'volume' } };
+  }
+  const writer = finding.foreignMounts?.find(
+    (one) =>
+      one.isRunning &&
+      one.isWritable &&
+      one.parent === undefined &&
+      (path === undefined || validName(one.project ?? project.name) === project.name),
+  );
+  if (writer !== undefined) {
+    const way = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
+    throw refusal(`The container ${writer.container} on ${node} can write to ${title}: ${way} first`);
+  }
+  const other = path && otherUserOf(path.path, finding, situation);
+  return other === undefined ? undefined : stays(`${other} uses it, too`, situation, finding.bytes);
+}
+
+/** P2. A file manager or a monitor that mounts a wide directory above it does not count. */
+function otherUserOf(
+  path: string,
+  finding: Finding,
+  { project, facts, node }: Situation,
+): string | undefined {
+  const countsFromAbove = (parent: string, isWritable: boolean): boolean =>
+    isWritable && !isWideDirectory(parent) && !isWithin(project.directory, [parent]);
+  const service = facts.services.find(
+    (one) =>
+      one.app !== project.name &&
+      (one.node ?? node) === node &&
+      one.mounts.some(
+        ({ source, readOnly }) =>
+          isWithin(source, [path]) ||
+          (isWithin(path, [source]) && countsFromAbove(source, readOnly !== true)),
+      ),
+  );
+  if (service !== undefined) return `the app ${service.app}`;
+  const foreign = finding.foreignMounts?.find(
+    ({ project: name, isRunning, isWritable, parent }) =>
+      (name === undefined ? isRunning : validName(name) !== project.name) &&
+      (parent === undefined || countsFromAbove(parent, isWritable)),
+  );
+  return foreign && `the container ${foreign.container}`;
+}
+
+/** Takes its bytes from `space`. */
+function convert(
+  { volume, source, path }: Candidate,
+  { kind, bytes = 0, canMove }: Finding,
+  space: Record<'own' | 'holder', number>,
+  situation: Situation,
+): Decision {
+  const { project, isMove: mayMove, node } = situation;
+  const isMovable = canMove === true && path?.isPinned === false;
+  const isMove = mayMove && isMovable;
+  const needed = { own: isMove ? 0 : bytes, holder: project.data.hasCopies(volume) ? bytes : 0 };
+  if (path !== undefined && needed.holder > Math.max(0, space.holder))
+    return stays('no other node has the space for one', situation, bytes);
+  if (path !== undefined && needed.own > Math.max(0, space.own))
+    return stays(
+      `${node} has no space to hold it twice${isMovable ? '; --move needs none' : ''}`,
+      situation,
+      bytes,
+    );
+  space.own -= needed.own;
+  space.holder -= needed.holder;
+  const isFile = kind === 'file' ? ({ isFile: true } as const) : {};
+  const cannotMove = mayMove && !isMove ? '; it cannot be renamed' : '';
+  return {
+    bytes,
+    result: `${isMove ? 'moved' : 'copied'} into the volume ${volume}${cannotMove}`,
+    fate: { kind: 'volume', ...isFile },
+    conversion: { volume, source, ...isFile, ...(isMove && { isMove }) },
+  };
+}

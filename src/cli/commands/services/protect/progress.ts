@@ -1,0 +1,84 @@
+// Follows the two long parts of `orion start --protect`: the conversion, and the first copy to another node. Ctrl-C ends only the wait.
+
+import type { Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { OrionClient } from '../../../../client/index.ts';
+import { isOrionError, OrionError } from '../../../../lib/errors.ts';
+import type { Volume } from '../../../../model/objects.ts';
+import type { VolumeResult } from '../../../../model/volumes/status-schema.ts';
+import type { AppView } from '../../../../protocol/api/apps.ts';
+import { activityText } from '../../../../views/explain/volume-text.ts';
+import { interruptible } from '../../../interruptible.ts';
+import { objectName } from '../../../kinds.ts';
+import { type LiveLine, LiveLines, progressSteps } from '../../../output/live-lines.ts';
+
+/** The volumes that get a line. All volumes of an app end together. */
+const shownMax = 8;
+const pollMs = 500;
+/** How long the first copy may show no progress before the command stops waiting for it. */
+const silenceMs = 90_000;
+
+const lineOf = (volume: Volume, stderr: Writable): LiveLine => {
+  const key = objectName('volume', volume.metadata.name);
+  return { key, text: `${key}: ${activityText(volume, progressSteps(stderr))}` };
+};
+
+/** False if the user has stopped waiting. Throws CONFLICT if the conversion fails. */
+export async function followConversion(
+  client: OrionClient,
+  { id, volumes }: { readonly id: string; readonly volumes: readonly string[] },
+  stderr: Writable,
+): Promise<boolean> {
+  const lines = new LiveLines(stderr);
+  const shown = new Map<string, LiveLine>();
+  const onProgress = (volume: Volume): void =>
+    lines.show([...shown.set(volume.metadata.name, lineOf(volume, stderr)).values()]);
+  const onOutage = ({ message }: Error): void => lines.note(`waiting for the cluster: ${message}`);
+  return interruptible(async (stop) => {
+    const { signal } = stop;
+    const waits = volumes
+      .slice(0, shownMax)
+      .map((name) => client.volume(name).wait({ id, kind: 'import' }, { onProgress, onOutage, signal }));
+    try {
+      await Promise.all(waits);
+      return true;
+    } catch (error) {
+      if (signal.aborted) return false;
+      const reason = isOrionError(error, 'CONFLICT') ? (error.cause as VolumeResult).error : undefined;
+      if (reason === undefined) throw error;
+      throw new OrionError(
+        'CONFLICT',
+        `The data was not converted: ${reason}.\nThe originals are as they were. The same command continues the copy, and \`orion delete volume ${volumes[0]}\` frees the space of its part.`,
+      );
+    } finally {
+      stop.abort();
+      lines.show([]);
+    }
+  });
+}
+
+/** The app once its passing obstacles have passed, or as it is when the wait ends. */
+export function settledApp(client: OrionClient, name: string, stderr: Writable): Promise<AppView> {
+  const lines = new LiveLines(stderr);
+  return interruptible(async ({ signal }) => {
+    let [seen, seenMs] = ['', performance.now()];
+    for (;;) {
+      const app = await client.app(name);
+      const passing = app.status.obstacles.find(({ isPassing }) => isPassing === true);
+      if (passing === undefined || signal.aborted || performance.now() - seenMs > silenceMs) {
+        lines.show([]);
+        return app;
+      }
+      const volumes = await Promise.all(
+        app.status.volumes.slice(0, 1).map((one) => client.get('volumes', one)),
+      );
+      const busy = volumes.filter(({ status }) => status.progress !== undefined);
+      lines.show(
+        busy.length > 0 ? busy.map((one) => lineOf(one, stderr)) : [{ key: 'app', text: passing.message }],
+      );
+      const state = JSON.stringify([passing, busy.map(({ status }) => status.progress)]);
+      if (state !== seen) [seen, seenMs] = [state, performance.now()];
+      await sleep(pollMs);
+    }
+  });
+}

@@ -1,0 +1,84 @@
+// Asks nodes about the data of an app: before `orion start --protect` converts it, and at later starts for edits of the originals.
+
+import type { OrionClient } from '../../../../client/index.ts';
+import { isOrionError, OrionError } from '../../../../lib/errors.ts';
+import type { Node, Volume } from '../../../../model/objects.ts';
+import { conversionLimits, type Survey } from '../../../../model/volumes/conversion-schema.ts';
+import type { OriginalSource } from '../../../../model/volumes/status-schema.ts';
+import type { LiveLines } from '../../../output/live-lines.ts';
+import { type Candidate, mayBeCopied } from './plan.ts';
+
+export const emptySurvey: Survey = { findings: [], isMeasuring: false, spareBytes: 0 };
+
+/** Waits until the node has measured the candidates. */
+export async function surveyOn(
+  client: OrionClient,
+  node: string,
+  candidates: readonly Candidate[],
+  lines: LiveLines,
+): Promise<Survey> {
+  const originals = candidates.map((one) => ({ source: one.source, measures: mayBeCopied(one) }));
+  for (;;) {
+    const survey = await client.survey(node, { originals });
+    lines.show(survey.isMeasuring ? [{ key: 'survey', text: `measuring the data on ${node}` }] : []);
+    if (!survey.isMeasuring) return survey;
+  }
+}
+
+/** For a new app that is started from another machine. Throws CONFLICT if several nodes have data for it. */
+export async function nodeWithData(
+  client: OrionClient,
+  nodes: readonly Node[],
+  candidates: readonly Candidate[],
+): Promise<string | undefined> {
+  const originals = candidates.map(({ source }) => ({ source }));
+  const names = nodes.filter(({ status }) => status.state === 'ready').map(({ metadata }) => metadata.name);
+  const surveys = await Promise.all(names.map((name) => client.survey(name, { originals })));
+  const having = (isData: (candidate: Candidate, finding: Survey['findings'][number]) => boolean): string[] =>
+    names.filter((_, at) =>
+      candidates.some((candidate, position) => {
+        const finding = surveys[at]?.findings[position];
+        return finding !== undefined && isData(candidate, finding);
+      }),
+    );
+  const withData = having(
+    ({ path }, { kind, isEmpty }) =>
+      path?.isWritable !== false && (kind === 'file' || (kind === 'directory' && isEmpty !== true)),
+  );
+  if (withData.length <= 1) return withData[0] ?? having((_, { kind }) => kind === 'remote')[0];
+  throw new OrionError(
+    'CONFLICT',
+    `${withData.join(' and ')} each have data at its paths or in its volumes: start it on the node that has the right data.`,
+  );
+}
+
+export interface Edit {
+  readonly volume: string;
+  /** As `orion volume import` takes it. */
+  readonly from: string;
+  readonly file: string;
+}
+
+const importForm = (source: OriginalSource): string | undefined =>
+  source.kind === 'image' ? undefined : source.kind === 'path' ? source.path : `docker:${source.volume}`;
+
+/** The originals of `volumes` that have changed since their conversion. A node that cannot be asked has none. */
+export async function editsOf(client: OrionClient, volumes: readonly Volume[]): Promise<readonly Edit[]> {
+  const all = volumes.flatMap(({ metadata, status: { original } }) => {
+    const form = original && importForm(original.source);
+    return original === undefined || form === undefined ? [] : { ...original, volume: metadata.name, form };
+  });
+  const onNode = async (node: string): Promise<readonly Edit[]> => {
+    const own = all.filter((one) => one.node === node).slice(0, conversionLimits.originalsMax);
+    const originals = own.map(({ source, readAt }) => ({ source, editedSince: readAt }));
+    const { findings } = await client.survey(node, { originals }).catch((error: unknown) => {
+      if (isOrionError(error, 'FORBIDDEN', 'CONFLICT', 'NOT_FOUND')) return emptySurvey;
+      throw error;
+    });
+    return own.flatMap(({ volume, form }, at) => {
+      const file = findings[at]?.edited;
+      return file === undefined ? [] : { volume, from: `${node}:${form}`, file };
+    });
+  };
+  return (await Promise.all([...new Set(all.map(({ node }) => node))].map(onNode))).flat();
+}

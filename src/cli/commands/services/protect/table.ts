@@ -1,0 +1,31 @@
+// The table that `orion start --protect` shows before it asks.
+
+import { formatBytes } from '../../../../views/text.ts';
+import { type Column, renderTable, type TableStyle } from '../../../output/table.ts';
+import type { ProtectionPlan, Row } from './plan.ts';
+
+const columns: readonly Column<Row>[] = [
+  { title: 'PATH', cell: ({ title }) => title },
+  { title: 'SIZE', cell: ({ bytes }) => (bytes === undefined ? '-' : formatBytes(bytes)) },
+  { title: 'RESULT', cell: ({ result }) => result, isMessage: true },
+];
+
+export function renderPlan(
+  { rows, conversions }: ProtectionPlan,
+  isRunning: boolean,
+  style: TableStyle,
+): string {
+  const copied = conversions.filter(({ isMove }) => isMove !== true);
+  const remarks = [
+    ...(copied.length > 0 ? ['What is copied also stays where it is.'] : []),
+    ...(conversions.length > 0
+      ? [
+          'Later edits of an original have no effect: change a file with `orion cp`, or first list its path in x-orion.local.',
+        ]
+      : []),
+    ...(conversions.length > 0 && isRunning
+      ? ['The app keeps running during the copy, and restarts once at its end.']
+      : []),
+  ];
+  return [renderTable(columns, rows, style).trimEnd(), ...remarks].join('\n');
+}

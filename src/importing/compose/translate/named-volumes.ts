@@ -1,0 +1,116 @@
+// The top-level `volumes` of a project. Each becomes a volume of orion, unless its driver makes it a path.
+
+import { join } from '../../../lib/posix-path.ts';
+import { nameFrom } from '../../../model/names.ts';
+import type { Field } from '../load/field.ts';
+import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import type { Mount, Place } from './host-paths.ts';
+import { validName } from './names.ts';
+import { protectCommandOf } from './node-data.ts';
+
+/** A mount, or the field of a path and the place at which it is bound. */
+type Named = Mount | { readonly path: Field; readonly place: Place };
+
+export function namedMount(
+  member: Member,
+  app: App,
+  source: Field,
+  { subPath, ...place }: Place & { readonly subPath: string | undefined },
+): Named {
+  const { project, findings, volumeNames, storage } = app;
+  const key = source.text();
+  const definition = definitionOf(project, 'volumes', source);
+  const external = externalNameOf(definition, key);
+  const globalName = external ?? definition.get('name')?.text();
+  const driver = definition.get('driver')?.text() ?? 'local';
+  const options = new Map(
+    definition
+      .get('driver_opts')
+      ?.entries()
+      .map(([name, field]) => [name, field.text()]),
+  );
+  const { type = 'auto', o: flags = '', device } = Object.fromEntries(options);
+  if (driver === 'local' && device !== undefined && /(?:^|,)r?bind(?:,|$)/.test(flags)) {
+    const readOnly = place.readOnly === true || /(?:^|,)ro(?:,|$)/.test(flags);
+    member.draft.note(`The volume ${key} is the directory ${device}.`, 'mounts');
+    const path = definition.part(join(device, subPath ?? ''));
+    storage.keys.set(key, storage.replacementOf(path.filePath())?.volume);
+    return { path, place: { ...place, ...(readOnly && { readOnly }) } };
+  }
+  if (driver !== 'local' || options.size > 0) {
+    // A shared source is never created, so the service cannot start on an empty directory.
+    const path = `/mnt/${volumeNames.of(key)}`;
+    const shownFlags = flags.replaceAll(/(pass\w*=)[^,]*/g, '$1...');
+    const remote =
+      device?.startsWith(':') === true ? `${/addr=([^,]*)/.exec(flags)?.[1] ?? ''}${device}` : device;
+    const how =
+      driver === 'local'
+        ? `: mount -t ${type}${flags === '' ? '' : ` -o ${shownFlags}`} ${remote} ${path}`
+        : ` (driver ${driver}).`;
+    findings.todo(`orion does not mount the volume ${key}. Mount it at ${path} on the nodes${how}`);
+    return { source: join(path, subPath ?? ''), ...place, shared: true };
+  }
+  const engineName = globalName ?? `${project.name}_${key}`;
+  const volume = storage.keys.get(key) ?? nameOf(app, key, globalName);
+  storage.keys.set(key, volume);
+  storage.engineVolumes.set(volume, engineName);
+  report(app, { key, volume, engineName, isExternal: external !== undefined });
+  return { volume, ...place, ...(subPath !== undefined && { subPath }) };
+}
+
+/** In Compose, `name` and `external` mean the same volume in every project. One that exists keeps the name of its project. */
+function nameOf(
+  { project, cluster, volumeNames, storage }: App,
+  key: string,
+  globalName: string | undefined,
+): string {
+  const own = volumeNames.of(key);
+  if (globalName === undefined || !storage.isCurrent || cluster?.volumes.has(own) === true) return own;
+  const name = storage.filledFrom(globalName)?.name ?? validName(globalName);
+  const isOfOtherKey = (project.model.get('volumes')?.entries() ?? []).some(
+    ([other]) => other !== key && volumeNames.of(other) === name && globalName !== `${project.name}_${other}`,
+  );
+  const isTaken = (storage.engineVolumes.get(name) ?? globalName) !== globalName;
+  return isOfOtherKey || isTaken ? own : name;
+}
+
+interface NamedVolume {
+  readonly key: string;
+  readonly volume: string;
+  readonly engineName: string;
+  readonly isExternal: boolean;
+}
+
+function report(app: App, { key, volume, engineName, isExternal }: NamedVolume): void {
+  const { project, cluster, findings, storage } = app;
+  const { owner = storage.app, isImported = false, hasData = false } = storage.volumeNamed(volume) ?? {};
+  // Where the import of earlier releases kept its data.
+  const earlier = `/srv/${nameFrom(project.name)}/${nameFrom(key)}`;
+  if (cluster?.mountSources.has(earlier) === true) {
+    return findings.todo(
+      `A service keeps data in ${earlier}, which the volume ${volume} does not have. To keep using it, write that path instead of ${key}.`,
+    );
+  }
+  if (storage.services.some(({ volumes }) => volumes.includes(volume))) return;
+  if (owner !== storage.app) {
+    return findings.add(
+      isImported ? 'check' : 'todo',
+      `The volume ${volume} belongs to ${owner}. The two apps share its data, and run on one node. For a volume of its own, give ${key} another name.`,
+    );
+  }
+  if (hasData || storage.protection?.filled?.has(volume) === true) return;
+  const command = storage.isCurrent && !storage.isProtected ? protectCommandOf(app) : undefined;
+  const way = command ?? `orion volume import ${volume} --from NODE:docker:${engineName}`;
+  if (isExternal) {
+    findings.todo(
+      `The external volume ${engineName} belongs to Docker, and its data is not in the new volume ${volume}. To copy that data, stop its containers and run: ${way}`,
+    );
+  } else if (
+    cluster?.volumes.has(volume) !== true &&
+    !(storage.isProtected && storage.protection !== undefined)
+  ) {
+    findings.say(
+      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import. \`${way}\` copies such data.`,
+    );
+  }
+}

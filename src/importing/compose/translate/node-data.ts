@@ -1,0 +1,70 @@
+// The paths that stay on the node after the mounts have been translated: what `orion start --protect` may convert, and what the user
+// must know about the rest.
+
+import { basename } from '../../../lib/posix-path.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
+import type { App } from './app.ts';
+import type { Mount } from './host-paths.ts';
+import type { HostPath } from './storage.ts';
+import { isSystemPath, isWideDirectory } from './system-paths.ts';
+
+/** Paths that a comment names. */
+const namedMax = 6;
+
+const sourcesOf = (some: readonly Mount[]): readonly string[] => [
+  ...new Set(some.flatMap(({ source }) => (source === undefined || isSystemPath(source) ? [] : source))),
+];
+
+const isBelow = (path: string, others: readonly string[]): boolean =>
+  others.some((other) => other !== path && isWithin(path, [other]));
+
+/** Each writable path counts with all that is mounted below it, because they share files. */
+export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App): readonly HostPath[] {
+  const own = mounts.filter(({ shared }) => shared !== true);
+  const all = sourcesOf(own);
+  const written = sourcesOf(own.filter(({ readOnly }) => readOnly !== true));
+  const mounted = storage.services.flatMap((service) => service.mounts.map(({ source }) => source));
+  const obstacleOf = (path: string): string | undefined => {
+    if (storage.isLocal(path) || storage.hasLocalWithin(path)) return 'x-orion.local says so';
+    const isWide = isWideDirectory(path) || isBelow(project.directory, [path]);
+    return isWide ? 'it holds more than the data of one app' : undefined;
+  };
+  return all
+    .filter((path) => !isBelow(path, written))
+    .map((path) => ({
+      path,
+      title: storage.titleOf(path),
+      isWritable: written.includes(path),
+      isInProject: project.directory !== '/' && isWithin(path, [project.directory]),
+      volume: storage.volumeFor(path),
+      isMounted: mounted.some((source) => isWithin(source, [path])),
+      obstacle: obstacleOf(path),
+      isPinned: path === project.directory || isBelow(path, all),
+    }));
+}
+
+/** The command that protects the app, or undefined if the project is not in a directory. */
+export const protectCommandOf = ({ project: { disk, files } }: App): string | undefined =>
+  disk.kind === 'directory'
+    ? `orion start ${files.length === 1 ? basename(files[0] ?? '') : '.'} --protect`
+    : undefined;
+
+export function reportNodeData(app: App): void {
+  const { storage, findings } = app;
+  const command = protectCommandOf(app);
+  const written = storage.paths.filter(({ isWritable }) => isWritable);
+  if (written.length === 0 || (storage.isProtected && command !== undefined)) return; // `orion start` shows a table.
+  const convertible = written.filter(({ obstacle }) => obstacle === undefined);
+  for (const { title } of storage.isProtected ? convertible.filter(({ isMounted }) => !isMounted) : []) {
+    findings.todo(
+      `Only \`orion start --protect\` can copy ${title} from a node. For a new volume, write a name instead of the path. To keep the path, list it in x-orion.local.`,
+    );
+  }
+  const titles = written.slice(0, namedMax).map(({ title }) => title);
+  const more = written.length > namedMax ? ` and ${written.length - namedMax} more` : '';
+  const way =
+    command === undefined ? 'A named volume has both.' : `\`${command}\` turns such data into volumes.`;
+  findings.say(
+    `The data in ${titles.join(', ')}${more} has no copy and no backup, and ties the app to one node.${convertible.length > 0 && storage.isCurrent ? ` ${way}` : ''}`,
+  );
+}

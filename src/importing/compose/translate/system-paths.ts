@@ -1,0 +1,20 @@
+// Tells the paths of a node's system from data. Each node has its own, so they are never copied.
+
+import { isWithin } from '../../../model/security/privileges.ts';
+
+const runtimeDirectories = ['dbus', 'udev', 'systemd', 'user', 'log', 'containerd', 'podman', 'avahi-daemon'];
+
+const trees = `/dev /proc /sys /boot /lib/modules /opt/vc /tmp/.X11-unix /var/lib/dbus /var/log/journal
+  /usr/bin /usr/lib /usr/share/zoneinfo /usr/share/fonts /etc/ssl/certs`
+  .split(/\s+/)
+  .concat(runtimeDirectories.flatMap((name) => [`/run/${name}`, `/var/run/${name}`]));
+
+const exact =
+  /^\/(?:|etc|tmp|run|var\/(?:run|log|lib\/docker(?:\/volumes|\/containers)?)|etc\/(?:localtime|timezone|machine-id|hostname|hosts|resolv\.conf|passwd|group|os-release))$/;
+
+export const isSystemPath = (path: string): boolean =>
+  exact.test(path) || /\.sock(?:et)?$/.test(path) || isWithin(path, trees);
+
+/** A directory that holds far more than the data of one app, as a file manager or a backup tool mounts it. */
+export const isWideDirectory = (path: string): boolean =>
+  /^\/(?:home(?:\/[^/]+)?|root|mnt|media|srv|opt|var(?:\/lib)?|usr)$/.test(path);

@@ -1,0 +1,142 @@
+// Where the data of a cluster is, as far as the import of a Compose file must know. It is plain data, because for a followed
+// repository it travels to an agent.
+
+import { z } from 'zod';
+import { appNameOf } from './apps.ts';
+import { importLabel } from './metadata.ts';
+import type { Service, Volume } from './objects.ts';
+import { activeBindings, keptVolumesOf } from './services/binding.ts';
+import { hasOneReplica } from './services/image-volumes.ts';
+import { volumeNamesOf } from './services/volumes.ts';
+import { protectLabel } from './volumes/conversion.ts';
+
+/** With which `orion start` of 0.3.0 kept an app on the node that has its files. The value is the name of that node. */
+export const nodeLabel = 'orion/node';
+
+/** The feature level of {@link DataFacts}. Below it, an import translates as release 0.3.0 does. */
+const dataLevel = 4;
+
+const serviceFactsSchema = z.object({
+  name: z.string(),
+  app: z.string(),
+  mounts: z.array(
+    z.object({
+      source: z.string(),
+      readOnly: z.literal(true).optional(),
+      shared: z.literal(true).optional(),
+      remote: z.literal(true).optional(),
+    }),
+  ),
+  /** Where it has secrets and settings. */
+  filePaths: z.array(z.string()),
+  volumes: z.array(z.string()),
+  /** The VOLUMEs of its image that its only replica keeps in the engine. */
+  imagePaths: z.array(z.string()),
+  /** Its value of {@link nodeLabel}. */
+  labelledNode: z.string().optional(),
+  /** The node that has its data. */
+  node: z.string().optional(),
+  isProtected: z.boolean(),
+  imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
+});
+
+const volumeFactsSchema = z.object({
+  name: z.string(),
+  owner: z.string().optional(),
+  hasData: z.boolean(),
+  isAutomatic: z.boolean(),
+  /** Its owner runs from an imported file. */
+  isImported: z.boolean(),
+  original: z
+    .object({
+      app: z.string(),
+      node: z.string(),
+      path: z.string().optional(),
+      engineVolume: z.string().optional(),
+      isFile: z.literal(true).optional(),
+    })
+    .optional(),
+});
+
+export const dataFactsSchema = z.object({
+  /** The cluster can decide after the loss of any one machine. */
+  keepsQuorum: z.boolean(),
+  services: z.array(serviceFactsSchema),
+  volumes: z.array(volumeFactsSchema),
+});
+
+export type DataFacts = z.infer<typeof dataFactsSchema>;
+export type ServiceFacts = z.infer<typeof serviceFactsSchema>;
+export type VolumeFacts = z.infer<typeof volumeFactsSchema>;
+
+export interface DataSources {
+  readonly level: number;
+  readonly voters: number;
+  readonly services: readonly Service[];
+  readonly volumes: readonly Volume[];
+}
+
+/** From the response of `GET /api/cluster`. */
+export const clusterSizeOf = (
+  cluster:
+    | { readonly level?: { readonly active: number }; readonly peers: readonly { readonly voter: boolean }[] }
+    | undefined,
+): Pick<DataSources, 'level' | 'voters'> => ({
+  level: cluster?.level?.active ?? 1,
+  voters: cluster?.peers.filter(({ voter }) => voter).length ?? 0,
+});
+
+/** `app`: only the services of this one are listed. */
+export function dataFactsOf(
+  { level, voters, services, volumes }: DataSources,
+  app?: string,
+): DataFacts | undefined {
+  if (level < dataLevel) return undefined;
+  const imported = new Set(services.filter(({ metadata }) => importLabel in metadata.labels).map(appNameOf));
+  return {
+    keepsQuorum: voters >= 3,
+    services: services.filter((one) => app === undefined || appNameOf(one) === app).map(serviceFactsOf),
+    volumes: volumes.map((one) => volumeFactsOf(one, imported)),
+  };
+}
+
+function serviceFactsOf(service: Service): ServiceFacts {
+  const { metadata, spec, status } = service;
+  const [binding] = activeBindings(service);
+  const labelledNode = spec.placement.labels?.[nodeLabel];
+  const node = binding?.node ?? status.volumes?.[0]?.node ?? labelledNode;
+  return {
+    name: metadata.name,
+    app: appNameOf(service),
+    mounts: (spec.mounts ?? []).map(({ target: _target, ...mount }) => mount),
+    filePaths: (spec.files ?? []).map(({ path }) => path),
+    volumes: [...volumeNamesOf(spec)],
+    imagePaths: binding?.index === 0 && hasOneReplica(spec) ? keptVolumesOf(spec, binding) : [],
+    ...(typeof labelledNode === 'string' && { labelledNode }),
+    ...(typeof node === 'string' && { node }),
+    isProtected: protectLabel in metadata.labels,
+    ...(spec.imageVolumes && {
+      imageVolumes: { isAutomatic: typeof spec.imageVolumes.failover === 'object' },
+    }),
+  };
+}
+
+function volumeFactsOf({ metadata, spec, status }: Volume, imported: ReadonlySet<string>): VolumeFacts {
+  const { name, owner } = metadata;
+  const { app = '', node = '', source, isFile } = status.original ?? {};
+  const original = source && {
+    app,
+    node,
+    ...(source.kind === 'path' && { path: source.path }),
+    ...(source.kind === 'docker' && { engineVolume: source.volume }),
+    ...(isFile && { isFile }),
+  };
+  return {
+    name,
+    ...(owner !== undefined && { owner }),
+    hasData: status.phase === 'ready',
+    isAutomatic: typeof spec.failover === 'object',
+    isImported: imported.has(owner ?? ''),
+    ...(original && { original }),
+  };
+}

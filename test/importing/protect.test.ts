@@ -1,0 +1,326 @@
+// What becomes of the paths and volumes of a Compose project: by default, with `--protect`, and at later starts.
+
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import {
+  candidatesOf,
+  planProtection,
+  type Situation,
+} from '../../src/cli/commands/services/protect/plan.ts';
+import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import type { Protection } from '../../src/importing/compose/translate/storage.ts';
+import { present } from '../../src/lib/assert.ts';
+import type { DataFacts, ServiceFacts, VolumeFacts } from '../../src/model/data-facts.ts';
+import type { Finding } from '../../src/model/volumes/conversion-schema.ts';
+import { ComposeApp } from './compose-app.ts';
+import { folderWith } from './folder.ts';
+
+const GiB = 1_024 ** 3;
+
+/** A project whose services have these mounts. */
+function projectOf(
+  mounts: Readonly<Record<string, readonly string[]>>,
+  others: object = {},
+  files = {},
+): string {
+  const services = Object.entries(mounts).map(
+    ([name, volumes]) => [name, { image: 'app:1', volumes }] as const,
+  );
+  return folderWith({
+    'compose.yaml': JSON.stringify({ services: Object.fromEntries(services), ...others }),
+    ...files,
+  });
+}
+
+const factsOf = (facts: Partial<DataFacts>): DataFacts => ({
+  keepsQuorum: true,
+  services: [],
+  volumes: [],
+  ...facts,
+});
+
+function started(
+  directory: string,
+  facts: Partial<DataFacts> = {},
+  protection: Partial<Protection> = {},
+): ComposeApp {
+  const data = factsOf(facts);
+  const cluster: Cluster = {
+    isSecure: true,
+    settings: new Set(),
+    volumes: new Set(data.volumes.map(({ name }) => name)),
+    mountSources: new Set(data.services.flatMap(({ mounts }) => mounts.map(({ source }) => source))),
+    localNodes: { kind: 'some', name: 'pi-1' },
+    data,
+    protection: { isAsked: false, localNode: 'pi-1', ...protection },
+  };
+  return new ComposeApp(directory, {}, cluster);
+}
+
+const serviceFacts = (facts: Partial<ServiceFacts>): ServiceFacts => ({
+  name: 'app-web',
+  app: 'app',
+  mounts: [],
+  filePaths: [],
+  volumes: [],
+  imagePaths: [],
+  isProtected: false,
+  ...facts,
+});
+
+const volumeFacts = (facts: Partial<VolumeFacts> & { name: string }): VolumeFacts => ({
+  hasData: true,
+  isAutomatic: false,
+  isImported: true,
+  ...facts,
+});
+
+/** Plans with the findings of a survey by title, and imports again. */
+function protect(
+  directory: string,
+  findings: Readonly<Record<string, Finding>>,
+  { facts = {}, ...situation }: Partial<Omit<Situation, 'facts'>> & { facts?: Partial<DataFacts> } = {},
+) {
+  const project = { name: 'app', directory, data: started(directory, facts, { isAsked: true }).data };
+  const candidates = candidatesOf(project, factsOf(facts));
+  const plan = planProtection(candidates, {
+    project,
+    facts: factsOf(facts),
+    node: 'pi-1',
+    isMove: false,
+    hasFilesElsewhere: () => false,
+    ...situation,
+    survey: {
+      isMeasuring: false,
+      spareBytes: 100 * GiB,
+      holderBytes: 100 * GiB,
+      ...situation.survey,
+      findings: candidates.map(({ title }) => findings[title] ?? { kind: 'missing' }),
+    },
+  });
+  const results = Object.fromEntries(plan.rows.map(({ title, result }) => [title, result]));
+  return { plan, results, app: started(directory, facts, { isAsked: true, fates: plan.fates }) };
+}
+
+const directory = (bytes = 1, more: Partial<Finding> = {}): Finding => ({
+  kind: 'directory',
+  bytes,
+  ...more,
+});
+
+describe('without --protect', () => {
+  const mounts = { web: ['./data:/data', './conf:/conf:ro', '/etc/localtime:/etc/localtime'] };
+
+  test('a new app sends its read-only files, needs no label, and names the data that has no copy', () => {
+    const app = started(projectOf(mounts, {}, { 'conf/a': '1' }));
+    expect(app.service('web')).toMatchObject({
+      mounts: [{ target: '/data' }, { source: '/etc/localtime', shared: true }],
+      mountedFiles: [{ target: '/conf' }],
+      imageVolumes: {},
+      placement: { labels: {} },
+    });
+    expect(app.summary).toEqual([
+      expect.stringMatching(/\.\/data has no copy .*orion start compose.yaml --protect/),
+    ]);
+  });
+
+  test('an app of release 0.3.0 keeps its mounts and its label', () => {
+    const path = projectOf(mounts, {}, { 'conf/a': '1' });
+    const sources = [
+      { source: join(path, 'data') },
+      { source: join(path, 'conf') },
+      { source: '/etc/localtime' },
+    ];
+    const facts = { services: [serviceFacts({ mounts: sources, labelledNode: 'pi-1' })] };
+    const released = new ComposeApp(
+      path,
+      {},
+      {
+        isSecure: true,
+        settings: new Set(),
+        volumes: new Set(),
+        mountSources: new Set(),
+        localNodes: { kind: 'some', name: 'pi-1' },
+      },
+    );
+    expect(started(path, facts).manifest).toEqual(released.manifest);
+    expect(protect(path, { './data': directory() }, { facts }).app.service('web')).toMatchObject({
+      mountedFiles: [{ target: '/conf' }],
+      placement: { labels: {} },
+    });
+  });
+
+  test('what a service writes to does not travel, and its readers still see it', () => {
+    const path = projectOf(
+      { web: ['./site:/site:ro', './certs/live:/live:ro'], bot: ['./site/uploads:/up', './certs:/certs'] },
+      {},
+      { 'site/index': '1', 'site/uploads/a': '1', 'certs/live/key': '1' },
+    );
+    expect(started(path).service('web')).toMatchObject({
+      mountedFiles: [{ target: '/site' }],
+      mounts: [
+        { source: join(path, 'site/uploads'), target: '/site/uploads', readOnly: true },
+        { source: join(path, 'certs/live'), target: '/live', readOnly: true },
+      ],
+    });
+  });
+
+  test('volumes with one name are one volume, unless the project has its own already', () => {
+    const path = projectOf({ web: ['files:/files'] }, { volumes: { files: { name: 'podcasts' } } });
+    const sharing = started(path, { volumes: [volumeFacts({ name: 'podcasts', owner: 'fetcher' })] });
+    expect([sharing.manifest.sections?.volumes, sharing.edits]).toEqual([
+      [{ name: 'podcasts', external: true }],
+      [],
+    ]);
+    const foreign = volumeFacts({ name: 'podcasts', owner: 'mine', isImported: false });
+    expect(started(path, { volumes: [foreign] }).edits).toHaveLength(1);
+    const own = volumeFacts({ name: 'app-files', owner: 'app' });
+    expect(started(path, { volumes: [own] }).service('web').volumes).toMatchObject([{ volume: 'app-files' }]);
+  });
+});
+
+describe('--protect', () => {
+  test('converts directories, files and volumes of Compose, and keeps what is not data', () => {
+    const path = projectOf(
+      {
+        web: ['./data:/data', './data/up:/up:ro', './a.db:/a.db', 'db:/db', './new:/new', '/mnt/nas:/nas'],
+        proxy: ['/etc/letsencrypt:/certs:ro', '/var/run/docker.sock:/var/run/docker.sock'],
+      },
+      { volumes: { db: {} } },
+    );
+    const { plan, app } = protect(path, {
+      './data': directory(),
+      './a.db': { kind: 'file', bytes: 1 },
+      'volume app_db': directory(),
+      '/mnt/nas': { kind: 'remote' },
+      '/etc/letsencrypt': directory(),
+    });
+    expect(plan.conversions.map(({ source }) => source)).toEqual([
+      { kind: 'docker', volume: 'app_db' },
+      { kind: 'path', path: join(path, 'data') },
+      { kind: 'path', path: join(path, 'a.db') },
+    ]);
+    const [db, data, file] = plan.conversions.map(({ volume }) => volume);
+    expect(app.service('web').volumes).toEqual([
+      { volume: file, target: '/a.db', subPath: 'a.db' },
+      { volume: data, target: '/data' },
+      { volume: db, target: '/db' },
+      { volume: expect.stringMatching(/^app-new-/), target: '/new' },
+      { volume: data, target: '/up', subPath: 'up', readOnly: true },
+    ]);
+    expect(app.service('web').mounts).toEqual([
+      { source: '/mnt/nas', target: '/nas', shared: true, remote: true },
+    ]);
+    expect(app.service('proxy').mounts).toHaveLength(2);
+  });
+
+  test('leaves a directory that fits nowhere, that another app uses, or that is local, and converts the rest', () => {
+    const paths = ['/mnt/hdd/films', '/data/media/tv', '/data/inbox', '/mnt/hdd/mine', '/srv', './config'];
+    const path = projectOf(
+      { web: paths.map((one, at) => `${one}:/m${at}`) },
+      { 'x-orion': { local: ['/mnt/hdd/mine'] } },
+    );
+    const other = serviceFacts({
+      name: 'arr',
+      app: 'arr',
+      mounts: [{ source: '/data/media' }, { source: '/' }],
+    });
+    const scanner = { container: 'scanner', project: 'scan', isRunning: false, isWritable: true };
+    const findings = {
+      '/mnt/hdd/films': directory(900 * GiB),
+      '/data/media/tv': directory(),
+      '/data/inbox': directory(1, { foreignMounts: [scanner] }),
+      './config': directory(),
+    };
+    expect(protect(path, findings, { facts: { services: [other] } }).results).toEqual({
+      '/mnt/hdd/films': expect.stringMatching(/^stays.*no other node has the space/),
+      '/data/media/tv': expect.stringMatching(/^stays.*the app arr/),
+      '/data/inbox': expect.stringMatching(/^stays.*scanner/),
+      '/mnt/hdd/mine': expect.stringMatching(/^stays.*x-orion.local/),
+      '/srv': expect.stringMatching(/^stays/),
+      './config': expect.stringMatching(/^copied/),
+    });
+  });
+
+  test('with --move, needs no space for a second copy, and never renames the project', () => {
+    const survey = { findings: [], isMeasuring: false, spareBytes: GiB };
+    const large = directory(50 * GiB, { canMove: true });
+    const path = projectOf({ web: ['./data:/data'] });
+    expect(protect(path, { './data': large }, { survey }).results['./data']).toMatch(/^stays.*--move/);
+    expect(protect(path, { './data': large }, { survey, isMove: true }).plan.conversions).toMatchObject([
+      { isMove: true },
+    ]);
+    const whole = protect(
+      projectOf({ web: ['.:/app'] }),
+      { './': directory(1, { canMove: true }) },
+      { isMove: true },
+    );
+    expect(whole.results['./']).toMatch(/^copied.*cannot be renamed/);
+  });
+
+  test('never starts empty what has data', () => {
+    const path = projectOf({ web: ['./data:/data'] });
+    const mounted = { services: [serviceFacts({ mounts: [{ source: join(path, 'data') }] })] };
+    const running = { container: 'app-web-1', project: 'app', isRunning: true, isWritable: true };
+    expect(() => protect(path, {}, { facts: mounted })).toThrow(/mount its disk/);
+    expect(() => protect(path, {}, { hasFilesElsewhere: () => true })).toThrow(/files on this machine/);
+    expect(() => protect(path, { './data': directory(1, { foreignMounts: [running] }) })).toThrow(
+      /compose -p app down/,
+    );
+    expect(() => protect(path, { './data': directory(1, { refusal: 'no' }) })).toThrow(/x-orion.local/);
+  });
+
+  test('is remembered, also if the command ended after the conversion, and other apps get the same volume', () => {
+    const path = projectOf({ web: ['/srv/share:/share'] });
+    const { plan, app } = protect(path, { '/srv/share': directory() });
+    const name = present(plan.conversions[0], 'it is converted').volume;
+    const original = { app: 'app', node: 'pi-1', path: '/srv/share' };
+    const volumes = [volumeFacts({ name, owner: 'app', original })];
+    const later = started(path, { volumes, services: [serviceFacts({ volumes: [name] })] });
+    expect(later.manifest).toEqual(app.manifest);
+    const ofOther = [
+      volumeFacts({ name: 'theirs', owner: 'other', original: { ...original, app: 'other' } }),
+    ];
+    expect(started(path, { volumes: ofOther }).service('web').volumes).toMatchObject([{ volume: 'theirs' }]);
+    expect(started(path, { volumes: ofOther }, { localNode: 'pi-2' }).service('web').volumes).toBeUndefined();
+    const local = projectOf({ web: ['/srv/share:/share'] }, { 'x-orion': { local: ['/srv/share'] } });
+    expect(started(local, { volumes, services: [serviceFacts({ volumes: [name] })] }).edits).toHaveLength(1);
+  });
+});
+
+describe('x-orion', () => {
+  const withExtension = (extension: object): string =>
+    projectOf(
+      { web: ['db:/db', 'cache:/cache', './up:/up'] },
+      { volumes: { db: {}, cache: {} }, 'x-orion': extension },
+    );
+
+  test('sets the fields of all volumes, and of one by its name or path', () => {
+    const volumes = { cache: { copies: 0, backup: 'off' }, './up': { everySeconds: '30' } };
+    const path = withExtension({ failover: 'auto', backup: { to: 'nas' }, volumes });
+    const { app } = protect(path, { './up': directory() });
+    const failover = { afterSeconds: 60, maxAgeSeconds: 900 };
+    expect(app.manifest.sections?.volumes).toEqual([
+      { name: 'app-cache', copies: 0, backup: 'off' },
+      { name: 'app-db', failover, backup: { to: 'nas' } },
+      { name: expect.stringMatching(/^app-up-/), failover, backup: { to: 'nas' }, everySeconds: 30 },
+    ]);
+    expect(app.service('web').imageVolumes).toEqual({ failover, backup: { to: 'nas' } });
+  });
+
+  test('decides over the failover that --protect would set', () => {
+    const failoverOf = (extension: object): unknown =>
+      started(withExtension(extension), {}, { isAsked: true, isAutomatic: true }).manifest.sections
+        ?.volumes?.[0]?.failover;
+    expect([failoverOf({}), failoverOf({ failover: 'manual' })]).toEqual([expect.any(Object), 'manual']);
+  });
+
+  test.each([
+    [{ protect: 'maybe' }, /x-orion.protect.*true or false/],
+    [{ copy: 2 }, /x-orion.copy.*unknown key/],
+    [{ copies: 9 }, /x-orion.copies/],
+    [{ volumes: { other: {} } }, /no volume "other"/],
+  ])('%j is refused with its place', (extension, message) => {
+    expect(() => started(withExtension(extension))).toThrow(message);
+  });
+});
