@@ -234,6 +234,7 @@ export const groups: readonly Stage[] = [
     }),
     machines('machines', 'fresh upgrade'),
     machines('machines-release', 'release'),
+    needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     machines('getting-started', 'getting-started'),
     needing('debootstrap postgres uml', machines('kernel', 'kernel')),
   ]),

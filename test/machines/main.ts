@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | protect | protect-podman | getting-started | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; `kernel` also needs `.ci/install uml`.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -12,6 +12,7 @@ import { databasePort, machines, writerAt } from './fleet.ts';
 import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
 import { control, directory, hostAddress, isContained, runContained, spawnInNetwork } from './machine.ts';
+import { protect } from './protect.ts';
 import { releaseGit, releaseGitRestored } from './release-git.ts';
 import { releaseInstall } from './release-install.ts';
 import { releaseRestore } from './release-restore.ts';
@@ -77,6 +78,8 @@ try {
     fresh,
     upgrade,
     release,
+    protect: protect('docker'),
+    'protect-podman': protect('podman'),
     'getting-started': gettingStarted,
     kernel,
   })) {

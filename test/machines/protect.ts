@@ -1,0 +1,190 @@
+// Three apps with the shapes of Immich, Paperless and Home Assistant move from Compose to orion, and survive a pulled plug.
+
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import type { AppView } from '../../src/protocol/api/apps.ts';
+import { guestbookImageName, guestbookImages } from '../apps/guestbook.ts';
+import { importOptions } from '../apps/images.ts';
+import { projectRoot } from '../e2e/program.ts';
+import { until } from '../e2e/until.ts';
+import { first, formCluster, machines, onAll, provision, second, third } from './fleet.ts';
+import { control, type Machine, run, share } from './machine.ts';
+import type { Scenario } from './scenarios.ts';
+
+type Engine = 'docker' | 'podman';
+
+const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
+const ports = { photos: 2_283, documents: 8_000, home: 8_123 } as const;
+const apps = Object.keys(ports) as readonly (keyof typeof ports)[];
+
+/** Docker's packages need their own C library (test/apps/docker.ts). A machine's root is an overlay, on which only vfs works. */
+const installDocker = String.raw`cat > /usr/local/bin/in-docker-root <<'SCRIPT'
+#!/bin/sh
+exec unshare --mount --propagation=slave sh -ec 'mount -t overlay -o lowerdir=/share/docker/usr:/usr none /usr; exec "$@"' sh "$@"
+SCRIPT
+printf '#!/bin/sh\nexec /usr/local/bin/in-docker-root /usr/bin/docker "$@"\n' > /usr/local/bin/docker
+chmod +x /usr/local/bin/docker /usr/local/bin/in-docker-root
+cat > /etc/systemd/system/docker.service <<'UNIT'
+[Service]
+Type=notify
+Delegate=yes
+KillMode=process
+Environment=container=machines
+ExecStart=/usr/local/bin/in-docker-root /usr/sbin/dockerd --storage-driver=vfs --default-ulimit=nofile=4096
+[Install]
+WantedBy=multi-user.target
+UNIT
+systemctl disable -q --now podman.socket podman.service; mv /usr/bin/podman /usr/bin/podman.removed
+groupadd docker; systemctl enable -q --now docker`;
+
+async function supply(engine: Engine): Promise<void> {
+  cpSync(join(projectRoot, 'test/machines/shapes'), join(share, 'shapes'), { recursive: true });
+  cpSync(join(programs, 'compose/bin/docker-compose'), join(share, 'docker-compose'), { dereference: true });
+  if (engine === 'docker') await run('cp', ['-aT', join(programs, 'docker'), join(share, 'docker')]);
+}
+
+async function install(machine: Machine, engine: Engine): Promise<void> {
+  if (engine === 'docker') await machine.root(installDocker);
+  for (const [part, image] of Object.entries(guestbookImages)) {
+    const options = importOptions(image).map((word) => `'${word}'`);
+    await machine.root(
+      `${engine} import ${options.join(' ')} /share/guestbook/${part}.tar ${guestbookImageName(part)}`,
+    );
+  }
+}
+
+const request = ({ address }: Machine, app: keyof typeof ports, item = ''): Promise<string> =>
+  control(
+    'lan',
+    'curl',
+    '-fsS',
+    '--noproxy',
+    '*',
+    '-m',
+    '5',
+    `http://${address}:${ports[app]}/cgi-bin/items?${item}`,
+  );
+
+/** One of `asked` must respond with exactly `items`, in its files and in its database. */
+const untilHas = (app: keyof typeof ports, items: readonly string[], asked = machines): Promise<unknown> =>
+  until(
+    `${app} has ${items.length} items`,
+    async () => {
+      const text = items.toSorted().join(' ');
+      assert.equal(
+        await Promise.any(asked.map((machine) => request(machine, app))),
+        `files: ${text}; rows: ${text}`,
+      );
+      return true;
+    },
+    400_000,
+  );
+
+const survivalOf = async (app: string): Promise<AppView['status']> =>
+  (JSON.parse(await first.type(`orion get app ${app} -o json`)) as AppView).status;
+
+/** The last line of its standard error. */
+async function start(app: string, options: string): Promise<string> {
+  const output = await second.type(`cd ~/${app} && orion start compose.yaml ${options} --timeout 10m 2>&1`);
+  process.stdout.write(`${output.replaceAll(/^/gm, '    ')}\n`);
+  return output.split('\n').at(-1) ?? '';
+}
+
+export const protect =
+  (engine: Engine): Scenario =>
+  () => {
+    const socket = engine === 'docker' ? '/run/docker.sock' : '/run/podman/podman.sock';
+    const compose = (app: string, words: string): Promise<string> =>
+      second.root(`cd /home/tester/${app}; DOCKER_HOST=unix://${socket} /share/docker-compose ${words}`);
+    const checksum = (): Promise<string> =>
+      second.root('cd /home/tester/photos; find library postgres -type f | sort | xargs cat | sha256sum');
+    const items = { photos: ['compose'], documents: ['compose'], home: ['compose'] };
+    return {
+      [`three machines with ${engine}`]: async () => {
+        await supply(engine);
+        await provision('current');
+        await onAll((machine) => install(machine, engine));
+        await formCluster();
+      },
+      'the apps run under Compose, and get data': async () => {
+        await second.type('cp -R /share/shapes/. ~; cd; cp -R www photos; cp -R www documents');
+        await second.root(
+          'mkdir -p /srv/export /home/tester/photos/library /home/tester/photos/postgres /home/tester/documents/consume',
+        );
+        for (const app of apps) await compose(app, 'up -d');
+        for (const app of apps) {
+          const database = app === 'photos' ? 'database' : 'db';
+          if (app !== 'home')
+            await until(`${app} has its database`, () =>
+              compose(app, `exec -T ${database} pg_isready -h 127.0.0.1`),
+            );
+          await request(second, app, 'compose');
+          await untilHas(app, items[app], [second]);
+        }
+      },
+      'protection is refused while Compose runs the app': async () => {
+        const { stderr } = await second.attempt('cd ~/photos && orion start compose.yaml --protect --yes');
+        assert.match(stderr, /docker compose -p photos down/);
+        assert.equal(await first.type('orion get volumes -o name'), '');
+      },
+      'after `docker compose down`, one command protects an app, and leaves its original as it was':
+        async () => {
+          for (const app of apps) await compose(app, 'down');
+          const before = await checksum();
+          assert.match(await start('photos', '--protect --yes'), /^photos survives .* by itself/);
+          assert.match(
+            await start('documents', '--protect --move --yes'),
+            /^documents survives .* by itself/,
+          );
+          for (const app of ['photos', 'documents'] as const) {
+            await untilHas(app, items[app], [first]);
+            await request(third, app, 'orion');
+            items[app].push('orion');
+          }
+          assert.equal(await checksum(), before);
+          await second.root('test ! -e /srv/export');
+        },
+      'an app that runs without protection says so, and loses no write when it gets it': async () => {
+        assert.match(await start('home', ''), /^home does not survive .*--protect/);
+        await untilHas('home', items.home, [second]);
+        const converting = start('home', '--protect --yes');
+        const writing = new AbortController();
+        void converting.finally(() => writing.abort()).catch(() => {});
+        const acknowledged: string[] = [];
+        for (let count = 0; !writing.signal.aborted; count += 1) {
+          await request(second, 'home', `w${count}`).then(
+            () => acknowledged.push(`w${count}`),
+            () => {},
+          );
+        }
+        assert.match(await converting, /^home survives .* by itself/);
+        const [files = [], rows = []] = (await request(second, 'home'))
+          .split('; ')
+          .map((part) => part.split(' ').slice(1));
+        assert.ok(acknowledged.length > 0);
+        assert.deepEqual(
+          acknowledged.filter((item) => !files.includes(item) || !rows.includes(item)),
+          [],
+        );
+        await second.type(`orion exec home -- sh -c 'rm /config/items/w*; echo compose > /var/history.db'`);
+      },
+      'a later start changes nothing, and notices an edit of an original': async () => {
+        await second.root('echo late > /home/tester/home/config/late');
+        for (const app of apps) {
+          const output = await second.type(`cd ~/${app} && orion start compose.yaml 2>&1`);
+          assert.doesNotMatch(output, /created|updated/);
+          assert.equal(/config\/late has changed/.test(output), app === 'home', output);
+        }
+      },
+      'after a pulled plug, they respond elsewhere with their data, without a command': async () => {
+        for (const app of apps) {
+          await first.type(`orion volume copy app/${app}`); // In place of the minute between two copies.
+          const { survives, nodes } = await survivalOf(app);
+          assert.deepEqual({ survives, nodes }, { survives: 'yes', nodes: [second.name] });
+        }
+        await second.power('pull');
+        await Promise.all(apps.map((app) => untilHas(app, items[app], [first, third])));
+      },
+    };
+  };
