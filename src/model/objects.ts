@@ -436,7 +436,7 @@ const nodeSchema = z.strictObject({
         .array(z.string())
         .optional()
         .describe(
-          'Services that may start despite its cordon, because a failed move or a restore stopped them.',
+          'Services and jobs that may start despite its cordon, because a failed move or a restore stopped them.',
         ),
       engineNetworks: engineNetworksSchema,
       proxy: nodeProxySchema

@@ -19,6 +19,15 @@ test('reads have the live status, except stale ones', async () => {
   expect(await ask('get /api/volumes/{name}', '200', { query: 'consistency=stale' })).toEqual(world.row());
   const loss = await ask<LossResponse>('get /api/nodes/{name}/loss', '200', { path: { name: 'n1' } });
   expect(loss.volumes).toMatchObject([{ name: 'data', outcome: 'waits' }]);
+  expect(loss.apps).toMatchObject([{ name: 'shop', node: 'n1' }]);
+});
+
+test('a follower asks the leader for the apps', async () => {
+  const ask = await followerOf(await CopyWorld.with());
+  const app = await ask('get /api/apps/{name}', '200', { path: { name: 'shop' } });
+  expect(app).toMatchObject({ status: { nodes: ['n1'], services: ['db'], volumes: ['data'] } });
+  expect(await ask('get /api/apps', '200')).toEqual({ items: [app] });
+  await ask('get /api/apps/{name}', '404 NOT_FOUND');
 });
 
 test('a repeated request for a copy gets the same id', async () => {

@@ -82,7 +82,7 @@ export function soundAsks(facts: {
       ]),
     ),
     'delete /api/apps/{name}': named('data'),
-    'get /api/apps/{name}': named(service.name),
+    'get /api/apps/{name}': named('contract'),
     'get /api/watch': { headOfStreams: true },
     'get /api/nodes/{name}': named(nodeName),
     'delete /api/nodes/{name}': named(nodeName),

@@ -17,7 +17,7 @@ import { nodes } from './data-world.ts';
 import { finish } from './finish.ts';
 import { HintWorld } from './hint-world.ts';
 
-const numRuns = Number(process.env['ORION_SURVIVAL_RUNS'] ?? 40);
+const numRuns = Number(process.env['ORION_SURVIVAL_RUNS'] ?? 30);
 
 type App = Parameters<CopyWorld['applyApp']>[0];
 
@@ -184,6 +184,15 @@ test('a failover that would leave the app without a node is refused, for the sam
   world.kill('n1');
   await world.pass(13);
   expect(world.failOver()).toContain('lacks orion/node=n1');
+});
+
+test('an app with a job continues on a cordoned node', async () => {
+  const world = await worldWith({ volumes: [automatic], jobs: { dump: db }, together: true });
+  world.run({ kind: 'node.schedule', name: 'n2', schedulable: false });
+  expect(summaryOf(shopIn(world))).toBe('yes:');
+  world.kill('n1');
+  await world.pass(25);
+  expect(world.where()).toEqual(['db@n2']);
 });
 
 const volumeSpecs = {

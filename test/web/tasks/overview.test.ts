@@ -90,7 +90,8 @@ journey(
     step('one click opens the app, by its route or its port', async () => {
       const app = rowOf(page, 'Apps', 'wiki');
       await see(app, /^ready$/);
-      await see(app, 'Copied, no backup');
+      await see(app, 'No backup');
+      await see(app, /failover: manual/);
       for (const url of urls) {
         const clicks = await rig.clicksOf(async () => {
           const [tab] = await Promise.all([
@@ -207,7 +208,7 @@ journey(
         'a backup succeeds',
         async () => (await rig.orion.cli('volume', 'backup', 'wiki-db')).exitCode === 0,
       );
-      await see(rowOf(page, 'Apps', 'wiki'), 'Copied, backed up');
+      await see(rowOf(page, 'Apps', 'wiki'), 'Backed up');
       const args = ['-r', join(repository, 'wiki-db'), '--no-cache', '--no-lock', 'ls', 'latest'];
       expect(
         execFileSync('restic', args, {

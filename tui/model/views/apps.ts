@@ -15,7 +15,6 @@ const indent = 5;
 export const appsView: View = {
   id: 'apps',
   title: 'Apps',
-  digit: '9',
   aliases: ['app'],
   description: 'whether each app survives the loss of its machine',
   body: (context) => ({ kind: 'text', lines: linesOf(context), wrap: indent }),

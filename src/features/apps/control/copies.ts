@@ -61,24 +61,7 @@ export function planMove(
       : { to: now.to, obstacles: misfitsOn(unit, [now.to], facts) };
   const waiting = due.length > 0 ? [pending(`${have(due)} not been created yet`)] : [];
   const all = [...settingObstacles(group, facts), ...waiting, ...(now?.obstacles ?? []), ...obstacles];
-  return { to, obstacles: [...all, ...cordonObstacles(unit, to, facts)], refusal: now?.refusal };
-}
-
-/** Only the services that run at a failover may start on a cordoned node. */
-function cordonObstacles(
-  { members }: Unit,
-  to: string | undefined,
-  { view }: SurvivalFacts,
-): readonly Obstacle[] {
-  const isStopped = members.some(({ spec }) => spec.stopped === true) && !members.some(isWanted);
-  if (!isStopped || view.nodes.get(to ?? '')?.spec.schedulable !== false) return [];
-  return [
-    {
-      kind: 'no-node',
-      message: `it is stopped, and ${to} with its copy is cordoned`,
-      hint: `run \`orion node uncordon ${to}\``,
-    },
-  ];
+  return { to, obstacles: all, refusal: now?.refusal };
 }
 
 /** `to` is undefined if no failover would be accepted now. */

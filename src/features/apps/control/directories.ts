@@ -31,13 +31,18 @@ export function directoryObstacles(unit: Unit, node: string): readonly Obstacle[
         .map((path): Obstacle => ({
           kind: 'image-volume',
           message: `the image of ${metadata.name} keeps ${path} on ${node}, and it is not copied`,
-          hint: isProtectable(member) ? protectHint : `mount a volume at ${path}, and ${importHint}`,
+          hint: imageVolumeHint(member, path),
         })),
     ];
   });
 }
 
 const importHint = 'fill it with `orion volume import`';
+
+function imageVolumeHint(member: Service, path: string): string {
+  if (member.spec.replicas > 1) return `mount a tmpfs at ${path} if its replicas need no data there`;
+  return isProtectable(member) ? protectHint : `mount a volume at ${path}, and ${importHint}`;
+}
 
 function directoryHint(member: Service): string {
   if (isProtectable(member)) return protectHint;

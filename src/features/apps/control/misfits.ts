@@ -9,7 +9,7 @@ import {
   freeCapacityOf,
 } from '../../../model/scheduling/fit.ts';
 import { shownNodeState } from '../../../model/scheduling/node.ts';
-import { isUnreported, unmetPaths, unmetPathText } from '../../../model/scheduling/paths.ts';
+import { isUnreported, unmetPaths, unmetPathText, withoutAppPaths } from '../../../model/scheduling/paths.ts';
 import { normalPath } from '../../../model/services/binding.ts';
 import { misfitAfterFailover, rivalsAfterFailover } from '../../../model/volumes/operations.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
@@ -108,7 +108,8 @@ function obstaclesOn(unit: Unit, node: Node, facts: SurvivalFacts): readonly Obs
     if (!causes.has(cause)) causes.set(cause, { kind: 'no-node', message, ...(hint && { hint }) });
   };
   for (const member of members)
-    for (const verdict of failed(member, false)) add(member.metadata.name, member, verdict);
+    for (const verdict of failed({ ...member, spec: withoutAppPaths(member.spec, unit.members) }, false))
+      add(member.metadata.name, member, verdict);
   const sum = sumOf(unit, needsOf(unit, true));
   if (sum !== undefined) {
     const subject = members.length > 1 ? `all of ${appOfMember(sum)}` : sum.metadata.name;
@@ -136,6 +137,8 @@ function hintFor({ filter, remedy }: FitVerdict, { spec }: Service, node: string
     case 'cpu':
     case 'memory':
       return `free capacity on ${node}, reserve less, or raise \`priority\``;
+    case 'paths':
+      return `provide the path on ${node}`;
     case 'ports':
       return 'give one of the services another port';
     default:

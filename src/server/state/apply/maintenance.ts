@@ -9,6 +9,7 @@
 //     drain.
 
 import type { ApplyResult } from '../../../model/command.ts';
+import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
 import { isEnded, isLive } from '../../../model/services/replica.ts';
@@ -132,7 +133,10 @@ export function letResume(overlay: Overlay, name: string, users: readonly Servic
   const { deadline } = node.spec.drain ?? {};
   if (deadline !== undefined && Date.parse(deadline) <= overlay.timeMs) return;
   const names = new Set([...(node.status.resumable ?? []), ...users.map(({ metadata }) => metadata.name)]);
-  const resumable = [...names].filter((one) => overlay.get('service', one) !== undefined);
+  // An app starts only on a node that all its members may use, so from level 4 on its jobs count.
+  const isJob = (one: string): boolean =>
+    overlay.level >= 4 && overlay.get('job', jobNameOf(one) ?? '') !== undefined;
+  const resumable = [...names].filter((one) => overlay.get('service', one) !== undefined || isJob(one));
   overlay.put('node', { ...node, status: withField(node.status, 'resumable', resumable) });
 }
 
