@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Assignment, Event, Volume } from '../../src/model/objects.ts';
 import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
@@ -252,6 +252,9 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     await lab.cluster.until('it is replaced', async () => (await lab.replicaOf('old')).spec.revision === 2);
     expect((await lab.exec('old', 'busybox cat /state/note')).stdout).toBe('kept\n');
     await lab.apply('nested', { services: [] });
+    await lab.cluster.until('its replicas are gone', async () =>
+      (await lab.cluster.list<Assignment>('assignments')).every(({ spec }) => spec.desired === 'running'),
+    );
   });
 
   test.skipIf(!redisImage.isAvailable)(
@@ -271,6 +274,7 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
       expect((await lab.orion('apply', '-f', 'cache.yaml')).stdout).toContain('unchanged');
 
       await lab.orion('node', 'uncordon', 'pi-2');
+      onTestFinished(async () => void (await lab.orion('node', 'cordon', 'pi-2')));
       const move = await lab.orion('volume', 'move', imageVolumeNameOf('redis', '/data'), 'pi-2');
       expect(move).toMatchObject({ exitCode: 0 });
       expect((await lab.replicaOf('redis')).spec).toMatchObject({ node: 'pi-2', revision: 1 });

@@ -99,6 +99,10 @@ test('a VOLUME joins the revision and its replica in place, and the same manifes
     spec: { copies: 2 },
     status: { phase: 'ready', node: 'n1', usedBy: ['redis'] },
   });
+  expect(lab.service('redis')).toMatchObject({
+    metadata: { generation: 2 },
+    status: { observedGeneration: 2 },
+  });
   const unchanged = { changes: [{ kind: 'Service', action: 'unchanged' }] };
   expect(lab.apply({}, { imageVolumes: { copies: 2 } })).toMatchObject(unchanged);
   const edited = parseManifests(JSON.stringify(singleManifest(lab.service('redis'))), 'json');

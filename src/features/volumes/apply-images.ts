@@ -89,10 +89,17 @@ function mountFor(overlay: Overlay, { spec: replica }: Assignment, path: string)
 /** M1. Earlier revisions with the same workload get it too, so that they still count as the same. */
 function addMount(overlay: Overlay, service: Service, mount: VolumeMount): void {
   const volumes = [...(service.spec.volumes ?? []), mount];
-  overlay.put('service', { ...service, spec: { ...service.spec, volumes } });
-  for (const row of overlay.revisionsOf(service.metadata.name)) {
-    if (hasSameRevision(row.spec, service.spec))
-      overlay.putRevision({ ...row, spec: { ...row.spec, volumes } });
+  const { metadata, spec, status } = service;
+  // The conditions also hold for the generation that this change begins.
+  const observedGeneration =
+    status.observedGeneration + Number(status.observedGeneration === metadata.generation);
+  overlay.put('service', {
+    ...service,
+    spec: { ...spec, volumes },
+    status: { ...status, observedGeneration },
+  });
+  for (const row of overlay.revisionsOf(metadata.name)) {
+    if (hasSameRevision(row.spec, spec)) overlay.putRevision({ ...row, spec: { ...row.spec, volumes } });
   }
 }
 
