@@ -62,7 +62,7 @@ await control('build');
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
-else await prepareSupplies();
+else await prepareSupplies(positionals.length === 0 || positionals.some((one) => !one.startsWith('protect')));
 // `npm ci` asks a registry only for the tarballs in its lock file.
 const registry = spawnInNetwork(
   join(directory, 'base/bin/busybox'),

@@ -32,16 +32,16 @@ export function postgresPrograms(): string {
   return `/usr/lib/postgresql/${present(newest, 'PostgreSQL is installed')}/bin`;
 }
 
-export async function prepareSupplies(): Promise<void> {
+/** `hasAll`: also the earlier release and the Express app, which take longest. */
+export async function prepareSupplies(hasAll: boolean): Promise<void> {
   rmSync(share, { recursive: true, force: true });
-  mkdirSync(share, { recursive: true });
+  mkdirSync(registryDirectory, { recursive: true });
   supplyGuestbook();
   await Promise.all([
     supplyNode(),
     supplyOrion(projectRoot, 'current'),
-    supplyRelease(),
-    supplyApp(),
     supplyImage(),
+    ...(hasAll ? [supplyRelease(), supplyApp()] : []),
   ]);
 }
 
@@ -110,7 +110,7 @@ app.listen(process.env.PORT);
 /** The app's lock file leads to the test's registry, which serves the packages of the real one. */
 async function supplyApp(): Promise<void> {
   const app = join(share, 'shop');
-  for (const path of [app, registryDirectory]) mkdirSync(path);
+  mkdirSync(app);
   writeFileSync(join(app, 'package.json'), JSON.stringify({ name: 'shop', type: 'module' }));
   writeFileSync(join(app, 'server.js'), server);
   // The date fixes the versions of all its dependencies.
