@@ -79,11 +79,11 @@ describe.skipIf(!canCompare)('a mirror', () => {
     await interrupt((path) => (isReading ||= fs.existsSync(join(copy, 'c'))) && path === '/d');
     const reads = watchReads();
     await run(false);
-    expect(reads()).toEqual(['c', 'd']);
+    expect(reads()).toEqual(['d']);
     awaitTick(rig.root);
     overwrite(join(from, 'b'), 70_000, 'new');
     await run(true);
-    expect(reads()).toEqual(['c', 'd', 'b']);
+    expect(reads()).toEqual(['d', 'b']);
     expect(differences(from, copy)).toEqual([]);
   });
 
