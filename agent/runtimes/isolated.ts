@@ -50,4 +50,6 @@ const keptOptions: ReadonlySet<string> = new Set([
   'readOnly',
   'init',
   'ulimits',
+  'substitute',
+  'executable',
 ]);

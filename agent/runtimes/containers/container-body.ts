@@ -17,11 +17,14 @@ import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
+import { substituted } from './substitution.ts';
 
 export interface ContainerBody {
   readonly Image: string;
   readonly Env: readonly string[];
   readonly Labels: Readonly<Record<string, string>>;
+  readonly Entrypoint?: readonly string[] | undefined;
+  readonly Cmd?: readonly string[] | undefined;
   readonly [field: string]: unknown;
 }
 
@@ -81,7 +84,8 @@ export function bodyOf(options: BodyOptions): {
   const { assigned, engine, image, volumes, disablesCheck, variables } = options;
   const { workload } = assigned;
   const { path, command, args, container = {}, resources } = workload;
-  const expanded = (word: string): string => expand(word, workload, options.ports);
+  const expanded = (word: string): string =>
+    substituted(expand(word, workload, options.ports), container.substitute, variables);
   const { cpu, memory } = resources.limits ?? {};
   const isHook = options.command !== undefined;
   const network = networkPart({ ...options, isHook });

@@ -10,13 +10,14 @@ import { removeTree, takeDirectory } from '../../users/ownership.ts';
 import type { SystemUser } from '../../users/users.ts';
 import type { Mounted } from './body-part.ts';
 import { placeInContainer } from './container-body.ts';
+import { substituted } from './substitution.ts';
 
 export const outputInContainer = '/orion/output';
 
 export interface ContainerFiles {
   readonly mounted: readonly Mounted[];
   /** Of `mounted`, those that are written when the secrets are opened. */
-  readonly secrets: readonly { readonly secret: string; readonly file: string }[];
+  readonly secrets: readonly { readonly secret: string; readonly file: string; readonly mode: number }[];
 }
 
 /**
@@ -31,9 +32,11 @@ export function writeContainerFiles(
     readonly workingDirectory: string;
     readonly runFile: string;
   },
+  variables: Readonly<Record<string, string>>,
 ): ContainerFiles {
   const { directory: folder, secretDirectory, workingDirectory } = places;
-  const { files = [], usedSecrets } = workload;
+  const { files = [], usedSecrets, container } = workload;
+  const executeBits = (path: string): number => (container?.executable?.includes(path) === true ? 0o111 : 0);
   removeTree(folder);
   if (files.length > 0) fs.mkdirSync(folder, { mode: 0o700 });
   const mounted: Mounted[] = [];
@@ -45,8 +48,9 @@ export function writeContainerFiles(
   };
   for (const { path, data } of files) {
     const file = mount(folder, path);
-    fs.writeFileSync(file, data);
-    fs.chmodSync(file, 0o444); // The program may run as any user. On the node, the directory keeps others out.
+    fs.writeFileSync(file, substituted(data, container?.substitute, variables));
+    // The program may run as any user. On the node, the directory keeps others out.
+    fs.chmodSync(file, 0o444 | executeBits(path));
   }
   if (hasOutput(workload)) {
     const source = createOutput(places.runFile);
@@ -54,7 +58,11 @@ export function writeContainerFiles(
     mounted.push({ source, target: outputInContainer, isOwn: true });
   }
   const secretFiles = usedSecrets?.files ?? [];
-  const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretDirectory, path) }));
+  const secrets = secretFiles.map(({ secret, path }) => ({
+    secret,
+    file: mount(secretDirectory, path),
+    mode: 0o644 | executeBits(path),
+  }));
   return { mounted, secrets };
 }
 

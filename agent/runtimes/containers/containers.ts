@@ -465,12 +465,16 @@ export class Containers {
     const { facts, volumes } = base;
     const { agentId, secrets } = this.#options;
     const { workload } = assigned;
-    const files = writeContainerFiles(assigned, {
-      directory: this.#directoryOf(place),
-      secretDirectory: secrets.filesOf(place),
-      runFile: this.#options.runFileOf(place),
-      workingDirectory: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
-    });
+    const files = writeContainerFiles(
+      assigned,
+      {
+        directory: this.#directoryOf(place),
+        secretDirectory: secrets.filesOf(place),
+        runFile: this.#options.runFileOf(place),
+        workingDirectory: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
+      },
+      variables,
+    );
     const mounted = [...files.mounted, ...(await this.#unpackFiles(assigned, place, base, files.mounted))];
     const ulimits = await this.#ulimitsOf(place);
     // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
@@ -505,7 +509,14 @@ export class Containers {
     const path = await this.#engine.versioned(`/containers/create?name=${this.#nameOf(assigned, place)}`);
     const opening = secrets.writeRequest(assigned);
     shareWithEngine({ ...files, mounted }, this.#engine.socket, this.#options.machine.user);
-    const call = { kind: 'create', socket: this.#engine.socket, path, body, files: files.secrets } as const;
+    const call = {
+      kind: 'create',
+      socket: this.#engine.socket,
+      path,
+      body,
+      files: files.secrets,
+      substitute: workload.container?.substitute,
+    } as const;
     const { Id, Warnings } =
       opening === undefined
         ? await this.#engine.ask<Made>({ method: 'POST', path, body })

@@ -1,6 +1,7 @@
 // A short-lived process that sends one request containing secrets to the container engine (secret-call.ts). It reads the request
 // as JSON from standard input, and writes a line with the status followed by the response.
 
+import { isUtf8 } from 'node:buffer';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { requestStream, type StreamedResponse } from '../../../src/platform/net/request.ts';
@@ -9,6 +10,7 @@ import { agentLimits } from '../../limits.ts';
 import { makePrivate } from '../../private-directory.ts';
 import { lineOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
+import { substituted } from './substitution.ts';
 
 await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Buffer> {
   const { status, body } = await send(call);
@@ -46,12 +48,22 @@ function withSecrets(
 ): { readonly headers: Record<string, string>; readonly body?: string } {
   if (call.kind === 'pull')
     return { headers: { 'x-registry-auth': registryAuth(call.credentials, secretOf) } };
-  for (const { secret, file } of call.files) {
+  const Env = [...call.body.Env, ...variables()];
+  const values = Object.fromEntries(Env.map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
+  const filled = (text: string): string => substituted(text, call.substitute, values);
+  for (const { secret, file, mode = 0o644 } of call.files) {
+    const data = secretOf(secret);
     makePrivate(dirname(dirname(file)), dirname(file));
-    writeFileSync(file, secretOf(secret)); // Again at each start.
-    chmodSync(file, 0o644); // The program may run as any user. On the node, its directory keeps others out.
+    writeFileSync(file, isUtf8(data) ? filled(data.toString()) : data); // Again at each start.
+    chmodSync(file, mode); // The program may run as any user. On the node, its directory keeps others out.
   }
-  const body = JSON.stringify({ ...call.body, Env: [...call.body.Env, ...variables()] });
+  const { Entrypoint, Cmd } = call.body;
+  const body = JSON.stringify({
+    ...call.body,
+    Env,
+    Entrypoint: Entrypoint?.map(filled),
+    Cmd: Cmd?.map(filled),
+  });
   return { headers: { 'content-type': 'application/json' }, body };
 }
 

@@ -26,7 +26,9 @@ export type SecretCall = CallBase &
         /** The variables with secrets are added to it. */
         readonly body: ContainerBody;
         /** Written first. */
-        readonly files: readonly { readonly secret: string; readonly file: string }[];
+        readonly files: readonly { readonly secret: string; readonly file: string; readonly mode?: number }[];
+        /** `container.substitute`. */
+        readonly substitute?: readonly string[] | undefined;
       }
     /** `credentials`: name of the secret for the registry. */
     | { readonly kind: 'pull'; readonly credentials: string }

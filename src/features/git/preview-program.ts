@@ -147,6 +147,8 @@ function previewContainer(
     dns: options.dns,
     tty: options.tty,
     stdin: options.stdin,
+    substitute: options.substitute,
+    executable: options.executable,
     credentials: options.credentials && scope.value('secret', options.credentials),
     // The network of the preview is private, so the original name can stay in use there.
     aliases:

@@ -60,6 +60,8 @@ type Field =
   | 'wasi:http'
   | 'ports.proxyProtocol'
   | 'mounts.remote'
+  | 'container.substitute'
+  | 'container.executable'
   | 'container options';
 
 export const outerFields = Object.keys(fieldCapabilities) as OuterField[];
@@ -78,6 +80,8 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   'wasi:http': 'level3',
   'ports.proxyProtocol': 'level3',
   'mounts.remote': 'level4',
+  'container.substitute': 'level4',
+  'container.executable': 'level4',
   'container options': 'level3',
 };
 
@@ -89,6 +93,8 @@ export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] 
   ...(isComponent(workload) ? (['wasi:http'] as const) : []),
   ...(proxyProtocolPorts(workload) === undefined ? [] : (['ports.proxyProtocol'] as const)),
   ...(workload.mounts?.some(({ remote }) => remote) === true ? (['mounts.remote'] as const) : []),
+  ...(workload.container?.substitute === undefined ? [] : (['container.substitute'] as const)),
+  ...(workload.container?.executable === undefined ? [] : (['container.executable'] as const)),
   ...(appOptionsOf(workload).length === 0 ? [] : (['container options'] as const)),
 ];
 

@@ -90,6 +90,8 @@ export const optionRoles: Readonly<Record<keyof ContainerOptions, 'developer' | 
   hostname: 'developer',
   capDrop: 'developer',
   shmSize: 'developer',
+  substitute: 'developer',
+  executable: 'developer',
   tmpfs: 'developer',
   readOnly: 'developer',
   init: 'developer',

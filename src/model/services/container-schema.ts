@@ -165,6 +165,11 @@ export const containerSchema = z.strictObject({
   ).describe('Labels of the container, for programs that read them from the engine.'),
   tty: z.boolean().optional().describe('Gives the program a terminal.'),
   stdin: z.boolean().optional().describe('Keeps its standard input open.'),
+  // These need the capability `level4`.
+  substitute: listOf(matching(/^[A-Za-z_]\w*$/, 'the name of a variable')).describe(
+    'Variables of `env` whose values replace ${NAME} in `command`, `args` and `files`.',
+  ),
+  executable: listOf(lineSchema).describe('The paths of those `files` that are executable.'),
 });
 
 export const mountRulesSchema = z.strictObject({

@@ -165,6 +165,26 @@ describe.skipIf(obstacle !== undefined)(
       expect(existsSync(directory)).toBe(false);
     });
 
+    test('a file or command gets the values of variables, and a file may be executable', async () => {
+      const usedSecrets = {
+        env: { WORD: [{ secret: 'word' }] },
+        files: [{ secret: 'conf', path: '/run/conf' }],
+        versions: versionsOf('word', 'conf'),
+        bytes: 0,
+      };
+      const rig = new RuntimeRig(
+        make,
+        shell("/start '${WORD}' '${PLAIN}'; cat /run/conf", {
+          env: { PLAIN: 'open', OTHER: 'unused' },
+          usedSecrets,
+          files: [{ setting: 'start', path: '/start', data: "#!/bin/sh\necho $@ '${PLAIN}'" }],
+          container: { substitute: ['WORD', 'PLAIN'], executable: ['/start'] },
+        }),
+      );
+      giveSecrets(rig, { word: 'hidden', conf: '${WORD} ${PLAIN} ${OTHER}\n' });
+      expect(await outputOf(rig)).toBe('hidden open open\nhidden open ${OTHER}\n');
+    });
+
     test('an image is fetched once for all replicas that wait for it, and a private one with the secret of its service', async () => {
       // Podman does not fetch a layer that another test has pulled, so this one has a further file.
       const files = join(temporaryDirectory(), 'files.tar');
