@@ -84,3 +84,23 @@ test.each<[string, Files, string]>([
 ])('%s with %j is refused with what to type', (packages, files, hint) => {
   expect(() => fieldsOf(packages, files)).toThrow(hint);
 });
+
+const assets = { 'vite.config.js': "export default { input: ['app.js'] }" };
+
+test.each<[string, Files, Files?]>([
+  ['composer.json and artisan', { ...assets, 'composer.json': '', artisan: '' }],
+  ['pyproject.toml', { ...assets, 'pyproject.toml': '' }],
+  ['Gemfile and bin/rails', { Gemfile: '', 'bin/rails': '', 'index.js': '' }],
+  ['go.mod and main.go', { 'go.mod': '', 'main.go': '', 'index.html': '' }],
+  ['manage.py', { 'manage.py': '' }, { start: 'webpack --watch' }],
+  ['deno.json and main.ts', { 'deno.json': '', 'main.ts': 'Deno.serve()' }],
+])('a package.json next to %s is for assets', (found, files, scripts) => {
+  expect(() => fieldsOf('sass', files, scripts)).toThrow(`it has ${found}, a `);
+});
+
+test.each<[Files, object]>([
+  [{ 'pyproject.toml': '', 'index.html': '' }, { runtime: 'static' }],
+  [{ 'requirements.txt': '', 'main.py': '', 'server.js': 'app.listen(80)' }, { entry: 'server.js' }],
+])('tools in another language do not hide %j', (files, fields) => {
+  expect(fieldsOf('sass', files)).toMatchObject(fields);
+});

@@ -77,7 +77,11 @@ test('a file runs within its project', () => {
 });
 
 test.each([
-  [{ 'requirements.txt': '' }, "--command '.venv/bin/python app.py'"],
+  [{ 'requirements.txt': '', 'app.py': '' }, "-r requirements.txt' --command '.venv/bin/python app.py'"],
+  [{ 'pyproject.toml': '', 'main.py': '' }, "pip install .' --command '.venv/bin/python main.py'"],
+  [{ 'index.php': '', 'index.html': '' }, 'a PHP project'],
+  [{ 'deno.json': '{ "tasks": { "start": "" } }', 'main.ts': '' }, "--command 'deno task start'"],
+  [{ 'main.ts': 'Deno.serve(handle)' }, "--command 'deno run -A main.ts'"],
   [{ 'go.mod': '' }, "--build 'go build -o server .' --command './server'"],
   [{ 'compose.yaml': '' }, '/compose.yaml > orion.yaml'],
   [{ 'orion.yaml': '' }, 'orion apply -f '],

@@ -3,6 +3,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { manifestNames } from '../../model/manifest/file-names.ts';
+import { type OtherProject, otherProjectIn } from './languages.ts';
+import { NodePackage } from './node-package.ts';
 
 interface Kind {
   readonly files: readonly string[];
@@ -10,9 +12,6 @@ interface Kind {
   /** Suggested commands; `PATH` is replaced by the user's argument, and `TYPED` by the user's command. */
   readonly hint: string;
 }
-
-const withCommand = (build: string, command: string): string =>
-  `TYPED --build '${build}' --command '${command}'`;
 
 const kinds: readonly Kind[] = [
   {
@@ -30,49 +29,21 @@ const kinds: readonly Kind[] = [
     what: 'a list of processes',
     hint: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
   },
-  {
-    files: ['manage.py'],
-    what: 'a Django project',
-    hint: withCommand(
-      'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
-      '.venv/bin/python manage.py runserver --noreload',
-    ),
-  },
-  {
-    files: ['requirements.txt', 'pyproject.toml', 'app.py', 'main.py', 'setup.py'],
-    what: 'a Python project',
-    hint: withCommand(
-      'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
-      '.venv/bin/python app.py',
-    ),
-  },
-  { files: ['go.mod'], what: 'a Go project', hint: withCommand('go build -o server .', './server') },
-  {
-    files: ['Cargo.toml'],
-    what: 'a Rust project',
-    hint: withCommand('cargo build --release', 'target/release/NAME'),
-  },
-  {
-    files: ['Gemfile', 'config.ru'],
-    what: 'a Ruby project',
-    hint: withCommand('bundle install --deployment', 'bundle exec ruby app.rb'),
-  },
-  {
-    files: ['pom.xml'],
-    what: 'a Java project',
-    hint: withCommand('mvn -q package', 'java -jar target/NAME.jar'),
-  },
-  {
-    files: ['Dockerfile', 'Containerfile'],
-    what: 'which is built only without --build',
-    hint: 'TYPED',
-  },
 ];
+
+const dockerfile: Kind = {
+  files: ['Dockerfile', 'Containerfile'],
+  what: 'which is built only without --build',
+  hint: 'TYPED',
+};
 
 /** Describes `directory`, which the user gave as `path`, and suggests commands. */
 export function hintFor(directory: string, path: string, typed: string): string {
-  for (const { files, what, hint } of kinds) {
-    const file = files.find((one) => existsSync(join(directory, one)));
+  const firstOf = (files: readonly string[]): string | undefined =>
+    files.find((one) => existsSync(join(directory, one)));
+  const other = otherProjectIn(directory);
+  for (const { files, what, hint } of other === undefined ? [...kinds, dockerfile] : kinds) {
+    const file = firstOf(files);
     if (file === undefined) continue;
     const line = hint.replaceAll(
       /FILE|PATH|TYPED/g,
@@ -80,5 +51,24 @@ export function hintFor(directory: string, path: string, typed: string): string 
     );
     return `it has ${file}, ${what}. Type:\n  ${line}`;
   }
+  if (other !== undefined) return otherHint(other, new NodePackage(directory), typed);
+  const script = firstOf(['app.py', 'main.py']);
+  if (script !== undefined)
+    return `it has ${script}, a Python program. Type:\n  ${typed} --command 'python3 -u ${script}'`;
   return `it has no start script in a package.json, no program such as server.js, and no index.html. Specify the command:\n  ${typed} --command './server --some-option'`;
+}
+
+function otherHint(
+  { language, files, build, command }: OtherProject,
+  assets: NodePackage,
+  typed: string,
+): string {
+  const hasAssets = assets.script('build') !== undefined;
+  // A Go program embeds its assets, while those of others may import installed packages.
+  const steps = [build, hasAssets ? assets.installing({ build: 'build' }).command : undefined].filter(
+    Boolean,
+  );
+  const line = (language === 'Go' ? steps.toReversed() : steps).join(' && ');
+  const options = `${line === '' ? '' : `--build '${line}' `}--command '${command}'`;
+  return `it has ${files.join(' and ')}, a ${language} project. Type:\n  ${typed} ${options}`;
 }

@@ -8,6 +8,7 @@ import { splitShellWords } from '../../model/manifest/shell-words.ts';
 import { nameFrom } from '../../model/names.ts';
 import { isSent } from '../sent-files.ts';
 import { type Built, builtBy, isDevelopmentServer } from './frameworks.ts';
+import { otherProjectIn, usesDeno } from './languages.ts';
 import { listeningIn, listeningOf, sourceOf } from './listening.ts';
 import { NodePackage } from './node-package.ts';
 import type { Program } from './program.ts';
@@ -53,7 +54,7 @@ interface Running extends Pick<Program, 'fields' | 'description' | 'port'> {
 export function packageProgram(directory: string, file?: string): Program | undefined {
   const project = new NodePackage(directory);
   const running = file === undefined ? detected(project) : ofEntry(project, nodeRunning(file));
-  if (running === undefined) return undefined;
+  if (running === undefined || (file === undefined && servesOtherProject(project, running))) return undefined;
   const { fields, description, port, isBuilt, line = '' } = running;
   const { command, notes } = project.installing({ build: isBuilt ? 'build' : undefined, line });
   return {
@@ -64,6 +65,34 @@ export function packageProgram(directory: string, file?: string): Program | unde
     notes,
   };
 }
+
+/** Start scripts that only compile assets. */
+const assetTool =
+  /^(?:npx )?(?:webpack|encore|mix|gulp|grunt|rollup|esbuild|tailwindcss|postcss|sass|wp-scripts|(?:npm run|yarn|pnpm) (?:dev|watch))\b/;
+
+/** Whether `running` is no Node program, but the assets or the Deno code of a project in another language. */
+function servesOtherProject(project: NodePackage, { fields, isBuilt }: Running): boolean {
+  const { directory } = project;
+  const start = project.script('start');
+  if (start !== undefined && !isDevelopmentServer(start) && !assetTool.test(start)) return false;
+  const other = otherProjectIn(directory);
+  const { runtime, entry } = fields;
+  if (typeof entry !== 'string') {
+    const isSite = runtime === 'static';
+    // Vite without a page builds assets.
+    const lacksPage = isSite && builtBy(project)?.title === 'Vite' && !hasPage(directory);
+    const isAssets = isSite || (start !== undefined && builtBy(project) === undefined);
+    return other !== undefined && isAssets && (other.hasProgram || lacksPage);
+  }
+  const source = sourceOf(directory, entry);
+  const hasPackage = Object.keys(project.fields).length > 0;
+  if (other?.language === 'Deno') return !hasPackage || usesDeno.test(source);
+  const isServer = listeningIn(source).port !== undefined || project.uses(...serverPackages);
+  return other?.hasProgram === true && !isServer && !(isBuilt && builtBy(project) !== undefined);
+}
+
+const hasPage = (directory: string): boolean =>
+  ['.', 'src', 'client', 'frontend', 'web'].some((root) => existsSync(join(directory, root, 'index.html')));
 
 /** Generic names that do not identify a program. */
 const isGeneric = (file: string): boolean => /^(?:server|app|main|index)\.\w+$/.test(basename(file));

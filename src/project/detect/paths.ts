@@ -8,6 +8,7 @@ import { nameFrom } from '../../model/names.ts';
 import { isTooBroad } from '../sent-files.ts';
 import { dockerfileIn, dockerfileProgram, isDockerfile } from './dockerfile.ts';
 import { hintFor } from './hints.ts';
+import { otherProjectIn } from './languages.ts';
 import { packageProgram, scriptPattern } from './packages.ts';
 import { processFileIn } from './process-files.ts';
 import type { Program } from './program.ts';
@@ -119,7 +120,9 @@ function inDirectory(directory: string, path: string, { typed = `orion start ${p
     const note = `${list} is not used: orion import ${join(path, list ?? '')} converts all its processes`;
     return list === undefined ? program : { ...program, notes: [...program.notes, note] };
   }
-  if (existsSync(join(directory, 'index.html'))) return site(directory);
+  // A site would publish the source of a server.
+  if (existsSync(join(directory, 'index.html')) && otherProjectIn(directory)?.hasProgram !== true)
+    return site(directory);
   throw new OrionError('USAGE', `orion does not know how to run ${path}: ${hintFor(directory, path, typed)}`);
 }
 
