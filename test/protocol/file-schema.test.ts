@@ -30,6 +30,7 @@ test.each([
   'dockerfile: { args: [A=1], secrets: [npm] }',
   'dependsOn: db',
   'ports: 80',
+  'runtime: node@22',
 ])('%s is valid, also in a list of manifests', (fields) => {
   expect(schemaProblems([withService(fields)])).toEqual([]);
 });

@@ -60,3 +60,9 @@ test.each([
     }),
   );
 });
+
+test('a Markdown fence is named', () => {
+  expect(() => parseManifests('```toml\nkind = "Config"\n```\n', 'toml')).toThrow(
+    expect.objectContaining({ issues: [{ path: '', line: 1, message: expect.stringContaining('fence') }] }),
+  );
+});

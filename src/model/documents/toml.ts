@@ -3,6 +3,7 @@
 import { parse, TomlError } from 'smol-toml';
 import { messageOf } from '../../lib/errors.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
+import { fenceLine, fenceMessage } from './paste-faults.ts';
 
 export type ParsedToml =
   | { readonly kind: 'table'; readonly value: Readonly<Record<string, unknown>> }
@@ -16,7 +17,9 @@ export function parseToml(text: string): ParsedToml {
     const message = messageOf(error).split('\n')[0] ?? '';
     if (!(error instanceof TomlError)) return { kind: 'broken', why: message };
     const { line, column } = error;
-    const found = oddCharacterIn(text.split('\n')[line - 1]?.replace(/\r$/, '') ?? '');
+    const written = text.split('\n')[line - 1]?.replace(/\r$/, '') ?? '';
+    if (fenceLine.test(written)) return { kind: 'broken', line, why: fenceMessage };
+    const found = oddCharacterIn(written);
     const why =
       found === undefined
         ? `column ${column}: ${message}`

@@ -66,6 +66,7 @@ const programForms: Readonly<Record<string, Form>> = {
   ...each('.ports .devices .dependsOn .model.names .schedule .after', orItem),
   ...each('.resources.cpu .resources.limits.cpu', cores),
   '.ports[]': (port) => or(present(port.properties?.['port'], 'a port has a number'))(optional('name')(port)),
+  '.runtime': or(matching(/^(node|bun|deno)@.+$/)),
   '.devices[]': or(matching(/^\/dev\//)),
   '.stop.signal': or(matching(/^(?!SIG[A-Z\d]+$)[A-Za-z]+\d?$/)),
   '.dockerfile': (long) => or(text)(optional('file')(long)),
