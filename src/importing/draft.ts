@@ -4,6 +4,7 @@ import { stringify } from 'yaml';
 import { limits } from '../lib/limits.ts';
 import { manifestServiceSchema } from '../model/manifest/schema.ts';
 import { nameFrom } from '../model/names.ts';
+import { groupedLines } from './grouping.ts';
 import { manifestText, type Remark } from './manifest-text.ts';
 
 /**
@@ -155,17 +156,20 @@ export function textOfDraft(draft: ManifestDraft, from: string): string {
   });
 }
 
-/** The first line of each comment that needs attention, the urgent ones first. */
-export function summaryOf(draft: ManifestDraft): readonly string[] {
-  const findings = findingsOf(draft);
-  return (['todo', 'check'] as const).flatMap((wanted) =>
-    findings
-      .filter(({ urgency }) => urgency === wanted)
-      .map(({ subject, text }) => {
-        const [line = ''] = text.split('\n');
-        return marked(wanted, subject === undefined ? line : `${subject}: ${line}`);
-      }),
-  );
+/** The first line of each comment that needs attention. Similar ones share a line, and the urgent ones come last. */
+export const summaryOf = (draft: ManifestDraft): readonly string[] => [
+  ...linesOf(draft, 'check'),
+  ...editsOf(draft),
+];
+
+/** The urgent lines of the summary. */
+export const editsOf = (draft: ManifestDraft): readonly string[] => linesOf(draft, 'todo');
+
+function linesOf(draft: ManifestDraft, wanted: Urgency): readonly string[] {
+  const notes = findingsOf(draft)
+    .filter(({ urgency }) => urgency === wanted)
+    .map(({ subject, text }) => ({ subject, text: text.split('\n')[0] ?? '' }));
+  return groupedLines(notes, { isUrgent: wanted === 'todo' }).map((line) => marked(wanted, line));
 }
 
 /** The path of an issue, with the name of its service or job instead of its position. */

@@ -10,13 +10,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { remoteCluster } from '../importing/compose/translate/app.ts';
 import { defaultPortOf } from '../importing/default-port.ts';
-import {
-  documentOfDraft,
-  findingsOf,
-  type ManifestDraft,
-  programsOf,
-  summaryOf,
-} from '../importing/draft.ts';
+import { documentOfDraft, editsOf, type ManifestDraft, programsOf, summaryOf } from '../importing/draft.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import type { Manifest } from '../model/command.ts';
 import { type ClusterFacts, type CommitPlan, planLimits, type StoredValue } from '../model/commit-plan.ts';
@@ -93,7 +87,7 @@ export async function planCommit(request: PlanRequest): Promise<PlannedCommit> {
       values: [...values],
       ...(basis && { basis }),
       notes: notes
-        .slice(0, planLimits.notesMax)
+        .slice(-planLimits.notesMax) // The urgent ones are last.
         .map((note) => relative(note).slice(0, planLimits.noteCharsMax)),
     };
     return { plan, files, archives };
@@ -129,9 +123,12 @@ async function projectIn(directory: string, request: PlanRequest): Promise<Proje
 
 async function imported(draft: ManifestDraft, file: string, request: PlanRequest): Promise<Project> {
   const notes = summaryOf(draft);
-  const refusal = (reason: string): OrionError => new OrionError('USAGE', [reason, ...notes].join('\n  '));
+  const edits = editsOf(draft);
+  // A deployment keeps only the beginning of a long message.
+  const refusal = (reason: string): OrionError =>
+    new OrionError('USAGE', [reason, ...(edits.length > 0 ? edits : notes)].join('\n  '));
   if (programsOf(draft).length === 0) throw refusal(`nothing in ${file} can be started`);
-  if (request.ignoresEdits !== true && findingsOf(draft).some(({ urgency }) => urgency === 'todo'))
+  if (request.ignoresEdits !== true && edits.length > 0)
     throw refusal(`${file} needs an edit: change it, or commit the result of orion import as orion.yaml`);
   labelAsImported(draft);
   return { files: await ManifestFiles.of(documentOfDraft(draft), context), notes };

@@ -3,6 +3,7 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Rolldown } from 'vite';
+import { composeSchema } from '../importing/compose/editor-schema.ts';
 import { version } from '../model/version.ts';
 import { builtPath, extensionFile } from '../platform/helper-programs.ts';
 
@@ -28,6 +29,10 @@ const packageManifest = `<?xml version="1.0" encoding="utf-8"?>
   <Assets><Asset Type="Microsoft.VisualStudio.Code.Manifest" Path="extension/package.json" Addressable="true"/></Assets>
 </PackageManifest>
 `;
+
+/** The YAML extension ignores its catalogue for a file that has a schema of an extension. So ours includes the catalogue's. */
+const composeSpec =
+  'https://raw.githubusercontent.com/compose-spec/compose-spec/master/schema/compose-spec.json';
 
 /** The code and the licences of its packages, by their paths in the archive. */
 async function bundle(): Promise<Record<string, string | Uint8Array>> {
@@ -62,6 +67,7 @@ if (!existsSync(extensionFile)) {
     '[Content_Types].xml': contentTypes,
     'extension.vsixmanifest': packageManifest,
     'extension/package.json': JSON.stringify({ ...JSON.parse(read('vscode/package.json')), version }),
+    'extension/compose.schema.json': JSON.stringify({ ...composeSchema(), allOf: [{ $ref: composeSpec }] }),
     'extension/icon.svg': read('vscode/icon.svg'),
     'extension/LICENSE.txt': read('LICENSE'),
     ...(await bundle()),

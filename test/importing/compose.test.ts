@@ -54,11 +54,11 @@ test('a key that nothing reads gets a comment, at any depth, and an unknown one 
     clusterWith({ volumes: new Set(['app-v']) }),
   );
   expect(app.summary.map((line) => /^(EDIT)?.*?Left out: ([\w.]+)/.exec(line)?.slice(1))).toEqual([
+    [undefined, 'pids_limit'],
+    [undefined, 'volumes.volume.nocopy'],
     ['EDIT', 'volumes.v.colour'],
     ['EDIT', 'models'],
     ['EDIT', 'enviroment'],
-    [undefined, 'pids_limit'],
-    [undefined, 'volumes.volume.nocopy'],
   ]);
 });
 
@@ -283,7 +283,7 @@ describe("Coolify's variables", () => {
   });
 
   test('need an edit where nothing would replace them, or a login would be lost', () => {
-    expect(appOf({ db: { command: '--password $SERVICE_PASSWORD_DB' } }).edits).toHaveLength(1);
+    expect(appOf({ db: { labels: ['a=$SERVICE_PASSWORD_DB'] } }).edits).toHaveLength(1);
     const app = appOf({
       web: {
         environment: ['SERVICE_FQDN_WEB_80'],

@@ -75,7 +75,10 @@ const merged = (manifests: readonly Manifest[], options: PreviewOptions): Manife
     services: manifests.flatMap(({ services }) => services).filter(({ spec }) => !isExternalModel(spec)),
     jobs: manifests.flatMap(({ jobs = [] }) => jobs),
     routes: unlessEmpty(manifests.flatMap(({ routes = [] }) => routes)) ?? productionRoutes(options),
-    sections: { secrets: manifests.flatMap(({ sections }) => sections?.secrets ?? []) },
+    sections: {
+      secrets: manifests.flatMap(({ sections }) => sections?.secrets ?? []),
+      volumes: manifests.flatMap(({ sections }) => sections?.volumes ?? []),
+    },
   });
 
 /** A Compose file has no routes, so users apply them separately. */

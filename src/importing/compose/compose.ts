@@ -16,10 +16,13 @@ import { overrideFileIn } from './load/file-names.ts';
 import { type LoadOptions, loadProject, type Project } from './load/project.ts';
 import { type App, type Cluster, type Member, withoutAbsent } from './translate/app.ts';
 import { checkClientAddresses } from './translate/client-addresses.ts';
+import { addContentFiles } from './translate/content-files.ts';
 import { UnsetVariables } from './translate/coolify.ts';
 import { labelsOf, readEnvironment } from './translate/environment.ts';
 import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
+import { addHostRoutes } from './translate/hosts.ts';
+import { markKnownFailures } from './translate/known-failures.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
 import { membersOf } from './translate/members.ts';
@@ -120,6 +123,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
     setLifecycle(member, app, steps);
     setHealth(member, app);
     readEnvironment(member, app);
+    addContentFiles(member, app);
     unset.checkCommands(member);
   }
   checkPortConflicts(app);
@@ -127,6 +131,8 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
   setMounts(app);
   // Routes depend on the ports of all members, and add to them.
   const labels = new Map(members.map((member) => [member, labelsOf(member.service, app)]));
+  markKnownFailures(app, labels);
+  for (const member of members) addHostRoutes(member, app);
   for (const [member, own] of labels) unset.addRoutes(member, own, app);
   addTraefikRoutes(app, labels);
   for (const [member, own] of labels) finish(member, own, app);

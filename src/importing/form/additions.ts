@@ -22,7 +22,10 @@ export interface WrittenService {
 
 export interface WrittenManifest {
   readonly metadata: { readonly name: string };
-  readonly spec: { readonly services: readonly WrittenService[]; routes?: readonly object[] };
+  readonly spec: {
+    readonly services: readonly WrittenService[];
+    routes?: readonly Readonly<Record<string, unknown>>[];
+  };
 }
 
 const numberOf = (port: ServicePort | undefined): number | undefined => port?.target ?? port?.port;
@@ -117,7 +120,10 @@ export function addRoute(
   if (host === undefined) return;
   const { spec, service, port } = chosen;
   spec.routes = [
-    ...(spec.routes ?? []),
+    // The file may have this route already.
+    ...(spec.routes ?? []).filter(
+      (route) => route['host'] !== host || route['service'] !== service || 'path' in route,
+    ),
     { host, service, port: port.name, ...(isSecure && { tls: 'auto' }) },
   ];
 }

@@ -11,7 +11,7 @@ import { templates } from '../../model/templates/templates.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
 import { commitText } from '../../views/commit-text.ts';
 import { remoteCluster } from '../compose/translate/app.ts';
-import { documentOfDraft, findingsOf, summaryOf } from '../draft.ts';
+import { documentOfDraft, editsOf, summaryOf } from '../draft.ts';
 import {
   addReadyCheck,
   addRoute,
@@ -139,7 +139,7 @@ function ofTemplate({ form, env, facts: { isSecure } }: Input): Part {
 function ofCompose({ name, form, env, facts }: Input): Part {
   const draft = pastedCompose(form.compose, { name, variables: env }, remoteCluster(facts));
   const notes = summaryOf(draft);
-  if (draft.services.length === 0 || findingsOf(draft).some(({ urgency }) => urgency === 'todo'))
+  if (draft.services.length === 0 || editsOf(draft).length > 0)
     throw new OrionError('INVALID', ['The Compose file needs an edit.', ...notes].join('\n'));
   const manifest = documentOfDraft(draft) as WrittenManifest;
   manifest.spec.services.forEach(addReadyCheck);

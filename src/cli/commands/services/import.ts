@@ -1,7 +1,7 @@
 // `orion import FILE`: converts a Compose file, a PM2 ecosystem file or a Procfile to a manifest.
 
 import { Option } from 'clipanion';
-import { summaryOf, textOfDraft } from '../../../importing/draft.ts';
+import { findingsOf, summaryOf, textOfDraft } from '../../../importing/draft.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
 import { draftOfFile } from '../../../project/import/importing.ts';
@@ -44,7 +44,9 @@ export class ImportCommand extends OrionCommand {
     const draft = isExact ? importCompose(paths, options) : await draftOfFile(first, options);
     this.print(textOfDraft(draft, paths.join(' and ')));
     const summary = summaryOf(draft);
-    this.say(summary.length === 0 ? 'Nothing needs attention.' : 'Needs attention (see the comments):');
+    if (summary.length > 0) this.say('Needs attention (see the comments):');
+    else if (findingsOf(draft).length > 0) this.say('The comments say what differs from the original.');
+    else this.say('Nothing needs attention.');
     for (const line of summary) this.say(`  - ${printable(line)}`);
   }
 }

@@ -191,3 +191,14 @@ function costOf(content: Content): Cost {
 
 const present = (map: ReadonlyMap<string, Field>): readonly (readonly [string, Field])[] =>
   [...map].filter(([, field]) => field.marks.tag !== '!reset');
+
+/** Keeps the keys that have `!reset`, which a later merge needs. */
+export const withPart = (map: Field, key: string, part: Field): Field =>
+  map.with(new Map(map.content instanceof Map ? map.content : []).set(key, part));
+
+/** `root` with new values for some keys of its map `section`. */
+export function withParts(root: Field, section: string, parts: readonly (readonly [string, Field])[]): Field {
+  const map = root.get(section);
+  if (!(map?.content instanceof Map)) return root;
+  return withPart(root, section, map.with(new Map([...map.content, ...parts])));
+}

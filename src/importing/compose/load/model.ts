@@ -5,10 +5,11 @@ import { nestingMax } from '../../../model/documents/yaml-value.ts';
 import type { ProjectDisk } from './budget.ts';
 import { documentsIn, fieldOf } from './document.ts';
 import { readDotenv } from './dotenv.ts';
-import { Field, type Origin } from './field.ts';
+import { Field, type Origin, withPart, withParts } from './field.ts';
 import type { Scope, Variables } from './interpolation.ts';
 import { longFormOf } from './long-forms.ts';
 import { merge } from './merge.ts';
+import type { Template } from './template.ts';
 
 /** Files that one project reads. Includes can multiply without forming a cycle. */
 const filesMax = 1_000;
@@ -22,9 +23,11 @@ export class ModelReader {
   readonly #whenUnset: Scope['whenUnset'];
   /** The services of the files that `extends` names, by the variables that they were read with. */
   readonly #bases = new Map<Variables, Map<string, Field | undefined>>();
+  readonly #template: Template | undefined;
   #filesRead = 0;
 
-  constructor(disk: ProjectDisk, whenUnset: Scope['whenUnset']) {
+  constructor(disk: ProjectDisk, whenUnset: Scope['whenUnset'], template?: Template) {
+    this.#template = template;
     this.#disk = disk;
     this.#whenUnset = whenUnset;
   }
@@ -60,7 +63,7 @@ export class ModelReader {
   #documents(file: string, context: Context): readonly Field[] {
     this.#filesRead += 1;
     return documentsIn(this.#disk, file, this.oddities).map((document) => {
-      const root = fieldOf(document, {
+      const root = fieldOf(this.#template?.document(document) ?? document, {
         origin: { ...context, disk: this.#disk, file },
         whenUnset: this.#whenUnset,
       });
@@ -139,14 +142,3 @@ export class ModelReader {
 }
 
 const itemsOf = (field: Field): readonly Field[] => (Array.isArray(field.content) ? field.items() : [field]);
-
-/** Keeps the keys that have `!reset`, which a later merge needs. */
-const withPart = (map: Field, key: string, part: Field): Field =>
-  map.with(new Map(map.content instanceof Map ? map.content : []).set(key, part));
-
-/** `root` with new values for some keys of its map `section`. */
-function withParts(root: Field, section: string, parts: readonly (readonly [string, Field])[]): Field {
-  const map = root.get(section);
-  if (!(map?.content instanceof Map)) return root;
-  return withPart(root, section, map.with(new Map([...map.content, ...parts])));
-}

@@ -11,6 +11,7 @@ import { isComposeName, mainFileIn, overrideFileIn } from './file-names.ts';
 import type { Scope, Variables } from './interpolation.ts';
 import { withUniqueItems } from './merge.ts';
 import { ModelReader } from './model.ts';
+import { type Template, templateIn } from './template.ts';
 
 export interface LoadOptions {
   /** The environment of the shell. */
@@ -41,6 +42,8 @@ export interface Project {
   readonly inactive: ReadonlyMap<string, readonly string[]>;
   /** Invisible characters in values, each with file and line. */
   readonly oddities: readonly string[];
+  /** If it is one of Coolify. */
+  readonly template: Template | undefined;
 }
 
 /** As for the name of a directory. It is part of the name of each service and volume. */
@@ -54,7 +57,7 @@ export function loadProject(
   whenUnset: Scope['whenUnset'],
 ): Project {
   const disk = withBudget(source);
-  const reader = new ModelReader(disk, whenUnset);
+  const envReader = new ModelReader(disk, whenUnset);
   const [first = '.'] = paths;
   const shell = new Map(
     Object.entries(options.env).filter((pair): pair is [string, string] => pair[1] !== undefined),
@@ -64,13 +67,17 @@ export function loadProject(
     listIn(shell.get('COMPOSE_ENV_FILES'), ',') ??
     [join(directory, '.env')].filter(disk.isFile);
   const start = disk.isFile(first) ? dirname(first) : first;
-  const early = reader.withDotenv(shell, dotenvIn(start));
+  const early = envReader.withDotenv(shell, dotenvIn(start));
   const files = options.isExact === true ? paths : filesFor(disk, first, start, early);
   const directory = disk.absolute(dirname(files[0] ?? first));
-  const known = directory === disk.absolute(start) ? early : reader.withDotenv(early, dotenvIn(directory));
-  const name = nameOf(files, options.name, { disk, directory, variables: known, whenUnset });
+  const known = directory === disk.absolute(start) ? early : envReader.withDotenv(early, dotenvIn(directory));
+  const template = templateIn(source.textOf(files[0] ?? first), known);
+  const texts = { ...disk, textOf: (file: string) => template?.text(disk.textOf(file)) ?? disk.textOf(file) };
+  const name = nameOf(files, options.name, { disk: texts, directory, variables: known, whenUnset });
   const variables = new Map(known).set('COMPOSE_PROJECT_NAME', name);
-  const model = reader.read(files, { directory, variables });
+  const reader = new ModelReader(texts, template?.withDefaults(whenUnset) ?? whenUnset, template);
+  const merged = reader.read(files, { directory, variables });
+  const model = template?.model(merged) ?? merged;
   const chosen =
     options.profiles.length > 0 ? options.profiles : (listIn(known.get('COMPOSE_PROFILES'), ',') ?? []);
   const services = new Map<string, Field>();
@@ -99,6 +106,7 @@ export function loadProject(
     services,
     inactive,
     oddities: [...reader.oddities],
+    template,
   };
 }
 

@@ -113,6 +113,11 @@ export function definitionOf({ model }: Project, section: string, reference: Fie
   throw reference.error(`"${name}" is not defined: add it to "${section}" at the top level of the file`);
 }
 
+/** Adds to an option of the container that is a list. */
+export function addToOption({ container }: Member, option: string, values: readonly string[]): void {
+  container[option] = [...new Set([...((container[option] ?? []) as readonly string[]), ...values])];
+}
+
 /** Pays for one search through all members and their ports. */
 export function payForPortSearch({ project, members }: App): void {
   let items = members.size;

@@ -2,13 +2,13 @@
 // `SERVICE_PASSWORD_DB` and its like become random secrets, `SERVICE_FQDN_WEB` and `SERVICE_URL_WEB` a route.
 //
 // A random value is unknown until the manifest is applied, so it stays the text `${NAME}`. In `env`, that becomes a
-// reference to its secret. In a script, the shell replaces it. The secrets in given variables are unknown, too, and
-// take the same way.
+// reference to its secret. In a script, the shell replaces it, and in any other command the agent. The secrets in given
+// variables are unknown, too, and take the first two ways.
 
 import { type RandomRecipe, randomSecret } from '../../../lib/random-secret.ts';
 import type { Scope } from '../load/interpolation.ts';
 import type { LoadOptions } from '../load/project.ts';
-import type { App, Member, Unset } from './app.ts';
+import { addToOption, type App, type Member, type Unset } from './app.ts';
 import { validName } from './names.ts';
 import { addRoute } from './routes.ts';
 
@@ -38,6 +38,35 @@ function urlOf(id: string, valueOf: Scope['valueOf']): URL {
 const isScript = (words: readonly string[]): boolean =>
   words.some((word, at) => /^-\w*c$/.test(word) && /(?:^|\/)(?:ba|a)?sh$/.test(words[at - 1] ?? ''));
 
+interface Address {
+  /** Of its variable. */
+  readonly name: string;
+  readonly id: string;
+  readonly port: string | undefined;
+  readonly path: string;
+}
+
+/** Those that a service lists without a value, with a path, or with the value that Coolify generates. */
+const addressesOf = ({ service }: Member): readonly Address[] =>
+  (service.get('environment')?.entries() ?? []).flatMap(([name, field]) => {
+    const [, , id, port] = addressName.exec(name) ?? [];
+    if (id === undefined) return [];
+    const isOwn = port !== undefined && field.text().endsWith(urlOf(id, (one) => field.variable(one)).host);
+    const path = field.content === null || isOwn ? '/' : field.text();
+    return path.startsWith('/') ? [{ name, id, port, path }] : [];
+  });
+
+/** For an address without a port. The header of a template has that of its main service. */
+function routedPortOf(member: Member, { project: { template } }: App, isMain: boolean): number {
+  const checked = /(?:localhost|127\.0\.0\.1):(\d+)/.exec(
+    JSON.stringify(member.draft.get('health') ?? {}),
+  )?.[1];
+  const ofTemplate = template?.port && (isMain ? template.port : Number(checked) || undefined);
+  const port = member.ports[0]?.target ?? ofTemplate;
+  if (port === undefined) member.draft.say('Its route assumes that it listens on port 80.', 'ports');
+  return port ?? 80;
+}
+
 export class UnsetVariables implements Unset {
   /** Those that became empty. */
   readonly #empty = new Set<string>();
@@ -46,6 +75,10 @@ export class UnsetVariables implements Unset {
   readonly #recipes = new Map<string, RandomRecipe>();
   /** References to secrets, by the name of their placeholder. */
   readonly #references = new Map<string, string>();
+  /** The first service with an address. */
+  #main: Member | undefined;
+  /** By host and path. Templates repeat an address in services that only need its value. */
+  readonly #routed = new Map<string, { readonly member: Member; readonly port: string | undefined }>();
   /** The given variables, with placeholders for their secrets. */
   readonly given: LoadOptions['variables'];
 
@@ -109,20 +142,24 @@ export class UnsetVariables implements Unset {
     return ['/bin/sh', '-c', quoted.join(' ')];
   }
 
-  /** Gives scripts their random values as variables, and reports those that nothing would replace. */
-  checkCommands({ draft, env }: Member): void {
+  /** Gives commands their random values as variables, and reports those that nothing would replace. */
+  checkCommands(member: Member): void {
+    const { draft, env } = member;
     const wordsOf = (field: string): readonly string[] => (draft.get(field) as string[] | undefined) ?? [];
     const { ready } = (draft.get('health') ?? {}) as { readonly ready?: { readonly command: string[] } };
-    for (const words of [[...wordsOf('command'), ...wordsOf('args')], ready?.command ?? []]) {
+    const command = [...wordsOf('command'), ...wordsOf('args')];
+    for (const words of [command, ready?.command ?? []]) {
       const text = words.join(' ');
       const unquoted = text.replaceAll(/("(?:[^"\\]|\\.)*")|'[^']*'/gs, '$1');
       for (const name of this.#randomIn(text)) {
         env.set(name, `\${${name}}`);
         if (isScript(words) && this.#randomIn(unquoted).length === this.#randomIn(text).length) continue;
-        draft.todo(
-          this.#misplacedSecret(name) ??
-            `Nothing replaces \${${name}} in its command: set ${name} in .env, or let a shell read the variable.`,
-        );
+        if (words === command && this.#recipes.has(name)) addToOption(member, 'substitute', [name]);
+        else
+          draft.todo(
+            this.#misplacedSecret(name) ??
+              `Nothing replaces \${${name}} in its health check: set ${name} in .env, or write it in double quotes.`,
+          );
       }
     }
   }
@@ -150,17 +187,20 @@ export class UnsetVariables implements Unset {
   addRoutes(member: Member, labels: ReadonlyMap<string, string>, app: App): void {
     const guard = [...labels.keys()].find((label) => /middlewares|auth/i.test(label));
     const valueOf = (name: string): string | undefined => app.project.model.variable(name);
-    const declared = (member.service.get('environment')?.entries() ?? []).flatMap(([name, field]) => {
-      const [, , id, port] = addressName.exec(name) ?? [];
-      const path = field.content === null ? '/' : field.text();
-      return id === undefined || !path.startsWith('/') ? [] : [{ name, id, port, path }];
-    });
+    const declared = addressesOf(member);
+    const withPort = new Set(declared.filter(({ port }) => port).map(({ id, path }) => `${id} ${path}`));
+    if (declared.length > 0) this.#main ??= member;
     for (const { name, id, port, path } of declared) {
       const { hostname: host, protocol } = urlOf(id, valueOf);
       if (path !== '/') member.env.set(name, `${this.generated(name, valueOf)}${path}`);
-      const target = port === undefined ? (member.ports[0]?.target ?? 80) : Number(port);
-      if (port === undefined && member.ports.length === 0)
-        member.draft.say('Its route assumes that it listens on port 80.', 'ports');
+      if (port === undefined && withPort.has(`${id} ${path}`)) continue;
+      const first = this.#routed.get(`${host}${path}`) ?? { member, port };
+      this.#routed.set(`${host}${path}`, first);
+      if (first.member !== member || first.port !== port) {
+        member.draft.say(`${name} adds no route: ${host}${path} already leads to ${first.member.title}.`);
+        continue;
+      }
+      const target = port === undefined ? routedPortOf(member, app, member === this.#main) : Number(port);
       if (guard === undefined)
         addRoute(app, member, target, { host, path, ...(protocol === 'https:' && { tls: 'auto' }) });
       else
@@ -170,10 +210,23 @@ export class UnsetVariables implements Unset {
     }
   }
 
-  report({ findings, routes }: App): void {
-    if (this.#empty.size > 0)
+  report({ project: { template }, members, findings, routes }: App): void {
+    const where = this.given === undefined ? 'in .env' : 'as variables';
+    const signed = [...this.#empty].filter((name) => /^SERVICE_SUPABASE(?:ANON|SERVICE)_/.test(name));
+    const required = [...this.#empty].filter((name) => template?.required.has(name));
+    const others = [...this.#empty].filter((name) => !signed.includes(name) && !template?.required.has(name));
+    if (others.length > 0)
+      findings.say(`Not set, so empty as in Compose: ${others.join(', ')}. Set them ${where}.`);
+    if (required.length > 0)
+      findings.todo(`The template requires ${required.join(', ')}. Set them ${where}.`);
+    if (signed.length > 0)
+      findings.todo(
+        `orion cannot sign ${signed.join(', ')}. Create them as Supabase describes, and set them and SERVICE_PASSWORD_JWT ${where}.`,
+      );
+    const isPublished = [...members.values()].some(({ ports }) => ports.some(({ publish }) => publish));
+    if (template?.port !== undefined && routes.length === 0 && !isPublished)
       findings.say(
-        `Not set, so empty as in Compose: ${[...this.#empty].join(', ')}. Set them ${this.given === undefined ? 'in .env' : 'as variables'}.`,
+        `It has no address. Give its service \`x-orion: { host: HOST, port: ${template.port} }\`.`,
       );
     for (const [id, host] of this.#hosts) {
       if (!routes.some((route) => route['host'] === host)) {

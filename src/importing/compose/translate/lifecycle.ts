@@ -46,10 +46,15 @@ export function oneShotStepsOf({ project }: App): ReadonlySet<string> {
     done.add(title);
   };
   for (const title of all.keys()) visit(title, [title]);
-  return new Set(
-    [...all.values()].flat().flatMap(({ title, condition }) => (condition === completion ? [title] : [])),
-  );
+  const awaited = [...all.values()].flat().filter(({ condition }) => condition === completion);
+  const ending = project.template === undefined ? [] : [...project.services].filter(([, one]) => ends(one));
+  return new Set([...awaited.map(({ title }) => title), ...ending.map(([title]) => title)]);
 }
+
+/** A template of Coolify excludes such a service from the status of its app. */
+const ends = (service: Field): boolean =>
+  service.get('exclude_from_hc')?.flag() === true &&
+  /^(?:no|false)$/.test(service.get('restart')?.text() ?? '');
 
 export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string>): void {
   const { title, service, draft } = member;
@@ -64,7 +69,7 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   setDependencies(member, app, steps);
 }
 
-function setRestart({ service, draft }: Member, { members }: App, isStep: boolean): void {
+function setRestart({ service, draft }: Member, { project, members }: App, isStep: boolean): void {
   const short = service.get('restart')?.text();
   const written = service.get('deploy')?.get('restart_policy')?.get('condition')?.text() ?? short;
   const isOff = written === undefined || /^(?:no|none|false|)$/.test(written);
@@ -78,7 +83,9 @@ function setRestart({ service, draft }: Member, { members }: App, isStep: boolea
       draft.say(`Left out: restart: ${written}. If it fails: orion restart ${draft.name}`, 'restart');
   } else if (written === undefined) {
     // Among services that have a policy, one without is probably meant to exit.
-    const isException = [...members.values()].some((other) => other.service.get('restart') !== undefined);
+    const isException =
+      project.template === undefined &&
+      [...members.values()].some((other) => other.service.get('restart') !== undefined);
     draft.add(
       isException ? 'check' : 'note',
       'It has no restart policy in Compose. orion restarts it whenever it exits; a one-shot step needs the policy never.',

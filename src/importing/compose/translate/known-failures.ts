@@ -1,0 +1,98 @@
+// Marks services that are known to fail although every key was translated. Most of them use the engine's socket, where they
+// expect the containers of Compose. orion's have other names, lack Compose's labels, and are replaced only by their agent.
+
+import { shortNameOf } from '../../image-ports.ts';
+import type { App, Member } from './app.ts';
+import { containerNameOf } from './members.ts';
+
+const replaces =
+  'It replaces containers, which only orion may do: remove it, and update with `orion restart NAME --pull`.';
+
+/** Clients of the engine, by their image without its tag. */
+const clients: readonly (readonly [image: RegExp, problem: string])[] = [
+  [/(?:^|\/)(?:watchtower|ouroboros|tugtainer|dockupdater)$/, replaces],
+  [
+    /(?:^|\/)(?:(?:docker-)?autoheal|deunhealth)$/,
+    'It restarts containers that the engine reports as unhealthy, but orion runs the checks: remove it, and use health.live in a manifest.',
+  ],
+  [
+    /(?:^|\/)(?:sablier|lazytainer|containernursery)$/,
+    'It stops idle containers, which orion starts again: remove it, and use scale.min: 0 in a manifest.',
+  ],
+  [
+    /(?:^|\/)nextcloud(?:-releases)?\/all-in-one$/,
+    "It requires its container's and its volume's names, and starts Nextcloud outside orion: use the Compose file of its manual installation.",
+  ],
+  [
+    /(?:^|\/)mailcow\/dockerapi$/,
+    "It finds the containers of Mailcow by Compose's labels, which orion does not set. Mailcow needs Compose.",
+  ],
+];
+
+/** Variables without which the official image creates no database, and those that allow it. */
+const databases: readonly (readonly [image: RegExp, password: RegExp, instead: RegExp])[] = [
+  [
+    /^(?:postgres|postgis|pgvector|timescaledb)$/,
+    /^POSTGRES_PASSWORD$/,
+    /^POSTGRES_(?:PASSWORD_FILE|HOST_AUTH)/,
+  ],
+  [/^(?:mysql|mariadb)$/, /^(?:MYSQL|MARIADB)_ROOT_PASSWORD$/, /ROOT_PASSWORD|ALLOW_EMPTY/],
+];
+
+/** Call it after the environment has been read. `labels`: those of each member. */
+export function markKnownFailures(app: App, labels: ReadonlyMap<Member, ReadonlyMap<string, string>>): void {
+  const members = [...app.members.values()];
+  const withSocket = new Set(members.filter(mountsSocket).map(({ title }) => title));
+  const names = new Set(members.map(({ title }) => containerNameOf(app.project, title)));
+  for (const member of members) {
+    const image = (member.service.get('image')?.text() ?? '').replace(/@.*/, '').replace(/:[^/]*$/, '');
+    checkPassword(member, image);
+    const proxy = /^tcp:\/\/([\w.-]+)/.exec(member.env.get('DOCKER_HOST') ?? '')?.[1] ?? '';
+    const isClient =
+      withSocket.has(member.title) || withSocket.has(proxy) || (withSocket.size > 0 && names.has(proxy));
+    if (!isClient || onlyMonitors(member)) continue;
+    const problem =
+      clients.find(([pattern]) => pattern.test(image))?.[1] ?? lookupOf(member, names, labels.get(member));
+    if (problem !== undefined) member.draft.todo(problem);
+  }
+}
+
+const mountsSocket = ({ service }: Member): boolean =>
+  /\/(?:docker|podman)\.sock"/.test(JSON.stringify(service.get('volumes') ?? []));
+
+const commandOf = ({ draft }: Member): string => [draft.get('command'), draft.get('args')].flat().join(' ');
+
+const onlyMonitors = (member: Member): boolean =>
+  member.env.get('WATCHTOWER_MONITOR_ONLY') === 'true' || /--monitor-only(?!=false)/.test(commandOf(member));
+
+/** How a client of the engine looks for a container that it will not find. `names`: those that Compose would give. */
+function lookupOf(
+  member: Member,
+  names: ReadonlySet<string>,
+  labels: ReadonlyMap<string, string> = new Map(),
+): string | undefined {
+  const command = commandOf(member);
+  const [label] = /com\.docker\.compose\.\w+/.exec([command, ...member.env.values()].join(' ')) ?? [];
+  // Traefik names services after such labels, and does without them.
+  if (label !== undefined && !/defaultRule/i.test([command, ...member.env.keys()].join(' ')))
+    return `It selects containers by the label ${label}, which only Compose sets: give them a label of your own, and select by that.`;
+  const settings = [...member.env, ...labels].filter(
+    ([key]) => /container/i.test(key) && !/exclude|ignore|disable/i.test(key),
+  );
+  const calls =
+    command.match(/\bdocker (?:container )?(?:exec|restart|start|stop|kill|logs|cp) [^;&|\n]*/g) ?? [];
+  const name = [...settings.map(([, value]) => value), ...calls]
+    .flatMap((text) => text.split(/[^\w.-]+/))
+    .find((word) => names.has(word));
+  return (
+    name &&
+    `It asks the engine for the container ${name}, but orion chooses the names of containers: select it by a label, or use a job.`
+  );
+}
+
+function checkPassword({ draft, env }: Member, image: string): void {
+  const [, password, instead] = databases.find(([pattern]) => pattern.test(shortNameOf(image))) ?? [];
+  const empty = [...env].find(([name, value]) => value === '' && password?.test(name))?.[0];
+  if (empty === undefined || [...env].some(([name, value]) => value !== '' && instead?.test(name))) return;
+  draft.todo(`${empty} is empty, and its image creates no database without it: set a password.`, 'env');
+}

@@ -1,0 +1,138 @@
+// `x-orion` of a service, the schema for editors, and `x-orion` in commits, previews and pasted files.
+
+import { Ajv } from 'ajv';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { previewOf } from '../../src/features/git/preview-plan.ts';
+import { composeSchema } from '../../src/importing/compose/editor-schema.ts';
+import { emptyForm } from '../../src/importing/form/fields.ts';
+import { proposalOf } from '../../src/importing/form/proposal.ts';
+import type { CommandBody, Manifest } from '../../src/model/command.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { planCommit } from '../../src/project/plan.ts';
+import { asDeveloper, secure } from '../state/roles.ts';
+import { appOf, ComposeApp } from './compose-app.ts';
+import { folderWith } from './folder.ts';
+
+test('each host gets a route to the only port, or to the given one', () => {
+  const app = appOf({
+    web: { ports: ['8080:80', '53:53/udp'], 'x-orion': { host: ['a.home.arpa', 'b.home.arpa'] } },
+    api: { 'x-orion': { host: 'api.home.arpa', port: 3000 } },
+  });
+  expect(app.routes).toMatchObject([
+    { host: 'a.home.arpa', service: 'app-web', port: 'tcp-8080', tls: 'auto' },
+    { host: 'b.home.arpa', service: 'app-web', port: 'tcp-8080', tls: 'auto' },
+    { host: 'api.home.arpa', service: 'app-api', port: 'tcp-3000', tls: 'auto' },
+  ]);
+});
+
+test.each([
+  ['{ host: a.test }', 'add "port", one of 80, 90'],
+  ['{ host: a.test, port: 8080 }', 'write 80'],
+  ['{ host: "https://a.test/", port: 80 }', 'write a.test'],
+  ['{ host: a.test, prot: 80 }', 'unknown key "prot"'],
+])('%s is refused with its line and a hint', (extension, hint) => {
+  const text = `services:\n  web:\n    image: web\n    ports: ["8080:80", "90"]\n    x-orion: ${extension}`;
+  const app = (): unknown => new ComposeApp(folderWith({ 'compose.yaml': text }));
+  expect(app).toThrow('compose.yaml:5');
+  expect(app).toThrow(hint);
+});
+
+const compose = `
+x-orion:
+  failover: auto
+  backup: { to: nas }
+  volumes: { cache: { failover: manual, backup: "off", manyWriters: true } }
+services:
+  web:
+    image: web
+    environment: [URL=https://shop.home.arpa]
+    volumes: [data:/data, cache:/cache]
+    x-orion: { host: shop.home.arpa, port: "\${PORT:-80}" }
+volumes: { data: {}, cache: {} }
+`;
+
+test('the schema for editors checks only x-orion', () => {
+  const validate = new Ajv({ strict: false }).compile(composeSchema());
+  expect(validate(parse(compose))).toBe(true);
+  for (const [right, wrong] of [
+    ['failover: auto', 'failover: always'],
+    ['host:', 'hots:'],
+    ['${PORT:-80}', 'web'],
+  ] as const)
+    expect(validate(parse(compose.replace(right, wrong)))).toBe(false);
+});
+
+const cluster = { isSecure: true, settings: [], volumes: [], mountSources: [] };
+
+async function committed(text = compose): Promise<readonly Manifest[]> {
+  const commit = { id: 'a'.repeat(40), author: 'Ada', message: 'Begin' };
+  const root = folderWith({ 'compose.yaml': text });
+  const { plan } = await planCommit({ root, path: '.', app: 'shop', commit, cluster });
+  return parseManifests(plan.manifests, 'json');
+}
+
+async function pasted(text = compose): Promise<readonly Manifest[]> {
+  const { manifests } = await proposalOf(
+    { ...emptyForm, source: 'compose', name: 'shop', compose: text, host: 'shop.home.arpa', port: '80' },
+    { factsFor: () => cluster, planRepository: () => Promise.reject(new Error('there is no repository')) },
+  );
+  return parseManifests(JSON.stringify(manifests), 'json');
+}
+
+const applying = (manifests: readonly Manifest[]): CommandBody => ({
+  kind: 'manifest.apply',
+  manifests,
+  prune: false,
+});
+
+test.each([
+  ['committed', committed],
+  ['pasted', pasted],
+])('x-orion of a %s file applies within the role of the caller', async (_, read) => {
+  const manifests = await read();
+  expect(manifests[0]).toMatchObject({
+    routes: [{ spec: { host: 'shop.home.arpa', tls: 'auto' } }],
+    sections: {
+      volumes: [
+        { name: 'shop-data', failover: { afterSeconds: 60 }, backup: { to: 'nas' } },
+        { name: 'shop-cache', failover: 'manual', backup: 'off' },
+      ],
+    },
+  });
+  const lab = secure(supportedLevel);
+  lab.run({
+    kind: 'secret.put',
+    sealed: { name: 'key', version: '1', data: '', key: '', generation: 1 },
+    bytes: 1,
+  });
+  const backupTargets = [{ name: 'nas', repository: 'rest:https://nas.test/', password: 'key' }];
+  const operations = {
+    apiVersion: 'orion/v1',
+    kind: 'Config',
+    metadata: { name: 'ops' },
+    spec: { backupTargets },
+  };
+  lab.run(applying(parseManifests(JSON.stringify(operations), 'json')));
+  expect(asDeveloper(lab, applying(manifests))).toBe('OK');
+  // Only an admin changes the volumes of a privileged app.
+  lab.run(applying(await read(compose.replace('image: web', 'image: web\n    privileged: true'))));
+  const changed = compose
+    .replace('image: web', 'image: web\n    privileged: true')
+    .replace('{ to: nas }', '"off"');
+  expect(asDeveloper(lab, applying(await read(changed)))).toBe('FORBIDDEN');
+});
+
+test('a preview has neither the host nor the backups of production', async () => {
+  const { manifests } = previewOf(
+    { manifests: await committed(), values: [] },
+    { repository: 'shop', owner: 'shop-x', view: secure().state },
+  );
+  expect(manifests[0]?.routes).toHaveLength(1);
+  expect(JSON.stringify(manifests)).not.toMatch(/["/]shop\.home\.arpa/);
+  expect(manifests[0]?.sections?.volumes).toEqual([
+    { name: 'shop-data--x', copies: 0, keepBeforeRollout: 0 },
+    { name: 'shop-cache--x', copies: 0, keepBeforeRollout: 0, manyWriters: true },
+  ]);
+});
