@@ -19,14 +19,15 @@ const storeImage: TestImage = {
   isAvailable: true,
   user: { name: 'store', id: 999, home: '/tmp' },
   volumes: [],
-  programs: {},
+  programs: { '/usr/local/bin/perl': '/usr/bin/perl' },
   entry: `echo "$1" > /tmp/index.html
-echo "store 10.1.2.3" > /tmp/zone
-dnsd -c /tmp/zone -p 5353 &
+perl -e 'socket S, 2, 2, 0; bind S, pack "S n x12", 2, 5353; send S, $ARGV[0], 0, $a while $a = recv S, $_, 9, 0' "$1" &
 httpd -p 5433 -h /tmp
 exec httpd -f -p 5432 -h /tmp`,
   config: ['ENV PATH=/usr/local/bin:/bin', 'EXPOSE 5432', 'EXPOSE 5353/udp'],
 };
+
+const askUdp = `timeout 10 perl -e 'socket S, 2, 2, 0; send S, "?", 0, pack "S n a4 x8", 2, 5353, scalar gethostbyname "db"; recv S, $_, 9, 0; print'`;
 
 const quick = { stop_grace_period: '0s', restart: 'always' };
 const store = (text: string, more: object = {}): object => ({
@@ -142,7 +143,7 @@ journey(
       'a client that started first reaches another project at the ports that only its image exposes',
       async () => {
         await start('shop', {
-          services: { web: client({ networks: ['data', 'default'] }), cache: store('own cache') },
+          services: { web: store('web', { networks: ['data', 'default'] }), cache: store('own cache') },
           networks: external('data'),
         });
         await start('base', {
@@ -158,9 +159,7 @@ journey(
         const nodes = await Promise.all(['shop-web', 'base-db'].map((name) => lab.replicaOf(name)));
         expect(nodes[0]?.spec.node).not.toBe(nodes[1]?.spec.node);
         for (const name of ['db', 'postgres', 'sql']) await untilSeen('shop-web', `${name}:5432`, 'rows');
-        expect(
-          (await lab.exec('shop-web', `nslookup -type=a store ${routedAddressOf('base-db')}:5353`)).stdout,
-        ).toContain('10.1.2.3');
+        expect((await lab.exec('shop-web', askUdp)).stdout).toBe('rows');
       },
     );
 
