@@ -106,7 +106,7 @@ test('orion import takes a directory or several files, and ends with a summary o
   });
   const plain = await orion(['import', directory]);
   expect(plain.stdout).toContain('name: shop-web');
-  expect(plain.stderr).toMatch(/^Nothing/);
+  expect(plain.stderr).toMatch(/^The comments say/);
   const at = (name: string): string => join(directory, name);
   const merged = await orion([
     'import',
