@@ -7,7 +7,7 @@ import type { Workload } from '../../src/model/objects.ts';
 import { isWithin } from '../../src/model/security/privileges.ts';
 import { writeDurably } from '../../src/platform/fs/durable-file.ts';
 import { makeDirectory } from '../files.ts';
-import { readMountTable } from '../paths/mount-table.ts';
+import { readMountTable, unescaped } from '../paths/mount-table.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 
 const ownMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mountinfo', 'utf8') : '');
@@ -35,6 +35,15 @@ export function findUnmounted(
 }
 
 export const ownMountPoints = (): ReadonlySet<string> => mountPointsIn(ownMountInfo());
+
+/** A mount point of /etc/fstab at or above `path`, on which nothing is mounted. */
+export function absentMountPointOf(path: string): string | undefined {
+  const table = fs.existsSync('/etc/fstab') ? fs.readFileSync('/etc/fstab', 'utf8') : '';
+  const mounted = ownMountPoints();
+  return [...table.matchAll(/^[ \t]*[^\s#]\S*[ \t]+(\/\S+)/gm)]
+    .map(([, point = '']) => resolve(unescaped(point)))
+    .find((point) => isWithin(path, [point]) && !mounted.has(point));
+}
 
 /** The mount points at or below `directory`, which is without links. */
 export const mountsWithin = (directory: string): string[] =>

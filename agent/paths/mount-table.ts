@@ -40,8 +40,8 @@ export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): read
     return point === undefined ? [] : { id, point: unescaped(point), type, source };
   });
 
-/** The kernel escapes spaces in octal. */
-const unescaped = (path: string): string =>
+/** The kernel and /etc/fstab escape spaces in octal. */
+export const unescaped = (path: string): string =>
   path.replaceAll(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8)));
 
 /** `path` has no symbolic links. Of several mounts at one point, such as autofs and what it has mounted, the last is on top. */

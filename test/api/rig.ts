@@ -109,7 +109,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...volumeRoutes({
         states,
         backups,
-        agents: { call: unused, ...agents, send: (node, message) => agents.send(node, message) },
+        agents: agents as typeof noAgents,
         tunnels,
         onEvent: unused,
         clock,

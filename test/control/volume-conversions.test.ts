@@ -94,6 +94,14 @@ test('no undo returns to the original, and a manifest does so only with a label'
   expect(world.run(applyingApp(shop('3', { labels: { [usesOriginalLabel]: 'true' } }))).kind).toBe('applied');
 });
 
+test('a mount above an original shows the volume in its place', async () => {
+  const parent = { mounts: [{ source: '/srv/shop', target: '/all', readOnly: true }] };
+  const world = await running();
+  world.run(applyingApp({ ...shop('1'), viewer: parent }));
+  await convert(world);
+  expect(world.lab.service('viewer').spec.volumes).toEqual([{ volume: 'data', target: '/all/db', readOnly: true }]);
+});
+
 test('a revision that is applied during the copy is converted, too', async () => {
   const world = await running();
   begin(world);

@@ -120,7 +120,7 @@ describe('without --protect', () => {
       placement: { labels: {} },
     });
     expect(app.summary).toEqual([
-      expect.stringMatching(/\.\/data has no copy .*orion start compose.yaml --protect/),
+      expect.stringMatching(/\.\/data has no copy .*orion start .*compose.yaml --protect/),
     ]);
   });
 
@@ -268,6 +268,35 @@ describe('--protect', () => {
       /compose -p app down/,
     );
     expect(() => protect(path, { './data': directory(1, { refusal: 'no' }) })).toThrow(/x-orion.local/);
+  });
+
+  test('is refused while the project runs under another name, and for two names of one directory', () => {
+    const path = projectOf({ web: ['./data:/data', '/mnt/link:/same'] });
+    const running = { container: 'old-web-1', project: 'old', directory: path, isRunning: true, isWritable: true };
+    expect(() => protect(path, { './data': directory(1, { foreignMounts: [running] }) })).toThrow(/-p old down/);
+    const same = directory(1, { realPath: join(path, 'data') });
+    expect(() => protect(path, { './data': same, '/mnt/link': same })).toThrow(/leads into/);
+  });
+
+  test("says that it comes too late for a volume of Compose whose successor has data", () => {
+    const path = projectOf({ web: ['db:/db'] }, { volumes: { db: {} } });
+    const facts = { volumes: [volumeFacts({ name: 'app-db', owner: 'app' })] };
+    const { plan, results } = protect(path, { 'volume app_db': directory() }, { facts });
+    expect(plan.conversions).toEqual([]);
+    expect(results['volume app_db']).toContain('orion volume import app-db --from pi-1:docker:app_db');
+  });
+
+  test('asks before a volume hides files: of another project of its name, or from the time in x-orion.local', () => {
+    const path = projectOf({ web: ['./data:/data'] }, {}, { 'data/mine': '1' });
+    const name = present(protect(path, { './data': directory() }).plan.conversions[0], 'it is converted').volume;
+    const volumesFrom = (from: string): VolumeFacts[] => [
+      volumeFacts({ name, owner: 'app', original: { app: 'app', node: 'pi-1', path: from } }),
+    ];
+    const own = join(path, 'data');
+    expect(started(path, { volumes: volumesFrom(own) }).edits).toEqual([]);
+    expect(started(path, { volumes: volumesFrom('/other/data') }).edits).toHaveLength(1);
+    const services = [serviceFacts({ mounts: [{ source: own }] })];
+    expect(started(path, { volumes: volumesFrom(own), services }).edits).toHaveLength(1);
   });
 
   test('is remembered, also if the command ended after the conversion, and other apps get the same volume', () => {

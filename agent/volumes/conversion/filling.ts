@@ -47,8 +47,11 @@ export function conversions(options: Options): VolumeExtension {
     onOrders({ groups }) {
       const { layout } = host;
       const unfinished = layout.entriesOf('filling');
-      for (const { uid, operation } of groups.flatMap(({ volumes }) => volumes)) {
+      for (const volume of groups.flatMap(({ volumes }) => volumes)) {
+        const { uid, operation, origin } = volume;
         if (operation?.conversion !== undefined || !unfinished.includes(uid)) continue;
+        const entry = origin?.kind === 'staged' ? layout.stagedEntryOf(volume, origin.operation) : '';
+        if (layout.entriesOf('staged').includes(entry)) continue; // It has yet to be promoted.
         layout
           .discard(layout.pathOf('filling', uid))
           .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
@@ -72,14 +75,14 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
   const { path, source } = await find(filling, options);
   await assertUnused(source, path, engine);
   await layout.withScratch(async (directory) => {
-    const data = join(directory, dataName);
-    const isMirrored = filling.isFile !== true && !moves(filling, path, options);
-    if (isMirrored) await mirror(filling, { from: path, isFinal: true }, work, host);
-    else if (filling.isFile === true) await copyFile(path, join(data, nameOf(filling)), work);
-    else stageMove(directory, path);
+    if (filling.isFile === true) await copyFile(path, join(directory, dataName, nameOf(filling)), work);
+    else if (moves(filling, path, options)) stageMove(directory, path);
+    else {
+      // It stays where it is until the commit, so that an attempt after a failure can continue it.
+      await mirror(filling, { from: path, isFinal: true }, work, host);
+      stageMove(directory, join(layout.pathOf('filling', filling.volume.uid), dataName));
+    }
     await assertUnused(source, path, engine);
-    work.signal.throwIfAborted();
-    if (isMirrored) fs.renameSync(join(layout.pathOf('filling', filling.volume.uid), dataName), data);
     await run(['sync', '-f', directory], { ...bulkTool, signal: work.signal });
     layout.move(directory, 'staged', entry);
   });

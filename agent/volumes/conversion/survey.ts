@@ -2,6 +2,7 @@
 // Owns: the measurements that outlast a request.
 
 import * as fs from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/model/security/privileges.ts';
@@ -11,9 +12,10 @@ import {
   type SurveyBody,
 } from '../../../src/model/volumes/conversion-schema.ts';
 import { EngineGone } from '../../../src/platform/engine/engine.ts';
-import { bulkTool, quickTool, tryRun } from '../../../src/platform/process/run.ts';
+import { bulkTool, quickTool, run, tryRun } from '../../../src/platform/process/run.ts';
 import type { ResultOf } from '../../../src/protocol/agent/declare.ts';
 import type { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
+import { absentMountPointOf } from '../../mounts/mount-points.ts';
 import { isOnNetworkFileSystem } from '../../paths/network-file-system.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { isEmpty } from '../directories.ts';
@@ -54,7 +56,8 @@ export class Surveyor {
   async survey({ originals }: SurveyBody): Promise<ResultOf<typeof surveyOriginals>> {
     const { place, layout } = this.#volumes;
     const measures = originals.some((one) => one.measures === true);
-    const containers = measures ? this.#foreignContainers() : Promise.resolve([]);
+    const isForEdits = originals.every(({ editedSince }) => editedSince !== undefined);
+    const containers = isForEdits ? Promise.resolve([]) : this.#foreignContainers();
     containers.catch(() => {}); // Each finding reports it.
     const [unfinished, ...findings] = await Promise.all([
       measures && layout.entriesOf('filling').length > 0 ? this.#bytesOf(layout.pathOf('filling')) : 0,
@@ -70,18 +73,22 @@ export class Surveyor {
   }
 
   async #inspect(asked: Asked, containers: Promise<readonly ListedContainer[]>): Promise<Finding> {
-    const { source: original, measures = false, editedSince } = asked;
+    const { source: original, inner = [], measures = false, editedSince } = asked;
     try {
-      if (original.kind === 'path' && (await isOnNetworkFileSystem(original.path))) return { kind: 'remote' };
-      if (original.kind === 'path' && isSpecial(original.path)) return { kind: 'special' };
+      const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
+      if (unusual !== undefined) return unusual;
       const { source, path } = await locate(original, this.#surroundings);
       const stats = fs.statSync(path);
-      const edited = editedSince === undefined ? undefined : await editIn(path, editedSince);
+      const kind = stats.isFile() ? 'file' : 'directory';
+      if (editedSince !== undefined) return { kind, ...(await editIn(path, editedSince)) };
       const found: Finding = {
-        ...(stats.isFile() ? { kind: 'file' } : { kind: 'directory', isEmpty: isEmpty(path) }),
-        ...(edited !== undefined && { edited }),
+        kind,
+        realPath: path,
+        isEmpty: stats.isDirectory() && isEmpty(path),
+        foreignMounts: foreignMountsOf(await containers, source, path),
       };
       if (!measures) return found;
+      if (original.kind === 'path') assertNoLinks(original.path, path, inner);
       const bytes = stats.isFile() ? stats.size : await this.#bytesOf(path);
       const { root } = this.#volumes.place;
       const site = fs.existsSync(root) ? root : this.#surroundings.agentDirectory;
@@ -89,7 +96,6 @@ export class Surveyor {
         ...found,
         ...(bytes !== undefined && { bytes }),
         canMove: original.kind === 'path' && stats.isDirectory() && canMove(path, site),
-        foreignMounts: foreignMountsOf(await containers, source, path),
       };
     } catch (error) {
       const isMissing = error instanceof MissingSource || (error instanceof EngineGone && !measures);
@@ -134,21 +140,38 @@ export class Surveyor {
   }
 }
 
-function isSpecial(path: string): boolean {
-  const stats = resolved(path) === undefined ? undefined : fs.statSync(path);
-  return stats !== undefined && !stats.isFile() && !stats.isDirectory();
+/** Undefined for a file or directory on a local disk, and for a path that could be created there. Throws a message for the user. */
+async function unusualPath(path: string): Promise<Finding | undefined> {
+  if (await isOnNetworkFileSystem(path)) return { kind: 'remote' };
+  let existing = path;
+  while (resolved(existing) === undefined) existing = dirname(existing);
+  if (existing !== path && (await isOnNetworkFileSystem(existing)))
+    throw new Error(`it would be on the network file system of ${existing}, but does not exist: create it`);
+  // Its data may be on a disk that is not there.
+  const absent = absentMountPointOf(join(resolved(existing) ?? existing, relative(existing, path)));
+  if (absent !== undefined) throw new Error(`/etc/fstab lists ${absent}, but nothing is mounted there`);
+  const stats = existing === path ? fs.statSync(path) : undefined;
+  return stats !== undefined && !stats.isFile() && !stats.isDirectory() ? { kind: 'special' } : undefined;
 }
 
-/** The first file that has changed since `time`, or else the first directory. A large tree is searched only in part. */
-async function editIn(path: string, time: string): Promise<string | undefined> {
+/** A mount of a part of a volume follows no link out of it. */
+function assertNoLinks(root: string, realRoot: string, inner: readonly string[]): void {
+  for (const path of inner.filter((one) => isWithin(one, [root]))) {
+    const real = resolved(path);
+    if (real !== undefined && real !== join(realRoot, relative(root, path)))
+      throw new Error(`${path} is a link to ${real}: mount that path instead`);
+  }
+}
+
+/** The first file that has changed since `time`, or else the first directory. */
+async function editIn(path: string, time: string): Promise<Pick<Finding, 'edited' | 'isPartlySearched'>> {
   for (const type of ['f', 'd']) {
     const command = ['find', path, '-xdev', '-type', type, '-newerct', time, '-print0', '-quit'];
-    const { stdout } = await tryRun(command, { ...quickTool, timeoutMs: waitMs }).catch(() => ({
-      stdout: '',
-    }));
-    if (stdout !== '') return stdout.slice(0, -1);
+    const found = await run(command, { ...quickTool, timeoutMs: waitMs }).catch(() => undefined);
+    if (found === undefined) return { isPartlySearched: true };
+    if (found !== '') return { edited: found.slice(0, -1) };
   }
-  return undefined;
+  return {};
 }
 
 function foreignMountsOf(
@@ -165,9 +188,11 @@ function foreignMountsOf(
       const isAbove = source.kind === 'path' && mounted !== undefined && isWithin(path, [mounted]);
       if (!isWithinIt && !isAbove) return [];
       const project = Labels?.['com.docker.compose.project'];
+      const directory = Labels?.['com.docker.compose.project.working_dir'];
       return {
         container: Names[0]?.replace(/^\//, '') ?? '',
         ...(project !== undefined && { project }),
+        ...(directory !== undefined && { directory }),
         isRunning: State === 'running' || State === 'paused' || State === 'restarting',
         isWritable: RW !== false,
         ...(!isWithinIt && { parent: Source }),

@@ -53,6 +53,7 @@ export async function pathOf(
 ): Promise<string> {
   const named = source.kind === 'path' ? source.path : await mountpointOf(source.volume, engine);
   const path = resolved(named);
+  if (path === undefined && isHidden(named)) throw new Error(`the agent may not read ${named}: run it as root`);
   if (path === undefined) throw new MissingSource(`${named} does not exist on this node`);
   if (isWithin(path, systemDirectories) && !isWithin(path, ['/run/media']))
     throw new Error(`${named} is a directory of the system`);
@@ -99,6 +100,15 @@ async function mountpointOf(name: string, engine: ImportEngine): Promise<string>
   if (Driver === 'local' && device !== undefined && /(^|,)r?bind(,|$)/.test(o)) return device;
   // Its mount point is empty unless a container runs.
   throw new Error(`the engine mounts ${name} only for containers: mount it yourself, and import that path`);
+}
+
+function isHidden(path: string): boolean {
+  try {
+    fs.statSync(path);
+    return false;
+  } catch (error) {
+    return isErrno(error, 'EACCES');
+  }
 }
 
 export function resolved(path: string): string | undefined {

@@ -1,5 +1,5 @@
-// Staged data that is still at its place, for `orion start --protect --move`. It is renamed only after the cluster has committed the
-// conversion, so a failure before that leaves it where it was.
+// Staged data that is still at its place: the mirror of a conversion, or with `--move` its original. It is renamed only after
+// the cluster has committed the conversion, so a failure before that leaves it where it was.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,7 +15,7 @@ export const stageMove = (directory: string, original: string): void =>
 export const hasStagedData = (directory: string): boolean =>
   [dataName, recordName].some((name) => fs.existsSync(join(directory, name)));
 
-/** Whether `directory` has a renamed original, of which there is no other copy. */
+/** Whether `directory` has a renamed original, of which there may be no other copy. */
 export const hasMovedOriginal = (directory: string): boolean =>
   [dataName, recordName].every((name) => fs.existsSync(join(directory, name)));
 

@@ -1,8 +1,10 @@
 // Points an app at the volumes of a conversion, and keeps it there (N2 and N4 of src/model/volumes/conversion.ts).
 
 import { present } from '../../lib/assert.ts';
+import { join, relative } from '../../lib/posix-path.ts';
 import type { ApplyResult, Manifest } from '../../model/command.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../model/objects.ts';
+import { isWithin } from '../../model/security/privileges.ts';
 import { dataMountsOf, keptVolumesOf, normalPath } from '../../model/services/binding.ts';
 import type { Binding } from '../../model/services/data-schema.ts';
 import { imageMountOf } from '../../model/services/image-volumes.ts';
@@ -94,6 +96,7 @@ function switched<Spec extends Storage>(spec: Spec, { paths, images }: Change): 
     const part = partOf(source);
     return part === undefined ? [] : { ...part, target, ...(readOnly && { readOnly }) };
   });
+  replacing.push(...innerMountsOf(spec, paths));
   const uncovered = keptVolumesOf(spec, {
     mounts: [],
     imageVolumes: images.map(({ target = '' }) => target),
@@ -108,6 +111,22 @@ function switched<Spec extends Storage>(spec: Spec, { paths, images }: Change): 
     ...(left.length > 0 && { mounts: left }),
     volumes: replacing.length > 0 ? all.sort(byTarget) : all,
   };
+}
+
+/** A mount of a directory above an original has shown its files, and must now show those of the volume. */
+function innerMountsOf({ mounts = [], volumes = [] }: Storage, paths: readonly Replacement[]): readonly VolumeMount[] {
+  const added: VolumeMount[] = [];
+  for (const { source, target: outer, readOnly } of mounts.filter((one) => normalPath(one.source) !== '/')) {
+    const covered = [...mounts, ...volumes].flatMap(({ target = outer }) =>
+      target !== outer && isWithin(target, [outer]) ? target : [],
+    );
+    for (const one of paths.filter(({ path }) => isWithin(path, [source]) && !isWithin(source, [path]))) {
+      const target = join(outer, relative(source, one.path));
+      if (!isWithin(target, covered))
+        added.push({ volume: one.volume, ...replacedBy(one, one.path), target, ...(readOnly && { readOnly }) });
+    }
+  }
+  return added;
 }
 
 function withoutOriginals(binding: Binding, { paths, images }: Change): readonly Binding[] {

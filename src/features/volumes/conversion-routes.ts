@@ -62,10 +62,9 @@ export const conversionRoutes = ({ agents, spareBytesOf }: ConversionParts): rea
       );
     const { findings, isMeasuring, spareBytes } = found;
     const others = [...view.nodes.values()].flatMap(({ metadata }) =>
-      metadata.name === name ? [] : [spareBytesOf(metadata.name)],
+      metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),
     );
-    const known = others.filter((bytes) => bytes !== undefined);
-    const holder = known.length > 0 && known.length === others.length && { holderBytes: Math.max(...known) };
+    const holder = others.length > 0 && { holderBytes: Math.max(...others) };
     return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder });
   }),
 

@@ -32,6 +32,11 @@ export const surveyBodySchema = z.strictObject({
     .array(
       z.strictObject({
         source: originalSourceSchema.describe('Where it is.'),
+        inner: z
+          .array(z.string().max(4_096))
+          .max(conversionLimits.originalsMax)
+          .optional()
+          .describe('Paths below it that the app also mounts. None may be a link.'),
         measures: z.boolean().optional().describe('Also finds its size.'),
         editedSince: z.iso
           .datetime()
@@ -47,16 +52,19 @@ const findingSchema = z.strictObject({
   kind: z
     .enum(['missing', 'directory', 'file', 'special', 'remote'])
     .describe('special: a socket, device or FIFO; remote: on a network file system.'),
+  realPath: z.string().optional().describe('Its path without links.'),
   isEmpty: z.boolean().optional().describe('Of a directory.'),
   refusal: z.string().optional().describe('Why it cannot fill a volume.'),
   canMove: z.boolean().optional().describe('It can be renamed into a volume.'),
   bytes: z.number().optional().describe('The disk space that it takes.'),
   edited: z.string().optional().describe('A file that has changed since `editedSince`.'),
+  isPartlySearched: z.boolean().optional().describe('It is too large to be searched for changes in time.'),
   foreignMounts: z
     .array(
       z.strictObject({
         container: z.string().describe('Its name.'),
         project: z.string().optional().describe('Its Compose project.'),
+        directory: z.string().optional().describe('The directory of that project.'),
         isRunning: z.boolean().describe('Whether it runs.'),
         isWritable: z.boolean().describe('Whether it can write there.'),
         parent: z.string().optional().describe('The directory above it that the container mounts, if any.'),

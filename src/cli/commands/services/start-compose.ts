@@ -8,10 +8,12 @@ import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
+import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
+import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
 import { localDisk } from '../../../project/import/compose/local-disk.ts';
 import { agrees, confirm } from '../../confirm.ts';
@@ -28,8 +30,8 @@ import {
   planProtection,
   type ProtectionPlan,
 } from './protect/plan.ts';
-import { followConversion } from './protect/progress.ts';
-import { editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
+import { followConversion, readApp } from './protect/progress.ts';
+import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { storeValues } from './stored-values.ts';
 
@@ -71,7 +73,7 @@ export class ComposeStart {
     this.#request = request;
     this.#terminal = terminal;
     this.#reading = reading;
-    this.#protection = { isAsked: request.protect, localNode: reading.localNode };
+    this.#protection = { isAsked: request.protect, localNode: reading.localNode, command: protectCommandOf(request) };
     this.draft = this.#import({});
   }
 
@@ -113,8 +115,8 @@ export class ComposeStart {
     const { draft } = this;
     const plan = this.#plan;
     if (plan !== undefined && plan.rows.length > 0) {
-      say(renderPlan(plan, !draft.data.isNew, style));
-      const asks = plan.conversions.length > 0 || (this.#request.protect && plan.fates.size > 0);
+      say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#reading.cluster.isSecure }, style));
+      const asks = plan.conversions.length > 0 || (this.#request.protect && plan.hasChoices);
       if (asks && !this.#request.yes) await confirm(context, `this protects ${draft.name} as shown`);
     }
     await storeValues(client, draft, { env: context.env, say, dryRun });
@@ -131,7 +133,7 @@ export class ComposeStart {
   /** The draft with `failover: auto`, if only that keeps the applied app from surviving, and its file leaves that open. */
   async withFailover(): Promise<ComposeDraft | undefined> {
     if (!this.draft.data.isProtected) return undefined;
-    const { obstacles } = (await this.#client.app(this.draft.name)).status;
+    const { obstacles } = (await readApp(this.#client, this.draft.name)).status;
     if (obstacles.some(({ kind, isPassing }) => isPassing !== true && kind !== 'manual-failover'))
       return undefined;
     const automatic = this.#import({ isAutomatic: true });
@@ -220,14 +222,9 @@ export class ComposeStart {
   }
 
   async #notesOnEdits(): Promise<ComposeDraft['notes']> {
-    const { name, data } = this.draft;
+    const { data } = this.draft;
     const own = this.#reading.volumes.filter(({ metadata }) => data.volumes.has(metadata.name));
-    return (await editsOf(this.#client, own)).map(({ volume, from, file }) => ({
-      // An app that is not in the cluster may have run under Compose since.
-      urgency: data.isNew ? 'todo' : 'check',
-      path: [],
-      text: `${file} has changed since it was copied into the volume ${volume}, and ${name} does not see that. \`orion cp\` copies a file into a service, and x-orion.local keeps a path on its node. To replace all data of the volume: orion volume import ${volume} --from ${from}`,
-    }));
+    return (await editsOf(this.#client, own)).flatMap((edit) => commentOn(edit, data.isNew));
   }
 
   /** Below feature level 4, a label keeps the app on the node that has its files. */
@@ -245,13 +242,14 @@ export class ComposeStart {
 const settingsOf = ({ lists, imageVolumes }: ComposeDraft): string => JSON.stringify([lists, imageVolumes]);
 
 async function readCluster(client: OrionClient): Promise<Reading> {
-  const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes] = await Promise.all([
+  const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes, jobs] = await Promise.all([
     client.security(),
     client.cluster(),
     client.listAll('settings'),
     client.listAll('services'),
     client.listAll('nodes'),
     listIfKnown(client, 'volumes'),
+    listIfKnown(client, 'jobs'),
   ]);
   const local = localNodesOf(nodes);
   const [name] = local;
@@ -268,7 +266,7 @@ async function readCluster(client: OrionClient): Promise<Reading> {
           : { kind: 'some', name },
     stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes),
     listenerOn: name === undefined ? undefined : describeHolder,
-    data: dataFactsOf({ ...clusterSizeOf(status), services, volumes }),
+    data: dataFactsOf({ ...clusterSizeOf(status), services: [...services, ...jobs.map(asService)], volumes }),
   };
   return { cluster, nodes, volumes, localNode: name };
 }
@@ -280,4 +278,13 @@ function localNodesOf(nodes: readonly Node[]): readonly string[] {
   return nodes
     .filter(({ status }) => own.has(status.address) || status.address.startsWith('127.'))
     .map(({ metadata }) => metadata.name);
+}
+
+function protectCommandOf({ paths, options: { name, profiles, envFiles = [] } }: ComposeRequest): string {
+  const options = [
+    ...(name === undefined ? [] : ['--name', name]),
+    ...profiles.flatMap((profile) => ['--profile', profile]),
+    ...envFiles.flatMap((file) => ['--env-file', file]),
+  ];
+  return lineOf({ kind: 'words', words: ['orion', 'start', ...paths, ...options, '--protect'] });
 }

@@ -5,6 +5,7 @@ import { limits } from '../../../lib/limits.ts';
 import { join, relative } from '../../../lib/posix-path.ts';
 import { utf8Bytes } from '../../../lib/utf8.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
+import { replacedBy } from '../../../model/volumes/conversion.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
@@ -93,6 +94,13 @@ function sourceOf(field: Field): string {
 
 /** Paths below one directory share a volume, so that `./data` contains `./data/uploads`. */
 function dataVolume({ draft }: Member, app: App, source: string, place: Place): Mount {
+  // `orion start --protect` names a volume after the whole path.
+  const replacement = app.storage.replacementOf(source);
+  const converted = replacement && replacedBy(replacement, source);
+  if (converted !== undefined) {
+    app.storage.keys.set(source, converted.volume);
+    return { ...converted, ...place };
+  }
   const [, top = '', subPath] =
     /^((?:\.\.\/)*[^/]*)(?:\/(.+))?$/s.exec(relative(app.project.directory, source)) ?? [];
   const volume = app.volumeNames.of(`./${top}`, { hasDigest: true });

@@ -7,7 +7,7 @@ import { utf8Bytes } from '../../../lib/utf8.ts';
 import { nodeLabel } from '../../../model/data-facts.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
-import { replacedBy, usesOriginalLabel } from '../../../model/volumes/conversion.ts';
+import { replacedBy, type Replacement, usesOriginalLabel } from '../../../model/volumes/conversion.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
@@ -118,30 +118,41 @@ function volumeMount(bind: Bind, app: App): Mount | undefined {
   const { storage } = app;
   const replacement = storage.replacementOf(hostPath);
   const part = replacement && replacedBy(replacement, hostPath);
-  if (part === undefined) return undefined;
-  const title = storage.titleOf(hostPath);
-  const owner = storage.volumeNamed(part.volume)?.owner ?? storage.app;
+  if (replacement === undefined || part === undefined) return undefined;
   const isUsed = storage.serviceNamed(member.draft.name)?.volumes.includes(part.volume) === true;
   if (storage.isLocal(hostPath)) {
     member.draft.label(usesOriginalLabel, 'true');
     if (isUsed)
       member.draft.todo(
-        `${title} is in x-orion.local, so it returns to the files from before --protect. Its later data stays in the volume ${part.volume}: \`orion volume export ${part.volume}\` gets it.`,
+        `${storage.titleOf(hostPath)} is in x-orion.local, so it returns to that path, which lacks the data of the volume ${part.volume}. \`orion volume export ${part.volume}\` gets that data.`,
         'mounts',
       );
     return undefined;
   }
-  if (owner !== storage.app && !isUsed) {
-    // Its own data may be there by now.
-    if (mountedAs(bind, app) !== undefined && !storage.reviewsAll) return undefined;
-    member.draft.add(
-      mountedAs(bind, app) === undefined ? 'check' : 'todo',
-      `${title} has become the volume ${part.volume} of ${owner}, which it mounts instead. The two apps run on one node.`,
-      'mounts',
-    );
-  }
+  const isOfOther = (storage.volumeNamed(part.volume)?.owner ?? storage.app) !== storage.app;
+  // It has been writing to the original since the other app left that.
+  if (isOfOther && !isUsed && !storage.reviewsAll && mountedAs(bind, app) !== undefined) return undefined;
+  if (!isUsed) reportSwitch(bind, replacement, app);
   storage.keys.set(hostPath, part.volume);
   return { ...part, ...place };
+}
+
+/** For a service that begins to mount a volume which has replaced its path earlier. */
+function reportSwitch(bind: Bind, { volume, path }: Replacement, app: App): void {
+  const { project, storage } = app;
+  const { draft } = bind.member;
+  const { owner = storage.app, hasData = false, original } = storage.volumeNamed(volume) ?? {};
+  const title = storage.titleOf(path);
+  const isOtherProject =
+    storage.services.length === 0 && original?.path !== path && project.disk.contentAt(path) === 'files';
+  if (hasData && (mountedAs(bind, app) !== undefined || isOtherProject)) {
+    draft.todo(
+      `It would mount the existing volume ${volume} in place of ${title}, and no longer see the files there. To keep them, list the path in x-orion.local.`,
+      'mounts',
+    );
+  } else if (owner !== storage.app) {
+    draft.say(`${title} has become the volume ${volume} of ${owner}, which it mounts instead. The two apps run on one node.`, 'mounts');
+  }
 }
 
 /** Read-only files of the project travel with the app. */
@@ -176,6 +187,12 @@ function nodeMount(bind: Bind, app: App): Mount | File {
   const fate = storage.fateOf(source);
   const form = fate?.kind === 'remote' ? ({ shared: true, remote: true } as const) : mountedAs(bind, app);
   if (form?.shared === true) return { source, ...place, ...form };
+  const replaced = form === undefined && !storage.isLocal(source) ? storage.replacedSomewhere(source) : undefined;
+  if (replaced !== undefined)
+    member.draft.todo(
+      `On ${replaced.original?.node}, ${source} has become the volume ${replaced.name}. To share its data, start this project on that node. For a directory of its own, list the path in x-orion.local.`,
+      'mounts',
+    );
   if (isInProject) return smallFile(bind, app) ?? localMount(bind, app);
   if (place.readOnly === true)
     member.draft.note(

@@ -99,7 +99,9 @@ function report(app: App, { key, volume, engineName, isExternal }: NamedVolume):
     );
   }
   if (hasData || storage.protection?.filled?.has(volume) === true) return;
-  const command = storage.isCurrent && !storage.isProtected ? protectCommandOf(app) : undefined;
+  // Once the app has started, the volume has data, and `--protect` leaves it alone.
+  const isEarly = cluster === undefined || isExternal;
+  const command = isEarly && storage.isCurrent && !storage.isProtected ? protectCommandOf(app) : undefined;
   const way = command ?? `orion volume import ${volume} --from NODE:docker:${engineName}`;
   if (isExternal) {
     findings.todo(

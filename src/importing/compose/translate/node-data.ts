@@ -1,7 +1,6 @@
 // The paths that stay on the node after the mounts have been translated: what `orion start --protect` may convert, and what the user
 // must know about the rest.
 
-import { basename } from '../../../lib/posix-path.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { App } from './app.ts';
 import type { Mount } from './host-paths.ts';
@@ -36,6 +35,7 @@ export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App)
       title: storage.titleOf(path),
       isWritable: written.includes(path),
       isInProject: project.directory !== '/' && isWithin(path, [project.directory]),
+      inner: all.filter((other) => isBelow(other, [path])),
       volume: storage.volumeFor(path),
       isMounted: mounted.some((source) => isWithin(source, [path])),
       obstacle: obstacleOf(path),
@@ -44,10 +44,8 @@ export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App)
 }
 
 /** The command that protects the app, or undefined if the project is not in a directory. */
-export const protectCommandOf = ({ project: { disk, files } }: App): string | undefined =>
-  disk.kind === 'directory'
-    ? `orion start ${files.length === 1 ? basename(files[0] ?? '') : '.'} --protect`
-    : undefined;
+export const protectCommandOf = ({ project: { disk, files }, storage }: App): string | undefined =>
+  disk.kind === 'directory' ? (storage.protection?.command ?? `orion start ${files.join(' ')} --protect`) : undefined;
 
 export function reportNodeData(app: App): void {
   const { storage, findings } = app;

@@ -22,6 +22,8 @@ export interface Protection {
   readonly isAsked: boolean;
   /** The node of this machine. */
   readonly localNode: string | undefined;
+  /** The same command with `--protect`. */
+  readonly command?: string;
   readonly fates?: ReadonlyMap<string, Fate>;
   /** The volumes that get the data of an engine volume. */
   readonly filled?: ReadonlySet<string>;
@@ -36,6 +38,8 @@ export interface HostPath {
   readonly title: string;
   readonly isWritable: boolean;
   readonly isInProject: boolean;
+  /** The other mounted paths below it. */
+  readonly inner: readonly string[];
   /** The volume that it would become. */
   readonly volume: string;
   /** A service of the app mounts it already. */
@@ -173,10 +177,22 @@ export class Storage {
     return undefined;
   }
 
+  /** The volume of another app that has replaced `path` on some node, while the node of this app is not known. */
+  replacedSomewhere(path: string): VolumeFacts | undefined {
+    if (this.#node !== undefined) return undefined;
+    return [...this.#volumes.values()].find(
+      ({ original }) => original?.path !== undefined && original.app !== this.app && isWithin(path, [original.path]),
+    );
+  }
+
+  get #node(): string | undefined {
+    return this.services.find((one) => one.node !== undefined)?.node ?? this.protection?.localNode;
+  }
+
   /** The volumes whose originals are those that this app would find. */
   #convertedHere(): readonly VolumeFacts[] {
     const mounted = new Set(this.services.flatMap(({ volumes }) => volumes));
-    const node = this.services.find((one) => one.node !== undefined)?.node ?? this.protection?.localNode;
+    const node = this.#node;
     return [...this.#volumes.values()].filter(
       ({ name, original }) =>
         original !== undefined && (original.app === this.app || original.node === node || mounted.has(name)),

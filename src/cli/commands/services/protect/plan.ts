@@ -26,6 +26,8 @@ export interface Candidate {
   readonly source: OriginalSource;
   /** Absent for a volume of the engine. */
   readonly path?: HostPath;
+  /** Its volume has other data already, which is never replaced. */
+  readonly isTooLate?: boolean;
 }
 
 export interface Row {
@@ -40,6 +42,8 @@ export interface ProtectionPlan {
   readonly rows: readonly Row[];
   readonly fates: ReadonlyMap<string, Fate>;
   readonly conversions: readonly Converted[];
+  /** Something starts empty, or stays although the user has not said so. */
+  readonly hasChoices: boolean;
 }
 
 export interface Situation {
@@ -60,6 +64,7 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
     title: `volume ${engineName}`,
     volume,
     source: { kind: 'docker', volume: engineName },
+    isTooLate: !isFree(volume),
   }));
   const ofImages = facts.services
     .filter(({ app }) => app === name && data.reviewsAll)
@@ -78,12 +83,18 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
       source: { kind: 'path', path: path.path },
       path,
     }));
-  return [...[...ofEngine, ...ofImages].filter(({ volume }) => isFree(volume)), ...ofPaths];
+  const isConverted = (volume: string): boolean =>
+    facts.volumes.some((one) => one.name === volume && one.original !== undefined);
+  return [
+    ...ofEngine.filter(({ volume, isTooLate }) => isTooLate !== true || (data.reviewsAll && !isConverted(volume))),
+    ...ofImages.filter(({ volume }) => isFree(volume)),
+    ...ofPaths,
+  ];
 }
 
 /** Whether its size matters. */
-export const mayBeCopied = ({ path }: Candidate): boolean =>
-  path === undefined || (path.isWritable && path.obstacle === undefined);
+export const mayBeCopied = ({ path, isTooLate }: Candidate): boolean =>
+  path === undefined ? isTooLate !== true : path.isWritable && path.obstacle === undefined;
 
 type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly conversion?: Converted };
 
@@ -101,6 +112,7 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
       candidate,
       keep(candidate, finding, situation) ?? convert(candidate, finding, space, situation),
     );
+  assertDistinct(found.filter(({ candidate }) => decisions.get(candidate)?.conversion !== undefined));
   const decided = candidates.map((candidate) => ({ ...candidate, result: '', ...decisions.get(candidate) }));
   return {
     node,
@@ -112,8 +124,21 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
       })),
     ],
     fates: new Map(decided.flatMap(({ path, fate }) => (path && fate ? [[path.path, fate] as const] : []))),
+    hasChoices: decided.some(({ fate, ...candidate }) => fate !== undefined || mayBeCopied(candidate)),
     conversions: decided.flatMap(({ conversion }) => conversion ?? []),
   };
+}
+
+/** Two paths that lead to the same files would become two volumes. */
+function assertDistinct(all: readonly { readonly candidate: Candidate; readonly finding: Finding }[]): void {
+  for (const { candidate, finding } of all) {
+    const { realPath } = finding;
+    const other = all.find(
+      (one) => one.candidate !== candidate && realPath !== undefined && isWithin(one.finding.realPath ?? '/', [realPath]),
+    );
+    if (other !== undefined)
+      throw refusal(`${other.candidate.title} leads into ${candidate.title}: write both with the same path`);
+  }
 }
 
 const missing: Finding = { kind: 'missing' };
@@ -126,8 +151,15 @@ const stays = (reason: string, { node = 'its node' }: Situation, bytes?: number)
 });
 
 /** The decision for data that is not copied. Undefined for data that is. */
-function keep({ title, path }: Candidate, finding: Finding, situation: Situation): Decision | undefined {
+function keep(candidate: Candidate, finding: Finding, situation: Situation): Decision | undefined {
+  const { title, volume, source, path, isTooLate } = candidate;
   const { node = 'any node', project, hasFilesElsewhere } = situation;
+  if (isTooLate === true) {
+    const hasData = finding.kind === 'directory' && finding.isEmpty !== true && source.kind === 'docker';
+    const way = hasData ? `; to replace that: orion volume import ${volume} --from ${node}:docker:${source.volume}` : '';
+    return { result: `not copied: the volume ${volume} has data already${way}` };
+  }
+  assertStopped(candidate, finding, situation);
   if (finding.kind === 'remote')
     return { result: 'network file system: the app runs on nodes that mount it', fate: { kind: 'remote' } };
   if (path?.isWritable === false) return { result: 'read-only: the app runs on nodes that have it' };
@@ -145,21 +177,24 @@ function keep({ title, path }: Candidate, finding: Finding, situation: Situation
       throw refusal(
         `${project.name} mounts ${title}, which ${node} does not have: mount its disk, or create it`,
       );
-    return { result: 'new, empty volume', fate: { kind: 'volume' } };
-  }
-  const writer = finding.foreignMounts?.find(
-    (one) =>
-      one.isRunning &&
-      one.isWritable &&
-      one.parent === undefined &&
-      (path === undefined || validName(one.project ?? project.name) === project.name),
-  );
-  if (writer !== undefined) {
-    const way = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
-    throw refusal(`The container ${writer.container} on ${node} can write to ${title}: ${way} first`);
+    return { result: 'not found: it becomes a new, empty volume', fate: { kind: 'volume' } };
   }
   const other = path && otherUserOf(path.path, finding, situation);
   return other === undefined ? undefined : stays(`${other} uses it, too`, situation, finding.bytes);
+}
+
+/** The app must not still run under Compose, whatever name it has there. */
+function assertStopped({ title, path }: Candidate, finding: Finding, { project, node }: Situation): void {
+  const isOwn = ({ project: name, directory }: NonNullable<Finding['foreignMounts']>[number]): boolean =>
+    name === undefined
+      ? path?.obstacle === undefined
+      : validName(name) === project.name || directory === project.directory;
+  const writer = finding.foreignMounts?.find(
+    (one) => one.isRunning && one.isWritable && one.parent === undefined && (path === undefined || isOwn(one)),
+  );
+  if (writer === undefined || path?.isWritable === false) return;
+  const way = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
+  throw refusal(`The container ${writer.container} on ${node} can write to ${title}: ${way} first`);
 }
 
 /** P2. A file manager or a monitor that mounts a wide directory above it does not count. */
@@ -182,8 +217,8 @@ function otherUserOf(
   );
   if (service !== undefined) return `the app ${service.app}`;
   const foreign = finding.foreignMounts?.find(
-    ({ project: name, isRunning, isWritable, parent }) =>
-      (name === undefined ? isRunning : validName(name) !== project.name) &&
+    ({ project: name, directory, isRunning, isWritable, parent }) =>
+      (name === undefined ? isRunning : validName(name) !== project.name && directory !== project.directory) &&
       (parent === undefined || countsFromAbove(parent, isWritable)),
   );
   return foreign && `the container ${foreign.container}`;

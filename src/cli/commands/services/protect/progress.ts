@@ -2,6 +2,7 @@
 
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { passingCodes } from '../../../../client/failures.ts';
 import type { OrionClient } from '../../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
 import type { Volume } from '../../../../model/objects.ts';
@@ -31,8 +32,12 @@ export async function followConversion(
 ): Promise<boolean> {
   const lines = new LiveLines(stderr);
   const shown = new Map<string, LiveLine>();
-  const onProgress = (volume: Volume): void =>
-    lines.show([...shown.set(volume.metadata.name, lineOf(volume, stderr)).values()]);
+  const onProgress = (volume: Volume): void => {
+    const { metadata, status } = volume;
+    // One that is done waits for the others.
+    if (status.progress === undefined && status.operation?.step === 'preparing') return;
+    lines.show([...shown.set(metadata.name, lineOf(volume, stderr)).values()]);
+  };
   const onOutage = ({ message }: Error): void => lines.note(`waiting for the cluster: ${message}`);
   return interruptible(async (stop) => {
     const { signal } = stop;
@@ -57,13 +62,24 @@ export async function followConversion(
   });
 }
 
+/** Outlasts a change of leader, which the load of a large copy can cause. */
+export async function readApp(client: OrionClient, name: string): Promise<AppView> {
+  for (const untilMs = performance.now() + silenceMs; ; await sleep(pollMs)) {
+    try {
+      return await client.app(name);
+    } catch (error) {
+      if (!isOrionError(error, ...passingCodes) || performance.now() > untilMs) throw error;
+    }
+  }
+}
+
 /** The app once its passing obstacles have passed, or as it is when the wait ends. */
 export function settledApp(client: OrionClient, name: string, stderr: Writable): Promise<AppView> {
   const lines = new LiveLines(stderr);
   return interruptible(async ({ signal }) => {
     let [seen, seenMs] = ['', performance.now()];
     for (;;) {
-      const app = await client.app(name);
+      const app = await readApp(client, name);
       const passing = app.status.obstacles.find(({ isPassing }) => isPassing === true);
       if (passing === undefined || signal.aborted || performance.now() - seenMs > silenceMs) {
         lines.show([]);

@@ -1,6 +1,7 @@
 // Asks nodes about the data of an app: before `orion start --protect` converts it, and at later starts for edits of the originals.
 
 import type { OrionClient } from '../../../../client/index.ts';
+import type { Finding } from '../../../../importing/draft.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
 import type { Node, Volume } from '../../../../model/objects.ts';
 import { conversionLimits, type Survey } from '../../../../model/volumes/conversion-schema.ts';
@@ -17,7 +18,7 @@ export async function surveyOn(
   candidates: readonly Candidate[],
   lines: LiveLines,
 ): Promise<Survey> {
-  const originals = candidates.map((one) => ({ source: one.source, measures: mayBeCopied(one) }));
+  const originals = candidates.map((one) => ({ source: one.source, inner: [...(one.path?.inner ?? [])], measures: mayBeCopied(one) }));
   for (;;) {
     const survey = await client.survey(node, { originals });
     lines.show(survey.isMeasuring ? [{ key: 'survey', text: `measuring the data on ${node}` }] : []);
@@ -42,8 +43,8 @@ export async function nodeWithData(
       }),
     );
   const withData = having(
-    ({ path }, { kind, isEmpty }) =>
-      path?.isWritable !== false && (kind === 'file' || (kind === 'directory' && isEmpty !== true)),
+    (candidate, { kind, isEmpty }) =>
+      mayBeCopied(candidate) && (kind === 'file' || (kind === 'directory' && isEmpty !== true)),
   );
   if (withData.length <= 1) return withData[0] ?? having((_, { kind }) => kind === 'remote')[0];
   throw new OrionError(
@@ -52,11 +53,13 @@ export async function nodeWithData(
   );
 }
 
-export interface Edit {
+interface Edit {
   readonly volume: string;
   /** As `orion volume import` takes it. */
   readonly from: string;
-  readonly file: string;
+  readonly isFile: boolean;
+  /** Undefined: the original was too large to be searched. */
+  readonly file: string | undefined;
 }
 
 const importForm = (source: OriginalSource): string | undefined =>
@@ -75,10 +78,19 @@ export async function editsOf(client: OrionClient, volumes: readonly Volume[]): 
       if (isOrionError(error, 'FORBIDDEN', 'CONFLICT', 'NOT_FOUND')) return emptySurvey;
       throw error;
     });
-    return own.flatMap(({ volume, form }, at) => {
-      const file = findings[at]?.edited;
-      return file === undefined ? [] : { volume, from: `${node}:${form}`, file };
+    return own.flatMap(({ volume, form, isFile = false }, at) => {
+      const { edited: file, isPartlySearched = false } = findings[at] ?? {};
+      return file === undefined && !isPartlySearched ? [] : { volume, from: `${node}:${form}`, isFile, file };
     });
   };
   return (await Promise.all([...new Set(all.map(({ node }) => node))].map(onNode))).flat();
+}
+
+/** `isNew`: the app is not in the cluster, so it may have run under Compose since the conversion. */
+export function commentOn({ volume, from, isFile, file }: Edit, isNew: boolean): readonly Finding[] {
+  if (file === undefined && !isNew) return [];
+  const what = file === undefined ? `${from} may have` : `${file} has`;
+  const replace = isFile ? '' : ` To replace all data of the volume: orion volume import ${volume} --from ${from}`;
+  const text = `${what} changed since it was copied into the volume ${volume}, and the app does not see that. \`orion cp\` copies a file into a service, and x-orion.local keeps a path on its node.${replace}`;
+  return [{ urgency: isNew ? 'todo' : 'check', path: [], text }];
 }

@@ -12,7 +12,7 @@ const columns: readonly Column<Row>[] = [
 
 export function renderPlan(
   { rows, conversions }: ProtectionPlan,
-  isRunning: boolean,
+  { isRunning, isSecure }: Readonly<Record<'isRunning' | 'isSecure', boolean>>,
   style: TableStyle,
 ): string {
   const copied = conversions.filter(({ isMove }) => isMove !== true);
@@ -22,6 +22,9 @@ export function renderPlan(
       ? [
           'Later edits of an original have no effect: change a file with `orion cp`, or first list its path in x-orion.local.',
         ]
+      : []),
+    ...(conversions.length > 0 && isSecure
+      ? ['The role developer can use these volumes, unless the app has other options that need admin.']
       : []),
     ...(conversions.length > 0 && isRunning
       ? ['The app keeps running during the copy, and restarts once at its end.']
