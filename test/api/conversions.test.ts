@@ -13,9 +13,14 @@ const source = { kind: 'path', path: '/srv/old' };
 
 test("a survey has the findings of the node's agent", async () => {
   const found = { findings: [{ kind: 'directory' as const, bytes: 5 }], isMeasuring: false, spareBytes: 9 };
-  const agents = fakeAgents((node) => (node === 'n1' ? { calls: serving(surveyOriginals, () => found) } : undefined));
+  const agents = fakeAgents((node) =>
+    node === 'n1' ? { calls: serving(surveyOriginals, () => found) } : undefined,
+  );
   const ask = await followerOf(await CopyWorld.with(), { agents });
-  const of = (name: string, path = source.path) => ({ path: { name }, body: { originals: [{ source: { ...source, path } }] } });
+  const of = (name: string, path = source.path) => ({
+    path: { name },
+    body: { originals: [{ source: { ...source, path } }] },
+  });
   expect(await ask<Survey>(survey, '200', of('n1'))).toEqual(found);
   await ask(survey, '409 CONFLICT', of('n2'));
   await ask(survey, '404 NOT_FOUND', of('n9'));

@@ -91,7 +91,8 @@ test('no undo returns to the original, and a manifest does so only with a label'
     code: 'CONFLICT',
     message: expect.stringMatching(/\/srv\/shop\/db/),
   });
-  expect(world.run(applyingApp(shop('3', { labels: { [usesOriginalLabel]: 'true' } }))).kind).toBe('applied');
+  const labels = { [usesOriginalLabel]: 'true' };
+  expect(world.run(applyingApp({ ...shop('3', { labels }), web: {} })).kind).toBe('applied');
 });
 
 test('a mount above an original shows the volume in its place', async () => {
@@ -99,7 +100,9 @@ test('a mount above an original shows the volume in its place', async () => {
   const world = await running();
   world.run(applyingApp({ ...shop('1'), viewer: parent }));
   await convert(world);
-  expect(world.lab.service('viewer').spec.volumes).toEqual([{ volume: 'data', target: '/all/db', readOnly: true }]);
+  expect(world.lab.service('viewer').spec.volumes).toEqual([
+    { volume: 'data', target: '/all/db', readOnly: true },
+  ]);
 });
 
 test('a revision that is applied during the copy is converted, too', async () => {

@@ -272,13 +272,21 @@ describe('--protect', () => {
 
   test('is refused while the project runs under another name, and for two names of one directory', () => {
     const path = projectOf({ web: ['./data:/data', '/mnt/link:/same'] });
-    const running = { container: 'old-web-1', project: 'old', directory: path, isRunning: true, isWritable: true };
-    expect(() => protect(path, { './data': directory(1, { foreignMounts: [running] }) })).toThrow(/-p old down/);
+    const running = {
+      container: 'old-web-1',
+      project: 'old',
+      directory: path,
+      isRunning: true,
+      isWritable: true,
+    };
+    expect(() => protect(path, { './data': directory(1, { foreignMounts: [running] }) })).toThrow(
+      /-p old down/,
+    );
     const same = directory(1, { realPath: join(path, 'data') });
     expect(() => protect(path, { './data': same, '/mnt/link': same })).toThrow(/leads into/);
   });
 
-  test("says that it comes too late for a volume of Compose whose successor has data", () => {
+  test('says that it comes too late for a volume of Compose whose successor has data', () => {
     const path = projectOf({ web: ['db:/db'] }, { volumes: { db: {} } });
     const facts = { volumes: [volumeFacts({ name: 'app-db', owner: 'app' })] };
     const { plan, results } = protect(path, { 'volume app_db': directory() }, { facts });
@@ -288,7 +296,10 @@ describe('--protect', () => {
 
   test('asks before a volume hides files: of another project of its name, or from the time in x-orion.local', () => {
     const path = projectOf({ web: ['./data:/data'] }, {}, { 'data/mine': '1' });
-    const name = present(protect(path, { './data': directory() }).plan.conversions[0], 'it is converted').volume;
+    const name = present(
+      protect(path, { './data': directory() }).plan.conversions[0],
+      'it is converted',
+    ).volume;
     const volumesFrom = (from: string): VolumeFacts[] => [
       volumeFacts({ name, owner: 'app', original: { app: 'app', node: 'pi-1', path: from } }),
     ];

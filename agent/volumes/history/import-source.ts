@@ -53,7 +53,8 @@ export async function pathOf(
 ): Promise<string> {
   const named = source.kind === 'path' ? source.path : await mountpointOf(source.volume, engine);
   const path = resolved(named);
-  if (path === undefined && isHidden(named)) throw new Error(`the agent may not read ${named}: run it as root`);
+  if (path === undefined && isHidden(named))
+    throw new Error(`the agent may not read ${named}: run it as root`);
   if (path === undefined) throw new MissingSource(`${named} does not exist on this node`);
   if (isWithin(path, systemDirectories) && !isWithin(path, ['/run/media']))
     throw new Error(`${named} is a directory of the system`);

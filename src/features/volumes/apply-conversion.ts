@@ -114,7 +114,10 @@ function switched<Spec extends Storage>(spec: Spec, { paths, images }: Change): 
 }
 
 /** A mount of a directory above an original has shown its files, and must now show those of the volume. */
-function innerMountsOf({ mounts = [], volumes = [] }: Storage, paths: readonly Replacement[]): readonly VolumeMount[] {
+function innerMountsOf(
+  { mounts = [], volumes = [] }: Storage,
+  paths: readonly Replacement[],
+): readonly VolumeMount[] {
   const added: VolumeMount[] = [];
   for (const { source, target: outer, readOnly } of mounts.filter((one) => normalPath(one.source) !== '/')) {
     const covered = [...mounts, ...volumes].flatMap(({ target = outer }) =>
@@ -123,7 +126,12 @@ function innerMountsOf({ mounts = [], volumes = [] }: Storage, paths: readonly R
     for (const one of paths.filter(({ path }) => isWithin(path, [source]) && !isWithin(source, [path]))) {
       const target = join(outer, relative(source, one.path));
       if (!isWithin(target, covered))
-        added.push({ volume: one.volume, ...replacedBy(one, one.path), target, ...(readOnly && { readOnly }) });
+        added.push({
+          volume: one.volume,
+          ...replacedBy(one, one.path),
+          target,
+          ...(readOnly && { readOnly }),
+        });
     }
   }
   return added;

@@ -30,9 +30,9 @@ export interface UnmetPath extends RequiredPath {
 export function unmetPaths(spec: Mounting, { status: { paths } }: Node): readonly UnmetPath[] {
   if (paths === undefined || spec.mounts === undefined) return []; // H2
   const unlisted = paths.length < pathLimits.pathsMax ? 'unreported' : 'present'; // H2
-  return requiredPaths(spec).flatMap((required) => {
-    const state = paths.find((one) => isSamePath(one, required))?.state ?? unlisted;
-    return state === 'present' ? [] : Object.assign({ state }, required);
+  return requiredPaths(spec).flatMap((required): UnmetPath | [] => {
+    const state: PathState | 'unreported' = paths.find((one) => isSamePath(one, required))?.state ?? unlisted;
+    return state === 'present' ? [] : Object.assign({}, required, { state } as const);
   });
 }
 

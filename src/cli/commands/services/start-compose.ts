@@ -73,7 +73,11 @@ export class ComposeStart {
     this.#request = request;
     this.#terminal = terminal;
     this.#reading = reading;
-    this.#protection = { isAsked: request.protect, localNode: reading.localNode, command: protectCommandOf(request) };
+    this.#protection = {
+      isAsked: request.protect,
+      localNode: reading.localNode,
+      command: protectCommandOf(request),
+    };
     this.draft = this.#import({});
   }
 
@@ -115,7 +119,9 @@ export class ComposeStart {
     const { draft } = this;
     const plan = this.#plan;
     if (plan !== undefined && plan.rows.length > 0) {
-      say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#reading.cluster.isSecure }, style));
+      say(
+        renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#reading.cluster.isSecure }, style),
+      );
       const asks = plan.conversions.length > 0 || (this.#request.protect && plan.hasChoices);
       if (asks && !this.#request.yes) await confirm(context, `this protects ${draft.name} as shown`);
     }
@@ -242,15 +248,16 @@ export class ComposeStart {
 const settingsOf = ({ lists, imageVolumes }: ComposeDraft): string => JSON.stringify([lists, imageVolumes]);
 
 async function readCluster(client: OrionClient): Promise<Reading> {
-  const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes, jobs] = await Promise.all([
-    client.security(),
-    client.cluster(),
-    client.listAll('settings'),
-    client.listAll('services'),
-    client.listAll('nodes'),
-    listIfKnown(client, 'volumes'),
-    listIfKnown(client, 'jobs'),
-  ]);
+  const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes, jobs] =
+    await Promise.all([
+      client.security(),
+      client.cluster(),
+      client.listAll('settings'),
+      client.listAll('services'),
+      client.listAll('nodes'),
+      listIfKnown(client, 'volumes'),
+      listIfKnown(client, 'jobs'),
+    ]);
   const local = localNodesOf(nodes);
   const [name] = local;
   const cluster: Cluster = {

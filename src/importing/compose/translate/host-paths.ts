@@ -151,7 +151,10 @@ function reportSwitch(bind: Bind, { volume, path }: Replacement, app: App): void
       'mounts',
     );
   } else if (owner !== storage.app) {
-    draft.say(`${title} has become the volume ${volume} of ${owner}, which it mounts instead. The two apps run on one node.`, 'mounts');
+    draft.say(
+      `${title} has become the volume ${volume} of ${owner}, which it mounts instead. The two apps run on one node.`,
+      'mounts',
+    );
   }
 }
 
@@ -187,7 +190,8 @@ function nodeMount(bind: Bind, app: App): Mount | File {
   const fate = storage.fateOf(source);
   const form = fate?.kind === 'remote' ? ({ shared: true, remote: true } as const) : mountedAs(bind, app);
   if (form?.shared === true) return { source, ...place, ...form };
-  const replaced = form === undefined && !storage.isLocal(source) ? storage.replacedSomewhere(source) : undefined;
+  const replaced =
+    form === undefined && !storage.isLocal(source) ? storage.replacedSomewhere(source) : undefined;
   if (replaced !== undefined)
     member.draft.todo(
       `On ${replaced.original?.node}, ${source} has become the volume ${replaced.name}. To share its data, start this project on that node. For a directory of its own, list the path in x-orion.local.`,

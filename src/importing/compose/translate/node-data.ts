@@ -45,7 +45,9 @@ export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App)
 
 /** The command that protects the app, or undefined if the project is not in a directory. */
 export const protectCommandOf = ({ project: { disk, files }, storage }: App): string | undefined =>
-  disk.kind === 'directory' ? (storage.protection?.command ?? `orion start ${files.join(' ')} --protect`) : undefined;
+  disk.kind === 'directory'
+    ? (storage.protection?.command ?? `orion start ${files.join(' ')} --protect`)
+    : undefined;
 
 export function reportNodeData(app: App): void {
   const { storage, findings } = app;

@@ -181,7 +181,8 @@ export class Storage {
   replacedSomewhere(path: string): VolumeFacts | undefined {
     if (this.#node !== undefined) return undefined;
     return [...this.#volumes.values()].find(
-      ({ original }) => original?.path !== undefined && original.app !== this.app && isWithin(path, [original.path]),
+      ({ original }) =>
+        original?.path !== undefined && original.app !== this.app && isWithin(path, [original.path]),
     );
   }
 

@@ -86,7 +86,9 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
   const isConverted = (volume: string): boolean =>
     facts.volumes.some((one) => one.name === volume && one.original !== undefined);
   return [
-    ...ofEngine.filter(({ volume, isTooLate }) => isTooLate !== true || (data.reviewsAll && !isConverted(volume))),
+    ...ofEngine.filter(
+      ({ volume, isTooLate }) => isTooLate !== true || (data.reviewsAll && !isConverted(volume)),
+    ),
     ...ofImages.filter(({ volume }) => isFree(volume)),
     ...ofPaths,
   ];
@@ -134,7 +136,10 @@ function assertDistinct(all: readonly { readonly candidate: Candidate; readonly 
   for (const { candidate, finding } of all) {
     const { realPath } = finding;
     const other = all.find(
-      (one) => one.candidate !== candidate && realPath !== undefined && isWithin(one.finding.realPath ?? '/', [realPath]),
+      (one) =>
+        one.candidate !== candidate &&
+        realPath !== undefined &&
+        isWithin(one.finding.realPath ?? '/', [realPath]),
     );
     if (other !== undefined)
       throw refusal(`${other.candidate.title} leads into ${candidate.title}: write both with the same path`);
@@ -156,7 +161,9 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
   const { node = 'any node', project, hasFilesElsewhere } = situation;
   if (isTooLate === true) {
     const hasData = finding.kind === 'directory' && finding.isEmpty !== true && source.kind === 'docker';
-    const way = hasData ? `; to replace that: orion volume import ${volume} --from ${node}:docker:${source.volume}` : '';
+    const way = hasData
+      ? `; to replace that: orion volume import ${volume} --from ${node}:docker:${source.volume}`
+      : '';
     return { result: `not copied: the volume ${volume} has data already${way}` };
   }
   assertStopped(candidate, finding, situation);
@@ -190,7 +197,8 @@ function assertStopped({ title, path }: Candidate, finding: Finding, { project, 
       ? path?.obstacle === undefined
       : validName(name) === project.name || directory === project.directory;
   const writer = finding.foreignMounts?.find(
-    (one) => one.isRunning && one.isWritable && one.parent === undefined && (path === undefined || isOwn(one)),
+    (one) =>
+      one.isRunning && one.isWritable && one.parent === undefined && (path === undefined || isOwn(one)),
   );
   if (writer === undefined || path?.isWritable === false) return;
   const way = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
@@ -218,7 +226,9 @@ function otherUserOf(
   if (service !== undefined) return `the app ${service.app}`;
   const foreign = finding.foreignMounts?.find(
     ({ project: name, directory, isRunning, isWritable, parent }) =>
-      (name === undefined ? isRunning : validName(name) !== project.name && directory !== project.directory) &&
+      (name === undefined
+        ? isRunning
+        : validName(name) !== project.name && directory !== project.directory) &&
       (parent === undefined || countsFromAbove(parent, isWritable)),
   );
   return foreign && `the container ${foreign.container}`;

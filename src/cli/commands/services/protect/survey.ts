@@ -18,7 +18,11 @@ export async function surveyOn(
   candidates: readonly Candidate[],
   lines: LiveLines,
 ): Promise<Survey> {
-  const originals = candidates.map((one) => ({ source: one.source, inner: [...(one.path?.inner ?? [])], measures: mayBeCopied(one) }));
+  const originals = candidates.map((one) => ({
+    source: one.source,
+    inner: [...(one.path?.inner ?? [])],
+    measures: mayBeCopied(one),
+  }));
   for (;;) {
     const survey = await client.survey(node, { originals });
     lines.show(survey.isMeasuring ? [{ key: 'survey', text: `measuring the data on ${node}` }] : []);
@@ -90,7 +94,9 @@ export async function editsOf(client: OrionClient, volumes: readonly Volume[]): 
 export function commentOn({ volume, from, isFile, file }: Edit, isNew: boolean): readonly Finding[] {
   if (file === undefined && !isNew) return [];
   const what = file === undefined ? `${from} may have` : `${file} has`;
-  const replace = isFile ? '' : ` To replace all data of the volume: orion volume import ${volume} --from ${from}`;
+  const replace = isFile
+    ? ''
+    : ` To replace all data of the volume: orion volume import ${volume} --from ${from}`;
   const text = `${what} changed since it was copied into the volume ${volume}, and the app does not see that. \`orion cp\` copies a file into a service, and x-orion.local keeps a path on its node.${replace}`;
   return [{ urgency: isNew ? 'todo' : 'check', path: [], text }];
 }
