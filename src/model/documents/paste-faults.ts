@@ -8,6 +8,7 @@ import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { oddCharactersIn } from '../../lib/odd-characters.ts';
 import { withLineFeeds } from '../../lib/text-encoding.ts';
+import { fenceLine, fenceMessage } from './markdown-fence.ts';
 
 interface Suspect {
   readonly index: number;
@@ -93,9 +94,6 @@ function straysIn(source: string): readonly Placed[] {
 const isQuote = (character: string): boolean => character === '"' || character === "'";
 
 /** A line that opens or closes a code block of Markdown. */
-export const fenceLine = /^[ \t]*(?:```|~~~).*/m;
-export const fenceMessage = 'a Markdown code fence was copied along: remove this line';
-
 function* fencesIn(text: string): Generator<Suspect> {
   for (const { 0: line, index } of text.matchAll(new RegExp(fenceLine, 'gm'))) {
     yield { index, length: line.length, meant: '', message: fenceMessage };

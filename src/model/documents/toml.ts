@@ -3,7 +3,7 @@
 import { parse, TomlError } from 'smol-toml';
 import { messageOf } from '../../lib/errors.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
-import { fenceLine, fenceMessage } from './paste-faults.ts';
+import { fenceLine, fenceMessage } from './markdown-fence.ts';
 
 export type ParsedToml =
   | { readonly kind: 'table'; readonly value: Readonly<Record<string, unknown>> }
