@@ -1,42 +1,62 @@
-// A start of a service on other data, for a restore test (`Runtime.isolate`).
+// A start of a service on other data, for a trial (../trials/trial.ts, `Runtime.isolate`).
 //
-// I1. It has no network but its own loopback, no devices and no mounts of the node. It can change only the volumes that it is given.
+// I1. It has no devices and no mounts of the node, and can change only the volumes that it is given. Alone, it has no network but its
+//     own loopback. The containers of an app share a network that leads nowhere else, not even to the node.
 // I2. It ends with `stop`, and at the latest when the next agent starts. The supervisor, the proxy and the cluster never see it.
 // I3. If the node cannot isolate it, it does not start.
 
+import { joinedServiceOf, namespaceOptions } from '../../src/model/services/container-options.ts';
+import type { ContainerOptions } from '../../src/model/services/container-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
-/** A node runs one at a time, so the next agent knows the name of its files. No assignment has a dot in its id. */
-const isolatedId = 'restore.test';
+/** The app of isolated containers. A node runs one at a time, so the next agent knows its names. No app or assignment has a dot. */
+export const isolatedApp = 'restore.test';
 
-/** I1. A new option of containers is left out until it is in `keptOptions`. */
-export function forIsolation({
-  service,
-  revision,
-  workload,
-  health,
-  secrets,
-  pin,
-  storedImage,
-}: Assigned): Assigned {
+export const isIsolatedId = (assignmentId: string): boolean => assignmentId.startsWith(isolatedApp);
+
+/** I1. `position`: its place among the containers of an app; absent for a service that starts alone. */
+export function forIsolation(assigned: Assigned, position?: number): Assigned {
+  const { service, revision, workload, health, secrets, pin, storedImage, urls } = assigned;
   const { app: _app, mounts: _mounts, devices: _devices, container = {}, ...rest } = workload;
-  const options = Object.fromEntries(Object.entries(container).filter(([name]) => keptOptions.has(name)));
+  const alone =
+    workload.runtime === 'container'
+      ? { container: { ...pick(container, keptOptions), network: 'none' } }
+      : {};
+  const placed = position === undefined ? alone : { app: isolatedApp, container: inApp(container) };
   return {
-    assignmentId: isolatedId,
+    assignmentId: position === undefined ? isolatedApp : `${isolatedApp}.${position}`,
     service,
     index: 0,
     revision,
     desired: 'running',
-    workload:
-      workload.runtime === 'container' ? { ...rest, container: { ...options, network: 'none' } } : rest,
+    workload: { ...rest, ...placed },
     ...(health !== undefined && { health }),
     ...(secrets !== undefined && { secrets }),
     ...(pin !== undefined && { pin }),
     ...(storedImage !== undefined && { storedImage }),
+    ...(position !== undefined && urls !== undefined && { urls }),
   };
 }
 
-const keptOptions: ReadonlySet<string> = new Set([
+/** It shares namespaces with other containers as before, but none with the node. */
+function inApp(container: ContainerOptions): ContainerOptions {
+  const shared = namespaceOptions.filter(
+    (name) => joinedServiceOf(container[name]) !== undefined || container[name] === 'none',
+  );
+  return {
+    ...pick(container, [...keptOptions, 'aliases', 'extraHosts', 'sysctls', ...shared]),
+    // A shell as the main program ends without either.
+    ...((container.tty === true || container.stdin === true) && { stdin: true }),
+  };
+}
+
+type Option = keyof ContainerOptions;
+
+const pick = (container: ContainerOptions, names: readonly Option[]): ContainerOptions =>
+  Object.fromEntries(Object.entries(container).filter(([name]) => names.includes(name as Option)));
+
+/** A new option of containers is left out until it is listed here. */
+const keptOptions: readonly Option[] = [
   'pull',
   'credentials',
   'user',
@@ -52,4 +72,4 @@ const keptOptions: ReadonlySet<string> = new Set([
   'ulimits',
   'substitute',
   'executable',
-]);
+];

@@ -194,7 +194,9 @@ export interface Isolated {
   /** A process in its network namespace. */
   readonly pid: number;
   /** The HEALTHCHECK of its image. */
-  readonly check: Check | undefined;
+  readonly check: ImageCheck | undefined;
+  /** The tail of its output so far. Absent if only `endOf` has that. */
+  output?(): Promise<string>;
   /** Like `Runtime.runBeside`. */
   run(argv: readonly string[], onEnd: (end: BesideEnd) => void): () => void;
   /** Undefined while its program runs. */
@@ -281,6 +283,8 @@ export interface Runtime {
    * missing.
    */
   attach(options: AttachOptions): Promise<Attached>;
+  /** Like `obtain`, before `isolate`. Rejects with the reason of a failure. Absent if nothing is needed. */
+  obtainIsolated?(assigned: Assigned, signal: AbortSignal): Promise<void>;
   /** Starts a workload on other volumes, apart from everything else (isolated.ts). Rejects with the reason if it cannot. */
   isolate(options: IsolateOptions): Promise<Isolated>;
   /** Whether `path` is a directory, as the workload sees it. Relative paths start at the workload's directory. */

@@ -188,6 +188,12 @@ export class Backups implements VolumeExtension {
       });
     }
     if (runs.length > 0) await this.#writeSnapshots(runs);
+    const timesOf = new Map(
+      runs.map(({ task, earlier = [], outcome }) => [
+        task.name,
+        new Set([...earlier, ...(outcome === undefined ? [] : [outcome])].map(({ time }) => time)),
+      ]),
+    );
     for (const { order, task, repository, outcome } of runs) {
       if (outcome === undefined) continue;
       await this.#attempt(task, async ({ signal, onProgress }) => {
@@ -195,7 +201,7 @@ export class Backups implements VolumeExtension {
         if (isPath(order.repository.location)) await repository.verify(signal);
         onProgress({ activity: 'removing old backups' });
         const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
-        const retentionError = await applyRetention(repository, latest, { ...outcome, signal });
+        const retentionError = await applyRetention(repository, latest, { ...outcome, signal }, timesOf);
         this.#end(task, { backup: { ...outcome, ...(retentionError !== undefined && { retentionError }) } });
       });
     }
@@ -213,8 +219,9 @@ export class Backups implements VolumeExtension {
           'each volume is held',
         );
         const work = { ...this.#workOf([task]), signal };
+        const others = volumes.map(({ name }) => name).filter((name) => name !== task.name);
         try {
-          run.outcome = await writeSnapshot(repository, { order, earlier, data, time }, work);
+          run.outcome = await writeSnapshot(repository, { order, earlier, data, time, others }, work);
         } catch (cause) {
           if (signal.aborted) throw cause; // The host knows the reason.
           this.#end(task, { cause });

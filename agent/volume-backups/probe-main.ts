@@ -1,7 +1,7 @@
 // Probes a port once, from within the network of an isolated service (test-check.ts). Exits with status 0 if the probe passes.
 
 import { httpProbe, tcpProbe } from '../checks/loopback-probes.ts';
-import type { PortCheck } from './test-check.ts';
+import type { PortCheck } from '../trials/check.ts';
 
 const { port, path, headers } = JSON.parse(process.argv[2] ?? '') as PortCheck;
 const probe = path === undefined ? tcpProbe(port) : httpProbe({ port, path, headers });

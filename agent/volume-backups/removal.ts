@@ -2,7 +2,7 @@
 
 import { messageOf } from '../../src/lib/errors.ts';
 import { hasCollapsed } from '../../src/model/volumes/backups.ts';
-import { surplusOfBackups } from '../../src/model/volumes/retention.ts';
+import { type SetTimes, surplusOfSets } from '../../src/model/volumes/retention.ts';
 import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
 import { type Listed, listSnapshots, type OpenRepository } from './repository.ts';
@@ -12,18 +12,21 @@ const removalMs = 6 * 3_600_000;
 /** Bounds the command line. The next backup removes the rest. */
 const removedMax = 1_000;
 
-/** Touches only the backups of this volume, and none after its size has collapsed. Returns why it has failed. */
+/**
+ * Touches only the backups of this volume, and none after its size has collapsed. `timesOf`: of the volumes that were backed up with it.
+ * Returns why it has failed.
+ */
 export async function applyRetention(
   repository: OpenRepository,
-  { volume, keep, expectedBytes }: BackupOrder,
+  { volume, keep, expectedBytes, groupedWith = [] }: BackupOrder,
   { sizeBytes, time, signal }: Pick<BackupOutcome, 'sizeBytes' | 'time'> & { readonly signal: AbortSignal },
+  timesOf: SetTimes = new Map(),
 ): Promise<string | undefined> {
   if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
   const surplus = (snapshots: readonly Listed[]): readonly Listed[] =>
-    surplusOfBackups(
+    surplusOfSets(
       snapshots.filter(({ uid }) => uid === volume.uid),
-      keep,
-      Date.parse(time),
+      { keep, nowMs: Date.parse(time), groupedWith, timesOf },
     );
   return removeBackups(repository, surplus, signal);
 }

@@ -10,6 +10,7 @@
 // R5. Each snapshot has a number, which orders them whatever their dates say.
 // R6. Nothing is read or written at a target without its identity, and a repository that has had backups is never created again.
 // R7. A new repository is created also if restic's message is unknown. `restic init` refuses one that exists.
+// R8. The snapshots of one generation, a *set*, have the same time to the millisecond. Each has the names of the others as tags.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -37,6 +38,7 @@ import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 const host = 'orion';
 const uidTag = 'uid:';
 const numberTag = 'number:';
+const withTag = 'with:';
 const successorTag = 'successor';
 
 /** A backup that has read nothing for this long is given up. */
@@ -60,6 +62,8 @@ export interface Listed extends Snapshot {
   /** R5. Absent in snapshots of 0.3.0. */
   readonly number: number | undefined;
   readonly reason: BackupReason | undefined;
+  /** R8: the other volumes of its set. Empty in snapshots of 0.3.0. */
+  readonly others: readonly string[];
   readonly tags: readonly string[];
 }
 
@@ -121,6 +125,7 @@ function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSc
       : tags.includes('scheduled') || tags.includes('daily')
         ? 'scheduled'
         : undefined,
+    others: tags.filter((tag) => tag.startsWith(withTag)).map((tag) => tag.slice(withTag.length)),
     tags,
   };
 }
@@ -159,11 +164,13 @@ export async function writeSnapshot(
     earlier,
     data,
     time,
+    others = [],
   }: {
     readonly order: BackupOrder;
     readonly earlier: readonly Listed[] | undefined;
     readonly data: string;
     readonly time: string;
+    readonly others?: readonly string[];
   },
   { signal, onProgress }: Work,
 ): Promise<BackupOutcome> {
@@ -174,6 +181,7 @@ export async function writeSnapshot(
   const args = ['backup', '--json', '--cleanup-cache', '--host', host, '--tag', `${uidTag}${uid}`];
   args.push('--tag', nextNumberTag(earlier));
   if (order.reason !== undefined) args.push('--tag', order.reason);
+  for (const name of others) args.push('--tag', `${withTag}${name}`); // R8
   if (isSuccessor) args.push('--tag', successorTag);
   // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
   if (order.isOnOwner) args.push('--force');

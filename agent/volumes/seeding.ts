@@ -59,7 +59,7 @@ async function recreate(directory: string, create: (path: string) => Promise<voi
 }
 
 /** S1, S2. Fills `data` in `staged`. False if the image has nothing for it. */
-async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): Promise<boolean> {
+export async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): Promise<boolean> {
   const directory = join(staged, dataName);
   if (mount.target === undefined || mount.subPath !== undefined) return false;
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);

@@ -56,6 +56,7 @@ import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
 import type { SealSecret } from '../protocol/api/secrets.ts';
 import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
 import type { LeaderStats } from '../protocol/api/watch.ts';
+import { AppVolumesClient } from './app-volumes.ts';
 import { ArchiveClient, type ArchiveUpload } from './archives.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
@@ -297,6 +298,11 @@ export class OrionClient {
   /** Copies, backs up, moves, fails over and restores a volume. */
   volume(name: string): VolumeClient {
     return new VolumeClient(this.#connection, name);
+  }
+
+  /** Backs up, tests and restores all volumes of an app. */
+  appVolumes(name: string): AppVolumesClient {
+    return new AppVolumesClient(this.#connection, name);
   }
 
   /** Follows, syncs and pauses a git repository. */

@@ -46,12 +46,12 @@ interface FailoverOptions extends Pick<WriteOptions, 'idempotencyKey'> {
 
 type AcceptOptions = Pick<WriteOptions, 'idempotencyKey'> & { readonly epoch?: number | undefined };
 
-type Work = Pick<VolumeResult, 'id' | 'kind'>;
+export type Work = Pick<VolumeResult, 'id' | 'kind'>;
 
 const pollMs = 250;
 const outageMsMax = 120_000;
 /** The leader lists the backups before it responds to these requests. */
-const historyMs = 60_000;
+export const historyMs = 60_000;
 
 /** Methods that wait return the volume. They throw CONFLICT if the work fails, with its result as the cause, and OUTCOME_UNKNOWN if they cannot get its result. */
 export class VolumeClient {

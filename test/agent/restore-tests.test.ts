@@ -1,9 +1,11 @@
 // What a restore test starts, and how it decides.
 
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { forIsolation } from '../../agent/runtimes/isolated.ts';
 import type { Isolated } from '../../agent/runtimes/runtime.ts';
-import { checkService } from '../../agent/volume-backups/test-check.ts';
+import { checkService } from '../../agent/trials/check.ts';
+import { withinMemory } from '../../agent/trials/memory.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Health } from '../../src/model/services/health.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -34,6 +36,26 @@ test('an isolated container keeps its volumes, and nothing that leads to its nod
   expect([workload.volumes, workload.container]).toEqual([volumes, { user: '7', network: 'none' }]);
 });
 
+test('in an app, it keeps its names and the namespaces of other containers, but none of the node', () => {
+  const optionsOf = (container: Workload['container']): unknown =>
+    forIsolation(assignedOf({ app: 'shop', ...(container && { container }) }), 1).workload.container;
+  expect(optionsOf({ network: 'host', pid: 'host', aliases: ['db'], privileged: true })).toEqual({
+    aliases: ['db'],
+  });
+  expect(optionsOf({ network: 'service:vpn', ipc: 'host' })).toEqual({ network: 'service:vpn' });
+});
+
+test('a trial does not start without the memory that it reserves, and ends when the node runs short', async () => {
+  let spare = 2 ** 20;
+  const work = async (signal: AbortSignal): Promise<void> => {
+    spare = -1;
+    await once(signal, 'abort');
+    throw new Error('aborted');
+  };
+  await expect(withinMemory(2 ** 21, work, () => spare)).rejects.toThrow(/2Mi.*1Mi/);
+  await expect(withinMemory(2 ** 20, work, () => spare)).rejects.toThrow(/short of memory/);
+});
+
 const ready = { ready: { command: ['health'] } };
 
 /** Each run takes the next of `outcomes`. */
@@ -51,14 +73,14 @@ test.each<[string, { health?: Health; command?: string[]; hasExited?: true }, bo
     { health: ready, command: ['sql'] },
     [true, false],
     ['health', 'sql'],
-    'the command sql failed on the restored data:\noutput',
+    'the command sql of db failed:\noutput',
   ],
   [
     'fails when the time to start has passed',
     { health: { startSeconds: 0 }, command: ['sql'] },
     [false],
     ['sql'],
-    expect.stringContaining('the command sql failed'),
+    expect.stringContaining('the command sql of db failed'),
   ],
   [
     'fails when the service has exited',

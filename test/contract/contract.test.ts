@@ -68,7 +68,9 @@ beforeAll(async () => {
   contract = new Contract(
     body,
     (tag, path) =>
-      !elsewhere.has(tag) && !path.startsWith('/api/volumes/{name}/') && !path.endsWith('/accept-disk'),
+      !elsewhere.has(tag) &&
+      !/^\/api\/(volumes\/{name}|apps\/{name}\/volumes)\//.test(path) &&
+      !path.endsWith('/accept-disk'),
   );
   const { id, api, raft } = joiner;
   sound = soundAsks({ manifest: manifestOf(cluster, 'contract'), joiner: { id, api, raft } });

@@ -3,7 +3,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { inHistoryOrder } from '../../src/model/volumes/history.ts';
-import { type BackupReason, inOrderOfCreation, surplusOfBackups } from '../../src/model/volumes/retention.ts';
+import {
+  type BackupReason,
+  inOrderOfCreation,
+  surplusOfBackups,
+  surplusOfSets,
+} from '../../src/model/volumes/retention.ts';
 
 const hourMs = 3_600_000;
 const yearHours = 365 * 24;
@@ -117,4 +122,45 @@ test('numbers order the backups, also in the history, and those of 0.3.0 are sor
     'old',
     'future of 0.3.0',
   ]);
+});
+
+test('volumes with the same `keep` keep the newest whole set of each day, whatever other backups they have', () => {
+  const keep = { daily: 7, weekly: 0, monthly: 0 };
+  const extra = fc.constantFrom('db', 'photos', 'failed', 'nothing');
+  fc.assert(
+    fc.property(fc.array(extra, { minLength: 20, maxLength: 20 }), (days) => {
+      const kept = new Map<string, { time: string; reason: BackupReason; others: string[] }[]>();
+      const backUp = (hour: number, names: readonly string[], written = names): void => {
+        const time = timeAt(hour);
+        const othersOf = (name: string, all: readonly string[]): string[] =>
+          all.filter((one) => one !== name);
+        for (const name of written)
+          kept.set(name, [
+            { time, reason: 'scheduled', others: othersOf(name, names) },
+            ...(kept.get(name) ?? []),
+          ]);
+        const timesOf = new Map(names.map((name) => [name, new Set(kept.get(name)?.map((one) => one.time))]));
+        for (const name of written) {
+          const all = kept.get(name) ?? [];
+          const groupedWith = othersOf(name, ['db', 'photos']);
+          const surplus = surplusOfSets(all, { keep, nowMs: Date.parse(time), groupedWith, timesOf });
+          kept.set(
+            name,
+            all.filter((one) => !surplus.includes(one)),
+          );
+        }
+      };
+      for (const [day, later] of days.entries()) {
+        backUp(day * 24, ['db', 'photos']);
+        if (later === 'failed') backUp(day * 24 + 9, ['db', 'photos'], ['db']);
+        else if (later !== 'nothing') backUp(day * 24 + 9, [later]);
+      }
+      const lastWeek = [13, 14, 15, 16, 17, 18, 19].map((day) => timeAt(day * 24));
+      for (const backups of kept.values()) {
+        expect(backups.map(({ time }) => time)).toEqual(expect.arrayContaining(lastWeek));
+        expect(backups.length).toBeLessThanOrEqual(15);
+      }
+    }),
+    { numRuns: 20 },
+  );
 });

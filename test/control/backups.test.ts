@@ -51,6 +51,18 @@ describe('a backup', () => {
     expect(backups.runs.toSorted()).toEqual(['backup cache@n1', 'backup data@n1']);
   });
 
+  test('that is due takes along a volume of its group with the same tick, also one that has just had its own', async () => {
+    const backups = await BackupWorld.with({ data: {}, files: {} });
+    backups.world.lab.time = Date.parse('2030-01-02T03:00:01Z');
+    backups.request('backup', 'files');
+    await backups.pass(8);
+    expect(backups.runs.map((run) => run.split('@')[0])).toEqual([
+      'backup files',
+      'backup data',
+      'backup files',
+    ]);
+  });
+
   test('fails when its node is down, and is retried on another', async () => {
     const backups = await BackupWorld.with({ data: {} });
     backups.isSlow = true;
@@ -187,6 +199,40 @@ describe('a restore test', () => {
     expect(order?.sources.map(({ name }) => name).toSorted()).toEqual(['data', 'files']);
     expect(backups.orders(holderOf(backups))?.backups.map(({ keep }) => keep)).toEqual([undefined]);
   });
+});
+
+test('the test of an app starts its services in order, once for all volumes, and only on a node that may have their secrets', async () => {
+  const backups = await BackupWorld.with({ data: {} });
+  const { world } = backups;
+  world.lab.raiseLevel(4);
+  const backup = (name: string): object => ({ to: 'nas', test: { schedule: '0 3 * * *', command: [name] } });
+  const app = (more: object = {}): CommandBody =>
+    manifest({
+      services: [
+        { name: 'db', image: 'db:1', ...mounting('data', 'files') },
+        { name: 'api', image: 'api:1', dependsOn: ['db'], ...more },
+        { name: 'unrelated', image: 'other:1' },
+      ],
+      volumes: ['data', 'files'].map((name) => ({ name, backup: backup(name) })),
+    });
+  expect(world.run(app())).toMatchObject({ kind: 'applied' });
+  await backups.pass(20);
+  await backups.at('02T03:00');
+  await backups.pass(4);
+  expect(backups.runs.filter((run) => run.startsWith('test'))).toEqual(['test data@n1']);
+  expect(world.row('files').status.test).toBeDefined();
+
+  backups.isSlow = true;
+  backups.request('test', 'files');
+  expect(backups.orders('n1')?.tests[0]?.app).toMatchObject([
+    { service: { service: 'db' }, after: [], commands: [['data'], ['files']] },
+    { service: { service: 'api' }, after: ['db'], commands: [] },
+  ]);
+  world.run(secret('token'));
+  world.run(app({ env: { TOKEN: '${secrets.token}' }, placement: { labels: { site: 'elsewhere' } } }));
+  world.run({ kind: 'node.trust', name: 'n1', trusted: false });
+  await backups.pass(30);
+  expect(backups.warnings).toEqual([expect.stringMatching(/secrets .* of api .*orion node trust n1/)]);
 });
 
 test('backups continue when a manifest omits them, and end with off', async () => {

@@ -19,6 +19,9 @@ import { drained } from './world.ts';
 
 const snapshot = 'b'.repeat(64);
 
+const isBusy = ({ status }: Volume): boolean =>
+  status.operation !== undefined || status.tasks?.some(({ kind }) => kind === 'copy') === true;
+
 export class HintWorld {
   readonly world: CopyWorld;
   readonly #operations: OperationController;
@@ -137,8 +140,7 @@ export class HintWorld {
         world.control.onChanges(changes);
         world.onChanges(changes);
         const index = view.appliedIndex;
-        for (let second = 0; second < 20 && this.volumes.some(({ status }) => status.operation); second += 1)
-          await this.pass(1);
+        for (let second = 0; second < 20 && this.volumes.some(isBusy); second += 1) await this.pass(1);
         // No time passes while the CLI waits, so it would wait forever.
         for (const { metadata, status } of this.volumes) {
           if (status.operation === undefined) continue;

@@ -245,3 +245,37 @@ test('a volume that is added on a draining node follows the others', async () =>
   await it.pass(6);
   expect([world.where(), world.status('new')]).toMatchObject([['db@n2'], { phase: 'ready', node: 'n2' }]);
 });
+
+test.each([true, false])(
+  'the commands for an app reach all its volumes, with together: %s',
+  async (together) => {
+    const it = await running({
+      together,
+      services: { db: mounting('data', 'cache'), web: mounting('uploads') },
+      volumes: [cache],
+    });
+    const nodesOf = (): unknown[] => it.volumes.map(({ status }) => status.node);
+    expect(await orion(it, 'volume move shop n3')).toMatch(
+      /cache moved to n3[^]*data moved[^]*uploads moved/,
+    );
+    expect(await orion(it, 'volume copy app/shop')).toMatch(/cache is not copied[^]*uploads copied to n/);
+    expect(nodesOf()).toEqual(['n3', 'n3', 'n3']);
+    expect((await it.orion('volume', 'failover', 'app/shop', '--yes')).stderr).toContain(
+      'orion volume move app/shop NODE',
+    );
+    it.world.kill('n3');
+    await it.pass(16);
+    expect(await orion(it, 'describe volume data')).toContain(
+      `orion volume failover ${together ? 'app/shop' : 'data'}`,
+    );
+    expect(await orion(it, 'volume failover app/shop --yes')).toMatch(
+      /data failed over[^]*uploads failed over/,
+    );
+    expect(nodesOf()).not.toContain('n3');
+  },
+);
+
+test('an app without volumes says what applies instead', async () => {
+  const it = await running({ services: { web: {} } });
+  expect((await it.orion('volume', 'failover', 'app/shop')).stderr).toMatch(/no volumes.*starts on another/);
+});

@@ -10,6 +10,7 @@ import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import type { Box } from '../hosts/box.ts';
 import { Writer } from '../pausing/writer.ts';
+import { albumSteps } from './album.ts';
 import { journeyOnSite } from './on-site.ts';
 
 const composeFile = join(projectRoot, 'test/journeys/shop/compose.yaml');
@@ -132,4 +133,6 @@ journeyOnSite('data', { hasPodman: true, skip }, (step, site) => {
     await site.orion('volume', 'restore', 'shop-data');
     expect(await notes()).toBe('one\ntwo\nthree\n');
   });
+
+  albumSteps(step, site);
 });

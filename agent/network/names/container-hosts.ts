@@ -11,6 +11,7 @@ import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
 import { agentLimits } from '../../limits.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { listContainers } from '../../runtimes/containers/container-list.ts';
+import { isolatedApp } from '../../runtimes/isolated.ts';
 import { type Hosts, writeHosts } from './hosts-file.ts';
 import { renamedHosts } from './renamed-hosts.ts';
 import { sharedHosts } from './shared-hosts.ts';
@@ -38,7 +39,7 @@ export class ContainerHosts {
     const written = new Map<string, Written>();
     const failures: unknown[] = [];
     for (const { Id, State, Labels } of await listContainers(this.#engine, this.#agentId)) {
-      if (State !== 'running') continue;
+      if (State !== 'running' || Labels[labelNames.app] === isolatedApp) continue;
       try {
         const renamed = JSON.parse(Labels[labelNames.renamed] ?? '{}') as Record<string, string>;
         const before = this.#written.get(Id);

@@ -3,11 +3,14 @@
 // N1. A network belongs to one agent, so several agents and clusters can share an engine.
 // N2. It exists while the app has a container here, or one is being created. That is read from the engine, so it also holds after a crash.
 // N3. Creations and removals take turns. Docker would create two networks of one name, and remove one whose containers have not started yet.
+// N4. The network of an isolated app leads nowhere, or is not provided (I1 and I3 of ../isolated.ts).
 
+import { statSync } from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
-import { closeBridges, forgetBridge } from './bridge-firewall.ts';
+import { isolatedApp } from '../isolated.ts';
+import { closeBridges, forgetBridge, sealBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
 import { podmanNamesProblem } from './podman-names.ts';
@@ -56,7 +59,8 @@ export class AppNetworks {
     return this.#inTurn(async () => {
       if ((await this.#find(this.nameOf(app))) === undefined) await this.#create(app);
       this.#apps.add(app);
-      const firewall = await closeBridges([this.#bridgeOf(app)]);
+      if (app === isolatedApp) await this.#seal();
+      const firewall = await this.#close([app]);
       this.#resolvesNames ||= !(await this.#engine.isPodman());
       const names = this.#resolvesNames ? undefined : await podmanNamesProblem(this.#engine);
       this.#resolvesNames = names === undefined;
@@ -66,7 +70,26 @@ export class AppNetworks {
 
   /** Restores the firewall, which another program may have flushed. Starts no program without a network. */
   async protect(): Promise<void> {
-    await this.#inTurn(() => closeBridges([...this.#apps].map((app) => this.#bridgeOf(app))));
+    await this.#inTurn(async () => {
+      if (this.#apps.has(isolatedApp)) await this.#seal().catch(() => {}); // Its next container reports that.
+      await this.#close([...this.#apps]);
+    });
+  }
+
+  #close(apps: readonly string[]): Promise<string | undefined> {
+    return closeBridges(apps.filter((app) => app !== isolatedApp).map((app) => this.#bridgeOf(app)));
+  }
+
+  /** N4. Without root, it relies on the engine: Docker gives the node no address there, and a rootless bridge is not on the node. */
+  async #seal(): Promise<void> {
+    const isPodman = await this.#engine.isPodman();
+    try {
+      if (isPodman && process.getuid?.() !== 0 && statSync(this.#engine.socket).uid === 0)
+        throw new Error('that needs an agent that runs as root');
+      await sealBridge(this.#bridgeOf(isolatedApp), isPodman);
+    } catch (error) {
+      throw new Error(`its network cannot be isolated on this node: ${messageOf(error)}`, { cause: error });
+    }
   }
 
   /** The address of this node on a network of the engine. */
@@ -102,12 +125,18 @@ export class AppNetworks {
   }
 
   async #create(app: string): Promise<void> {
+    const isIsolated = app === isolatedApp;
+    const hasNoAddress = isIsolated && !(await this.#engine.isPodman());
     const body = {
       Name: this.nameOf(app),
       Driver: 'bridge',
       CheckDuplicate: true,
       Labels: { [labelNames.agent]: this.#agentId, [labelNames.app]: app },
-      Options: { 'com.docker.network.bridge.name': this.#bridgeOf(app) },
+      ...(isIsolated && { Internal: true }),
+      Options: {
+        'com.docker.network.bridge.name': this.#bridgeOf(app),
+        ...(hasNoAddress && { 'com.docker.network.bridge.inhibit_ipv4': 'true' }),
+      },
     };
     try {
       await this.#engine.ask({ method: 'POST', path: '/networks/create', body });

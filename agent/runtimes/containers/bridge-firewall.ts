@@ -16,6 +16,25 @@ export async function closeBridges(bridges: readonly string[]): Promise<string |
   }
 }
 
+/**
+ * Closes the bridge of an isolated app in all directions. An internal network of the engine still reaches the node, and with it all
+ * published ports. `servesNames`: the engine's DNS server listens on the bridge. Idempotent. Rejects if it fails.
+ */
+export const sealBridge = (bridge: string, servesNames: boolean): Promise<void> =>
+  nft(`${deletionOf(bridge)}
+table inet ${bridge} {
+  chain input {
+    type filter hook input priority -1
+    ${servesNames ? `iifname "${bridge}" meta l4proto { tcp, udp } th dport 53 accept` : ''}
+    iifname "${bridge}" drop
+  }
+  chain forward {
+    type filter hook forward priority -1
+    oifname "${bridge}" iifname != "${bridge}" drop
+    iifname "${bridge}" oifname != "${bridge}" drop
+  }
+}`);
+
 /** A table that stays matches no packet. */
 export const forgetBridge = (bridge: string): Promise<void> => nft(deletionOf(bridge)).catch(() => {});
 

@@ -12,6 +12,7 @@ import type { Workload } from '../../../src/model/objects.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { agentLimits } from '../../limits.ts';
 import { pathInContainer } from '../../llm/paths.ts';
+import { isIsolatedId, isolatedApp } from '../isolated.ts';
 import { expand } from '../placeholders.ts';
 import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
@@ -87,7 +88,7 @@ export function bodyOf(options: BodyOptions): {
   const expanded = (word: string): string =>
     substituted(expand(word, workload, options.ports), container.substitute, variables);
   const { cpu, memory } = resources.limits ?? {};
-  const isHook = options.command !== undefined;
+  const isHook = options.command !== undefined && workload.app !== isolatedApp;
   const network = networkPart({ ...options, isHook });
   const devices = devicesPart(assigned, engine);
   const mounts = options.mounts.map((mount) => ({
@@ -115,6 +116,8 @@ export function bodyOf(options: BodyOptions): {
       ...securityPart(assigned, engine, options.isSecure).host,
       ...mountsOf(volumes, [...mounts, ...options.files, ...devices.mounts]),
       Tmpfs: tmpfsOf(workload),
+      // If memory runs out, the kernel kills it before a live replica.
+      ...(isIsolatedId(assigned.assignmentId) && { OomScoreAdj: 1_000 }),
       ShmSize: container.shmSize,
       ReadonlyRootfs: container.readOnly,
       Init: container.init,

@@ -3,12 +3,15 @@
 // O1. `container.network` decides. Without it, a container of an app is on the app's network, and one with a `target` port on the engine's
 //     default bridge. Any other uses the node's network, like a process: it reaches other services on loopback and listens on PORT itself.
 // O2. On a bridge, its declared ports are published on loopback only, for the proxy and the health checks.
+// O3. An isolated container publishes nothing, and knows only the names of its own app (I1 of ../isolated.ts).
 
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
+import { hostOfService } from '../../../src/model/network/service-address.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { joinedServiceOf } from '../../../src/model/services/container-options.ts';
 import { type EngineKind, isPodmanBefore } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { isolatedApp } from '../isolated.ts';
 import type { BodyPart } from './body-part.ts';
 
 type Ports = Readonly<Record<string, number>>;
@@ -59,7 +62,7 @@ export function networkPart(options: NetworkOptions): BodyPart {
   const host = { ...resolver, PidMode: pid && modeOf(pid), IpcMode: ipcMode && modeOf(ipcMode) };
   if (!hasOwnNetwork(workload))
     return { config: { Hostname: hostname }, host: { ...host, NetworkMode: modeOf(network) } };
-  const PortBindings = bindingsOf(options);
+  const PortBindings = workload.app === isolatedApp ? {} : bindingsOf(options); // O3
   const replica = `${assigned.service.replace('/', '-')}-${assigned.index}`.slice(0, 63);
   return {
     config: {
@@ -75,6 +78,7 @@ export function networkPart(options: NetworkOptions): BodyPart {
 function aliasesOf({ assigned: { service, workload }, isHook }: NetworkOptions): readonly string[] {
   const { aliases = [], hostname } = workload.container ?? {};
   const names = [jobNameOf(service) ?? service, ...aliases, ...(hostname === undefined ? [] : [hostname])];
+  if (workload.app === isolatedApp) names.push(hostOfService(service)); // O3
   // Podman looks up the lower-case form of a name.
   return isHook ? [] : [...new Set(names.map((name) => name.toLowerCase()))];
 }
@@ -95,7 +99,8 @@ function resolverPart({ assigned, engine, appNetwork, gateway, serviceHosts }: N
   const node = (isPodmanBefore(engine, 5, 0) && gateway) || 'host-gateway';
   const hosts = own.map((entry) => entry.replace(/:host-gateway$/, `:${node}`));
   // With any entry of its own, Docker omits those of the node's file.
-  if (hasOwnNetwork(assigned.workload) || own.length > 0) hosts.push(...serviceHosts);
+  const needsNames = hasOwnNetwork(assigned.workload) || own.length > 0;
+  if (needsNames && assigned.workload.app !== isolatedApp) hosts.push(...serviceHosts); // O3
   // Otherwise `db` would mean a host in one of these domains before it means the container.
   const ownDomains = engine.podman !== undefined && appNetwork !== undefined ? ['dns.podman'] : [];
   const DnsSearch = dnsSearch && [...ownDomains, ...dnsSearch];

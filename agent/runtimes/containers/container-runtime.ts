@@ -338,35 +338,35 @@ export class ContainerRuntime implements Runtime {
     );
   }
 
-  async isolate({ assigned: plain, directory, ports, signal }: IsolateOptions): Promise<Isolated> {
-    const assigned = withVolumePaths(directory, plain);
+  async obtainIsolated(assigned: Assigned, signal: AbortSignal): Promise<void> {
     const quietly = { note: (): void => {}, onProgress: (): void => {} };
     const failure = await this.#images.obtain(
       { assigned, isWanted: () => !signal.aborted, ...quietly },
       undefined,
     );
     if (failure !== undefined) throw new Error(failure);
-    signal.throwIfAborted();
+  }
+
+  async isolate({ assigned: plain, directory, ports }: IsolateOptions): Promise<Isolated> {
+    const assigned = withVolumePaths(directory, plain);
     for (const { source } of assigned.workload.mounts ?? [])
       if (!fs.existsSync(source)) await this.createMountSource(assigned, source);
     const { container, facts, remove } = await this.#containers.runIsolated(assigned, ports);
     const { engine } = this;
     const stateOf = async (): Promise<ContainerState['State']> =>
       (await engine.ask<ContainerState>({ path: `/containers/${container}/json` })).State;
+    const output = async (): Promise<string> =>
+      outputOf(await engine.open({ path: `/containers/${container}/logs?stdout=1&stderr=1&tail=20` }));
     const endOf = async (): Promise<BesideEnd | undefined> => {
       const { Running, ExitCode } = await stateOf();
       if (Running) return undefined;
-      const logs = await engine.open({ path: `/containers/${container}/logs?stdout=1&stderr=1&tail=20` });
-      return {
-        words: `exited with code ${ExitCode}`,
-        hasSucceeded: ExitCode === 0,
-        output: await outputOf(logs),
-      };
+      return { words: `exited with code ${ExitCode}`, hasSucceeded: ExitCode === 0, output: await output() };
     };
     try {
       return {
         pid: (await stateOf()).Pid,
-        check: imageCheckOf(assigned.workload, facts)?.check,
+        check: imageCheckOf(assigned.workload, facts),
+        output,
         run: (argv, onEnd) => runInContainer({ engine, container, argv }, onEnd),
         endOf,
         stop: remove,

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
-import { tmpfsOf } from '../../../src/model/services/container-options.ts';
+import { joinedServicesOf, tmpfsOf } from '../../../src/model/services/container-options.ts';
 import {
   answerMs,
   type Engine,
@@ -21,6 +21,7 @@ import { withSupplied } from '../../mounts/supplied.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
 import { removeTree } from '../../users/ownership.ts';
+import { isIsolatedId } from '../isolated.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
@@ -94,7 +95,10 @@ export class Containers {
   readonly #mountGuard: MountGuard;
   /** Identifies this agent process, with which hook containers end. */
   readonly #id = randomHex(8);
+  /** The ids of the isolated containers, by their services. */
+  readonly #isolated = new Map<string, string>();
   #adoption: Promise<void> | undefined;
+  #pruning: Promise<void> | undefined;
   #isPruned = false;
 
   constructor({ engine, images, volumes, beforeStart, ownersOf, endOf }: Parts, options: RuntimeOptions) {
@@ -112,7 +116,7 @@ export class Containers {
   /** Takes over what earlier agents left at the engine. Called with each scan of the machine. Throws EngineError or EngineGone. */
   async takeOver(): Promise<void> {
     await this.#adopt();
-    const pruned = this.#isPruned ? Promise.resolve() : this.#prune().catch(() => {}); // The next call retries.
+    const pruned = this.#pruneOnce().catch(() => {}); // The next call retries.
     void pruned.then(() => this.#networks.protect());
   }
 
@@ -416,13 +420,14 @@ export class Containers {
     readonly facts: ImageFacts;
     readonly remove: () => Promise<void>;
   }> {
-    const { agentId, nodeId, secrets, machine } = this.#options;
-    const { assignmentId: place } = assigned;
+    const { agentId, nodeId, machine } = this.#options;
+    const { assignmentId: place, service, workload } = assigned;
     const remove = async (): Promise<void> => {
+      this.#isolated.delete(service);
       await this.remove(this.#nameOf(assigned, place));
-      this.removeFiles(place);
-      secrets.forget(place);
+      this.#removeIsolatedFiles(place);
     };
+    await this.#pruneOnce(); // The isolated containers of an earlier agent have the same names.
     await remove();
     try {
       const facts = await this.#images.resolve(assigned, undefined);
@@ -432,20 +437,24 @@ export class Containers {
       );
       // The volumes of its image are anonymous, not those of the live replica.
       const base = { facts, volumes: {} };
-      const { container } = await this.#create({
-        assigned,
-        ports,
-        base,
-        variables,
-        place,
-        command: this.#id,
-      });
+      const joined = Object.fromEntries(
+        [...this.#isolated].filter(([other]) => joinedServicesOf(workload).includes(other)),
+      );
+      const { container } = await this.#withNetwork(assigned, () =>
+        this.#create({ assigned, ports, base, variables, place, command: this.#id, joined }),
+      );
       await this.#start(container, undefined);
+      this.#isolated.set(service, container);
       return { container, facts, remove };
     } catch (error) {
       await remove().catch(() => {}); // C5
       throw explain(error, assigned);
     }
+  }
+
+  #removeIsolatedFiles(place: string): void {
+    this.removeFiles(place);
+    this.#options.secrets.forget(place);
   }
 
   /** `place` names the container and the directories of its files. */
@@ -459,8 +468,10 @@ export class Containers {
     readonly command?: string;
     /** It may reach the apps on the shared networks of its service, unlike a test. */
     readonly isLive?: true;
+    /** Of an isolated container: those whose namespaces it shares, by their services. */
+    readonly joined?: Readonly<Record<string, string>>;
   }): Promise<Created> {
-    const { ports, base, variables, place, command } = options;
+    const { ports, base, variables, place, command, joined } = options;
     const assigned = withSupplied(options.assigned, this.#engine.socket);
     const { facts, volumes } = base;
     const { agentId, secrets } = this.#options;
@@ -484,13 +495,13 @@ export class Containers {
     const app = hasOwnNetwork(workload) ? workload.app : undefined;
     const ofNetwork = app === undefined ? [] : await this.#networks.provide(app);
     const appNetwork = app && this.#networks.nameOf(app);
-    const owners = this.#ownersOf(assigned);
+    const owners = joined === undefined ? this.#ownersOf(assigned) : [];
     const { body, warnings } = bodyOf({
       assigned,
       engine,
       appNetwork,
       gateway: needsGateway(workload, engine) ? await this.#gatewayOf(assigned, appNetwork) : undefined,
-      owners: Object.fromEntries(owners.map(({ service, container }) => [service, container])),
+      owners: joined ?? Object.fromEntries(owners.map(({ service, container }) => [service, container])),
       image: facts.Id,
       volumes,
       hasAdoptedVolumes: hasAdopted(volumes),
@@ -622,13 +633,21 @@ export class Containers {
     }
   }
 
+  #pruneOnce(): Promise<void> {
+    if (this.#isPruned) return Promise.resolve();
+    this.#pruning ??= this.#prune().finally(() => (this.#pruning = undefined));
+    return this.#pruning;
+  }
+
   /** Removes the containers that have this agent's label but no replica (C5 of container-runtime.ts). */
   async #prune(): Promise<void> {
     const { agentId, runFileOf } = this.#options;
     for (const { Id, Labels } of await listContainers(this.#engine, agentId)) {
       const { [labelNames.command]: command, [labelNames.assignment]: assignmentId = '' } = Labels;
       const isNeeded = command === undefined ? fs.existsSync(runFileOf(assignmentId)) : command === this.#id;
-      if (!isNeeded) await this.remove(Id);
+      if (isNeeded) continue;
+      await this.remove(Id);
+      if (isIsolatedId(assignmentId)) this.#removeIsolatedFiles(assignmentId);
     }
     await this.#networks.removeUnused();
     this.#isPruned = true;

@@ -136,13 +136,14 @@ export class RolloutKeeper implements VolumeExtension {
       await host.layout.withScratch(async (directory) => {
         const work = { signal, onProgress };
         const { time } = await host.run('copyLocally', { volumes, directory }, work);
+        const moment = host.layout.clock.translate(time); // The same for all, so that the history can match them.
         for (const { name, uid } of volumes) {
           const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
           host.layout.keep(join(directory, uid), {
             name,
             uid,
             reason: 'rollout',
-            time: host.layout.clock.translate(time),
+            time: moment,
             rollout,
           });
           this.#warnings.delete(uid);

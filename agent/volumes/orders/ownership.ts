@@ -269,13 +269,19 @@ export class Ownership {
     log({ volume: name, reason: record.cause ?? record.reason }, 'volume directory set aside');
   }
 
-  /** Describes why an outdated directory is kept (W3). */
+  /** Describes why an outdated directory is kept (W3). Those that one operation replaces get one time, by which the history matches them. */
   #recordOf({ name, uid, origin }: Ordered, marker: VolumeMarker | undefined): KeptRecord {
-    const time = new Date(this.#options.layout.clock.nowMs()).toISOString();
-    if (marker?.uid === uid && origin?.kind !== 'staged') return { name, uid, reason: 'failover', time };
-    if (marker?.uid === uid && origin?.kind === 'staged' && this.#replacements.get(uid) === origin.operation)
-      return { name, uid, reason: 'replaced', time, epoch: marker.epoch };
-    return keptRecordOf({ name, uid: marker?.uid ?? uid }, 'superseded', time);
+    const { layout } = this.#options;
+    const now = new Date(layout.clock.nowMs()).toISOString();
+    if (origin?.kind !== 'staged')
+      return marker?.uid === uid
+        ? { name, uid, reason: 'failover', time: now }
+        : keptRecordOf({ name, uid: marker?.uid ?? uid }, 'superseded', now);
+    const { operation } = origin;
+    const time = layout.kept().find((one) => one.operation === operation)?.time ?? now;
+    if (marker?.uid === uid && this.#replacements.get(uid) === operation)
+      return { name, uid, reason: 'replaced', time, epoch: marker.epoch, operation };
+    return { ...keptRecordOf({ name, uid: marker?.uid ?? uid }, 'superseded', time), operation };
   }
 
   #markerOf(name: string): VolumeMarker | undefined {

@@ -8,7 +8,7 @@ import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { View } from '../../server/state/view.ts';
 import { isWaiting } from '../builds/controller.ts';
 import { isRunning } from '../upgrades/schema.ts';
-import { testedReplica } from '../volume-backups/orders.ts';
+import { replicaOf, testedServices } from '../volume-backups/tested.ts';
 
 /** Their digests. */
 export function archivesNeededBy(view: View, node: string): ReadonlySet<string> {
@@ -50,8 +50,8 @@ function ofBuilds(view: View, node: string): readonly ArchiveName[] {
 const ofRestoreTests = (view: View, node: string): readonly ArchiveName[] =>
   [...view.table('volume').values()]
     .filter(({ status }) => status.tasks?.some((task) => task.kind === 'test' && task.node === node))
-    .flatMap((volume) => testedReplica(view, volume, node) ?? [])
-    .flatMap(ofReplica);
+    .flatMap((volume) => testedServices(view, volume, node))
+    .flatMap((service) => ofReplica(replicaOf(view, service, node)));
 
 function ofUpgrade(view: View, node: string): readonly ArchiveName[] {
   const upgrade = view.table('upgrade').get(upgradeName);

@@ -5,7 +5,9 @@
 //     holder, or if the copy fails, the owner backs up a local generation.
 // C2. The backups of a group that are requested together are placed together, and so show one point in time.
 // C3. A scheduled test waits for a backup that is due or in progress. It then tests that one, and does not hold back its retention.
-// C4. A backup goes to the first of the holders and the owner that sees its target, or fails.
+// C4. A backup goes to the first of the holders and the owner that sees its target, or fails. A node that sees the targets of all
+//     that are placed together comes first.
+// C5. A scheduled backup, also a retry, takes along the volumes of its group whose schedules have the same tick. So their set is whole.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
@@ -28,7 +30,8 @@ import { groupsIn } from '../volumes/control/groups.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import { backupLimits } from './limits.ts';
 import { type BackupFacts, backupOrderOf, collapseOf, testOrderOf } from './orders.ts';
-import { isDue, scheduleStateOf } from './schedules.ts';
+import { isDue, scheduleStateOf, sharesTick } from './schedules.ts';
+import { withTestIds } from './tested.ts';
 
 export interface BackupControllerOptions extends BackupFacts {
   readonly states: VolumeStates;
@@ -40,13 +43,18 @@ export interface BackupControllerOptions extends BackupFacts {
 }
 
 type Step = () => Promise<unknown>;
+/** The nodes that may make some backups, and the targets of those. */
+type Scope = Readonly<Record<'nodes' | 'targets', readonly string[]>>;
 type Search = 'running' | { readonly node: string } | { readonly error: string };
 type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
+
+const hasTask = ({ status }: Volume, kind: ScheduledKind): boolean =>
+  status.tasks?.some((one) => one.kind === kind) === true;
 
 export class BackupController extends LeaderLoop {
   readonly #options: BackupControllerOptions;
   /** The searches for a node that sees the target, by the id of the waiting task (C4). */
-  readonly #searches = new Map<string, { readonly nodes: readonly string[]; readonly search: Search }>();
+  readonly #searches = new Map<string, { readonly scope: Scope; readonly search: Search }>();
   #lookedMs = 0;
 
   constructor(options: BackupControllerOptions) {
@@ -76,9 +84,7 @@ export class BackupController extends LeaderLoop {
     const steps = groupsIn(view).flatMap((group) => {
       const endings = group.volumes.flatMap((volume) => this.#endings(term, volume));
       if (endings.length > 0) return endings;
-      const scheduled = isLooking
-        ? group.volumes.flatMap((volume) => this.#scheduled(group, volume, term))
-        : [];
+      const scheduled = isLooking ? this.#scheduled(group, term) : [];
       const commands = scheduled.length > 0 ? scheduled : this.#placement(group, term);
       return commands.map((body) => () => this.#options.propose(term, body));
     });
@@ -88,32 +94,50 @@ export class BackupController extends LeaderLoop {
     };
   }
 
-  #scheduled(group: VolumeGroup, volume: Volume, term: number): CommandBody[] {
-    const { states, wallMs, newId } = this.#options;
-    const {
-      metadata: { name, uid },
-      spec,
-      status,
-    } = volume;
-    const nowMs = wallMs();
+  #scheduled(group: VolumeGroup, term: number): CommandBody[] {
+    const { view, states, newId } = this.#options;
+    const records = group.volumes.flatMap((volume) => this.#scheduleRecord(volume, term) ?? []);
+    if (records.length > 0) return records;
+    if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined))
+      return [];
+    const { backups, tests } = this.#due(group);
+    const task = backups.length > 0 ? 'backup' : 'test';
+    const volumes =
+      task === 'backup'
+        ? backups.map(({ metadata: { name } }) => ({ name, id: newId() }))
+        : withTestIds(view, tests, newId);
+    if (view.level < targetLevel) return volumes.map((one) => ({ kind: 'volume.startTask', ...one, task }));
+    const isScheduled = task === 'backup';
+    return volumes.length === 0
+      ? []
+      : [{ kind: 'volume.startTasks', task, volumes, ...(isScheduled && { isScheduled }) }];
+  }
+
+  #scheduleRecord(volume: Volume, term: number): CommandBody | undefined {
+    const { name, uid } = volume.metadata;
     const schedules = Object.fromEntries(
       scheduledKinds.flatMap((kind) => {
-        const state = scheduleStateOf(volume, kind, nowMs);
+        const state = scheduleStateOf(volume, kind, this.#options.wallMs());
         return state === undefined ? [] : [[kind, state] as const];
       }),
     );
-    if (!same(schedules, status.schedules ?? {}))
-      return [{ kind: 'backup.schedule', fence: { term }, name, uid, schedules }];
-    if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined))
-      return [];
-    const isRunning = (kind: ScheduledKind): boolean =>
-      status.tasks?.some((one) => one.kind === kind) === true;
-    if (isRunning('backup')) return []; // C3
-    const task = scheduledKinds.find((kind) => !isRunning(kind) && isDue(volume, kind, nowMs));
-    const isUntestable = task === 'test' && status.backup?.target !== spec.backup?.to;
-    if (task === undefined || isUntestable) return [];
-    const isScheduled = task === 'backup' && this.#options.view.level >= targetLevel;
-    return [{ kind: 'volume.startTask', name, id: newId(), task, ...(isScheduled && { isScheduled }) }];
+    if (same(schedules, volume.status.schedules ?? {})) return undefined;
+    return { kind: 'backup.schedule', fence: { term }, name, uid, schedules };
+  }
+
+  /** C3, C5. */
+  #due({ volumes }: VolumeGroup): Readonly<Record<'backups' | 'tests', readonly Volume[]>> {
+    const nowMs = this.#options.wallMs();
+    const sets = volumes
+      .filter((volume) => isDue(volume, 'backup', nowMs))
+      .map((due) => volumes.filter((other) => other === due || sharesTick(due, other)))
+      .filter((set) => !set.some((one) => hasTask(one, 'backup')));
+    const isTestable = (one: Volume): boolean =>
+      !hasTask(one, 'test') && isDue(one, 'test', nowMs) && one.status.backup?.target === one.spec.backup?.to;
+    return {
+      backups: [...new Set(sets.flat())],
+      tests: volumes.some((one) => hasTask(one, 'backup')) ? [] : volumes.filter(isTestable),
+    };
   }
 
   /** Places the waiting backups of a group together, on a holder with a fresh copy or else on the owner (C1, C2). */
@@ -136,9 +160,10 @@ export class BackupController extends LeaderLoop {
     const usable = hasFailed ? [] : holders;
     if (usable.length > 0 && copies.includes(undefined)) return [];
     const nodes = [...usable, group.node];
+    const all = [...new Set(waiting.flatMap(({ volume }) => volume.spec.backup?.to ?? []))];
     const found = waiting.map(({ volume, task }) => ({
       id: task.id,
-      search: this.#search(task, volume, nodes),
+      search: this.#search(task, volume, { nodes, targets: all }),
     }));
     if (found.some(({ search }) => search === 'running')) return [];
     return nodes.flatMap((node) => {
@@ -149,20 +174,29 @@ export class BackupController extends LeaderLoop {
     });
   }
 
-  /** C4. Starts the search if there is none for these nodes. */
-  #search({ id }: VolumeTask, { spec }: Volume, nodes: readonly string[]): Search {
-    const { view, targets } = this.#options;
-    const [first = ''] = nodes;
+  /** C4. Starts the search if there is none for this scope. */
+  #search({ id }: VolumeTask, { spec }: Volume, scope: Scope): Search {
+    const { view } = this.#options;
+    const [first = ''] = scope.nodes;
     if (spec.backup === undefined || view.level < targetLevel) return { node: first };
     const known = this.#searches.get(id);
-    if (known !== undefined && (known.search === 'running' || same(known.nodes, nodes))) return known.search;
-    const entry: { nodes: readonly string[]; search: Search } = { nodes, search: 'running' };
+    if (known !== undefined && (known.search === 'running' || same(known.scope, scope))) return known.search;
+    const entry: { scope: Scope; search: Search } = { scope, search: 'running' };
     this.#searches.set(id, entry);
-    targets.reach(spec.backup.to, nodes).then(
+    this.#reach(spec.backup.to, scope).then(
       (node) => (entry.search = { node }),
       (error: unknown) => (entry.search = { error: messageOf(error) }),
     );
     return entry.search;
+  }
+
+  async #reach(own: string, { nodes, targets: names }: Scope): Promise<string> {
+    const { targets } = this.#options;
+    for (const node of names.length > 1 ? nodes : []) {
+      const reached = await Promise.allSettled(names.map((name) => targets.reach(name, [node])));
+      if (reached.every(({ status }) => status === 'fulfilled')) return node;
+    }
+    return targets.reach(own, nodes);
   }
 
   #endings(term: number, volume: Volume): Step[] {

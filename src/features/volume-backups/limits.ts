@@ -30,5 +30,7 @@ export const backupLimits = {
   acceptMs: 2 * minuteMs,
   /** `restic check`. `postponeMs`: after one that could not run. Each reads one of the `parts` of the data. */
   check: { firstMs: 10 * minuteMs, everyMs: 7 * dayMs, retryMs: dayMs, postponeMs: 10 * minuteMs, parts: 12 },
+  /** The services that one restore test starts. */
+  testedServicesMax: 64,
   errorCharsMax: 1_000,
 } as const;

@@ -4,21 +4,20 @@
 // O2. Restores, tests and checks take no lock on a repository. So no backup is removed while one of them reads it.
 // O3. An agent of 0.3.0 would remove young backups, so from level 4 it removes none.
 
-import type { Service, Volume } from '../../model/objects.ts';
-import { workloadWith } from '../../model/services/references.ts';
-import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import type { Volume } from '../../model/objects.ts';
+import { mountsVolume } from '../../model/services/volumes.ts';
 import { wasFilled } from '../../model/volumes/backups.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { BackupOrder, BackupOrders, TestOrder } from '../../protocol/agent/backup-orders.ts';
-import { assignedSet } from '../../server/dispatcher/assigned.ts';
 import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
-import { builtImageName, withBuiltImage } from '../../server/state/apply/built-images.ts';
 import type { View } from '../../server/state/view.ts';
+import { groupIn } from '../volumes/control/groups.ts';
 import { backupLimits } from './limits.ts';
 import { sealedRepository, verifiesTargets } from './repositories.ts';
 import type { BackupTargets } from './targets.ts';
+import { obstacleInTrust, replicaOf, testedServices, trialOf, volumesOfServices } from './tested.ts';
 
 export interface BackupFacts {
   readonly view: View;
@@ -37,7 +36,8 @@ export function backupOrdersFor(facts: BackupFacts, node: string): BackupOrders 
     for (const task of tasks) {
       if (task.node !== node) continue;
       const backup = task.isPlaced === true ? backupOrderOf(facts, volume, task) : undefined;
-      const test = task.kind === 'test' ? testOrderOf(facts, volume, task) : undefined;
+      const isNewTest = task.kind === 'test' && orders.tests.every(({ id }) => id !== task.id);
+      const test = isNewTest ? testOrderOf(facts, volume, task) : undefined;
       if (typeof backup === 'object') orders.backups.push(backup);
       if (typeof test === 'object') orders.tests.push(test);
     }
@@ -65,11 +65,15 @@ export function backupOrderOf(
     (isCurrent || facts.view.level < targetLevel) &&
     !isRead(facts.view, name) &&
     !facts.targets.isChecked(repository.location); // O2, O3
+  const groupedWith = groupIn(facts.view, volume)
+    .volumes.filter((one) => one.metadata.name !== name && one.spec.backup !== undefined)
+    .map((one) => one.metadata.name);
   return {
     id,
     volume: { name, uid },
     repository,
     ...(isCurrent && { reason: isScheduled === true ? 'scheduled' : 'manual' }),
+    ...(isCurrent && groupedWith.length > 0 && { groupedWith }),
     ...(mayRemove &&
       keep !== 'off' && {
         keep: { daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0 },
@@ -96,9 +100,10 @@ function isRead(view: View, name: string): boolean {
   return [...view.table('volume').values()].some((volume) => {
     const { operation, tasks = [] } = volume.status;
     if (operation?.source?.kind === 'backup' && operation.source.volume === name) return true;
+    const test = tasks.find(({ kind }) => kind === 'test');
     return (
-      tasks.some(({ kind }) => kind === 'test') &&
-      volumeNamesOf(testedService(view, volume)?.spec ?? {}).includes(name)
+      test !== undefined &&
+      testedServices(view, volume, test.node).some(({ spec }) => mountsVolume(spec, name))
     );
   });
 }
@@ -115,67 +120,34 @@ export function testOrderOf(
   if (backup === undefined) return 'its manifest has no `backup`';
   if (volume.status.backup?.target !== backup.to)
     return `it has no backup yet: run \`orion volume backup ${name}\``;
-  const service = testedService(view, volume);
+  const services = testedServices(view, volume, node);
+  const service = services.find(({ spec }) => mountsVolume(spec, name));
   if (service === undefined) return 'no service mounts it, so there is nothing to start';
+  const isApp = services.length > 1;
+  if (services.length > backupLimits.testedServicesMax)
+    return `its app has more than ${backupLimits.testedServicesMax} services`;
+  const obstacle = isApp ? obstacleInTrust(view, services, node) : undefined;
+  if (obstacle !== undefined) return obstacle;
   const sources: TestOrder['sources'] = [];
-  for (const mounted of volumeNamesOf(service.spec)) {
-    const last = view.table('volume').get(mounted)?.status.backup;
+  for (const { metadata, status } of volumesOfServices(view, services)) {
+    const last = status.backup;
     if (last === undefined) continue;
-    const repository = sealedRepository(facts, { node, target: last.target, volume: mounted });
+    const repository = sealedRepository(facts, { node, target: last.target, volume: metadata.name });
     if (repository === undefined) return unsealed(last.target, node);
-    sources.push({ name: mounted, repository, snapshot: last.snapshot });
+    sources.push({ name: metadata.name, repository, snapshot: last.snapshot });
   }
+  const withSecrets = (replica: Assigned): Assigned => secretDelivery(deliver)(node, replica);
+  const order = { id, volume: { name, uid }, service: withSecrets(replicaOf(view, service, node)), sources };
   const command = backup.test?.command;
-  return {
-    id,
-    volume: { name, uid },
-    service: secretDelivery(deliver)(node, replicaOf(view, service, node)),
-    ...(command !== undefined && { command }),
-    sources,
-  };
+  if (!isApp) return { ...order, ...(command !== undefined && { command }) };
+  const app = trialOf(view, services, node).map((one) =>
+    Object.assign(one, { service: withSecrets(one.service) }),
+  );
+  return { ...order, app };
 }
 
 const unsealed = (target: string, node: string): string =>
   `the backup target "${target}" is missing, or its secrets cannot be sent to ${node}: apply it, or set them again`;
-
-/** What a restore test of `volume` starts on `node`. */
-export function testedReplica(view: View, volume: Volume, node: string): Assigned | undefined {
-  const service = testedService(view, volume);
-  return service && replicaOf(view, service, node);
-}
-
-/** The first by name that writes to the volume, else the first that reads it. */
-function testedService(view: View, { metadata, status }: Volume): Service | undefined {
-  const users = status.usedBy.flatMap((name) => view.services.get(name) ?? []);
-  return users.find(({ spec }) => writesVolume(spec, metadata.name)) ?? users[0];
-}
-
-/** A replica that runs has the pinned image and the revision that wrote the data. */
-function replicaOf(view: View, { metadata: { name }, spec, status }: Service, node: string): Assigned {
-  const running = view.assignmentsOfService(name).filter((one) => one.status.state === 'running');
-  const replica = assignedSet(running).find(({ desired }) => desired === 'running');
-  if (replica !== undefined) return replica;
-  const workload = workloadWith(
-    spec,
-    (setting) => view.settings.get(setting)?.spec.data,
-    view.level,
-    (secret) => view.table('secret').get(secret)?.spec,
-  );
-  const { health } = spec;
-  const { pushed } = view.revisionsOf(name).at(-1) ?? {};
-  const built = view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
-  const storedImage = (pushed ?? built)?.find(({ arch }) => arch === view.nodes.get(node)?.status.arch);
-  return {
-    assignmentId: name,
-    service: name,
-    index: 0,
-    revision: status.revision,
-    desired: 'running',
-    workload: withBuiltImage(workload),
-    ...(health && { health }),
-    ...(storedImage && { storedImage }),
-  };
-}
 
 /** Sealing gives another text each time, but orders are sent whenever their text changes. */
 export function stableDelivery(view: Pick<View, 'security'>, deliver: Deliver): Deliver {

@@ -47,6 +47,14 @@ export function isDue({ status }: Volume, kind: ScheduledKind, nowMs: number): b
   return nowMs >= Math.min(endedMs + waitMs, tickAfter(state.schedule, endedMs));
 }
 
+/** Whether the schedule of `other` also has the tick for which a backup of the volume is due. */
+export function sharesTick({ status }: Volume, other: Volume): boolean {
+  const [own, theirs] = [status.schedules?.backup, other.status.schedules?.backup];
+  if (own === undefined || theirs === undefined) return false;
+  const dueMs = tickAfter(own.schedule, Date.parse(own.since));
+  return tickAfter(theirs.schedule, dueMs - 1_000) === dueMs;
+}
+
 const within = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);
 
 /** Each look asks for the same ticks again, and croner takes a millisecond for one. */

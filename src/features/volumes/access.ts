@@ -16,3 +16,16 @@ export function assertUnprotected(
   const protection = restrictedRoleOf(request) && Privileges.in(view).protectionOfVolumes([metadata.name]);
   if (protection !== undefined) throw new OrionError('FORBIDDEN', renderReason(protection));
 }
+
+/** Throws FORBIDDEN for a developer if the entry is of an earlier volume. Nothing shows whether its services were privileged. */
+export function assertOwnEntry(
+  request: Parameters<typeof restrictedRoleOf>[0],
+  { metadata: { name, uid } }: Volume,
+  entry: { readonly id: string; readonly uid: string },
+): void {
+  if (entry.uid !== uid && restrictedRoleOf(request) !== undefined)
+    throw new OrionError(
+      'FORBIDDEN',
+      `The entry ${entry.id} is of an earlier volume named "${name}". This needs the role admin.`,
+    );
+}

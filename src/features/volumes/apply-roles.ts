@@ -53,6 +53,11 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     isScheduled: 'developer',
     node: 'developer',
   },
+  'volume.startTasks': {
+    volumes: ({ volumes }, privileges) => each(volumes, privileges),
+    task: 'developer',
+    isScheduled: 'developer',
+  },
   'volume.verify': { name: volume, id: 'developer' },
   'volume.delete': { name: fromLevel4(volume) },
 };

@@ -40,6 +40,20 @@ export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask
   return { kind: 'done' };
 }
 
+/** A refusal discards the tasks that were started before it. */
+export function startTasks(
+  overlay: Overlay,
+  { task, volumes, isScheduled }: CommandOf<'volume.startTasks'>,
+): ApplyResult {
+  for (const { name, id } of volumes) {
+    const node = overlay.get('volume', volumes.find((one) => one.id === id)?.name ?? name)?.status.node;
+    const options = { ...(node !== undefined && { node }), ...(isScheduled && { isScheduled }) };
+    const result = startTask(overlay, { kind: 'volume.startTask', name, id, task, ...options });
+    if (result.kind !== 'done') return result;
+  }
+  return { kind: 'done' };
+}
+
 function obstacleOnNode(overlay: Overlay, name: string): Reason | undefined {
   const node = overlay.get('node', name);
   if (node === undefined || node.status.state === 'down') return ['task-node-down', name];

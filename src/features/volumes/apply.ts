@@ -14,7 +14,7 @@ import { createVolumes } from './apply-manifest.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
 import { volumeRoles } from './apply-roles.ts';
-import { endTask, startTask } from './apply-tasks.ts';
+import { endTask, startTask, startTasks } from './apply-tasks.ts';
 import type { VolumeCommand } from './schema.ts';
 import { deleteVolume, putDeletions } from './state/deletion.ts';
 
@@ -29,6 +29,7 @@ export const volumeState = {
     'volume.provide': provideVolumes,
     'volume.report': reportVolumes,
     'volume.startTask': startTask,
+    'volume.startTasks': startTasks,
     'volume.endTask': endTask,
   },
   roles: volumeRoles,

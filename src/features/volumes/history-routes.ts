@@ -4,11 +4,10 @@
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
-import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
+import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { renewDeadline } from '../../server/api/request.ts';
@@ -17,11 +16,11 @@ import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
-import { assertUnprotected } from './access.ts';
+import { assertOwnEntry, assertUnprotected } from './access.ts';
 import { restoreOf } from './control/failover-plan.ts';
 import type { VolumeStates } from './control/states.ts';
 import { historySpec } from './history-spec.ts';
-import { entriesOnNodes, listBackups, type Restorable, withoutSource } from './history.ts';
+import { entriesOnNodes, listBackups, type Restorable, silentNodes, withoutSource } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
 
@@ -41,17 +40,10 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const entries = inHistoryOrder([...entriesOnNodes(parts.states, volume), ...backups.entries]).map(
       withoutSource,
     );
-    const silent = [...view.nodes.values()]
-      .filter(
-        (node) =>
-          !parts.states.current.has(node.metadata.name) &&
-          (node.status.state !== 'ready' || agentSupports(node, 'level3')),
-      )
-      .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
     return sendJson(reply, 200, {
       entries,
       ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
-      warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
+      warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silentNodes(parts.states, view)],
     });
   }),
 
@@ -81,12 +73,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const { at, as } = await call.readBody();
     assertUnprotected(context.unredactedView, request.raw, volume);
     const entry = await entryAt(parts, volume, at);
-    // Nothing tells whether the services of that volume were privileged.
-    if (entry.uid !== volume.metadata.uid && restrictedRoleOf(request.raw) !== undefined)
-      throw new OrionError(
-        'FORBIDDEN',
-        `The entry ${entry.id} is of an earlier volume named "${volume.metadata.name}". This needs the role admin.`,
-      );
+    assertOwnEntry(request.raw, volume, entry);
     renewDeadline(request); // The list of backups may have used it up.
     if (as !== undefined) assertFree(view, request, as);
     const name = as ?? volume.metadata.name;

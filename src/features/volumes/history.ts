@@ -1,10 +1,12 @@
 // Collects the history of a volume on the leader: copies and kept data from the reports of agents, and backups from their target.
 
 import { messageOf } from '../../lib/errors.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
 import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
+import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
 import { copyIn, type VolumeStates } from './control/states.ts';
 
@@ -63,3 +65,13 @@ export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Vo
 }
 
 export const withoutSource = ({ source: _source, uid: _uid, ...entry }: Restorable): HistoryEntry => entry;
+
+/** A warning for each node whose entries may be missing. */
+export const silentNodes = (states: VolumeStates, view: View): readonly string[] =>
+  [...view.nodes.values()]
+    .filter(
+      (node) =>
+        !states.current.has(node.metadata.name) &&
+        (node.status.state !== 'ready' || agentSupports(node, 'level3')),
+    )
+    .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);

@@ -14,6 +14,8 @@ import { originOf } from '../../server/api/submit.ts';
 import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { assertUnprotected } from './access.ts';
+import { appVolumeRoutes } from './app-routes.ts';
+import { appVolumeSpec } from './app-spec.ts';
 import { type ConversionParts, conversionRoutes, conversionSpec } from './conversion-routes.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
 import { type HistoryParts, historyRoutes } from './history-routes.ts';
@@ -39,6 +41,7 @@ export const volumeSpec = {
   ...historySpec,
   ...failoverSpec,
   ...conversionSpec,
+  ...appVolumeSpec,
   delete: deletion('Volume', {
     linked: true,
     summary: 'Delete a volume and its data',
@@ -91,5 +94,6 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
 
   ...historyRoutes(parts),
   ...conversionRoutes(parts),
+  ...appVolumeRoutes(parts),
   ...failoverRoutes(parts.states),
 ];

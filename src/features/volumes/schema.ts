@@ -30,6 +30,10 @@ import {
   failoverBodySchema,
 } from '../../model/volumes/copy-commands.ts';
 import {
+  appHistorySchema,
+  appRestoreBodySchema,
+  appRestoreStartedSchema,
+  appWorkSchema,
   importBodySchema,
   restoreBodySchema,
   restoreStartedSchema,
@@ -105,6 +109,7 @@ export const volumeModel = {
     MoveVolumeBody: moveBodySchema,
     FailoverVolumeBody: failoverBodySchema,
     RestoreVolumeBody: restoreBodySchema,
+    RestoreAppBody: appRestoreBodySchema,
     ImportVolumeBody: importBodySchema,
     SurveyBody: surveyBodySchema,
     ConvertBody: convertBodySchema,
@@ -113,6 +118,9 @@ export const volumeModel = {
     Survey: surveySchema,
     VolumeHistory: volumeHistorySchema,
     RestoreStarted: restoreStartedSchema,
+    AppHistory: appHistorySchema,
+    AppWork: appWorkSchema,
+    AppRestoreStarted: appRestoreStartedSchema,
   },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },

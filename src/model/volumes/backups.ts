@@ -69,3 +69,9 @@ export function backupWarnings(status: Status): readonly BackupWarning[] {
     warnings.push({ reason: 'RetentionFailed', message: `old backups were not removed: ${retentionError}` });
   return warnings;
 }
+
+/** The port on which an isolated service listens. Its network namespace is its own, so any port is free. */
+export const trialPortOf = (
+  { port, target }: { readonly port?: number | undefined; readonly target?: number | undefined },
+  position: number,
+): number => target ?? port ?? 20_000 + position;

@@ -52,6 +52,13 @@ export type CopyCommand =
       readonly isScheduled?: true;
       readonly node?: string;
     }
+  /** Starts all or none. Backups of one group then show one moment. Tests with the same id are one, on the node of the first. */
+  | {
+      readonly kind: 'volume.startTasks';
+      readonly task: 'backup' | 'test';
+      readonly volumes: readonly { readonly name: string; readonly id: string }[];
+      readonly isScheduled?: true;
+    }
   /** Starts the task `verify` of the volume's group. */
   | { readonly kind: 'volume.verify'; readonly name: string; readonly id: string }
   /** Records the event for a notice of an agent, once for each id. */
@@ -92,6 +99,7 @@ export type CopyCommand =
 
 export const copyCommandLevels = {
   'volume.startTask': 3,
+  'volume.startTasks': 4,
   'volume.verify': 4,
   'volume.announce': 4,
   'volume.endTask': 3,

@@ -54,6 +54,52 @@ export const restoreStartedSchema = z.strictObject({
   entry: historyEntrySchema.describe('What is restored.'),
 });
 
+const momentSchema = z.strictObject({
+  id: z.string().describe('Identifies it among the moments of this app.'),
+  time: entryShape.time,
+  entries: z
+    .record(z.string(), historyEntrySchema)
+    .describe('The entry of each volume that it has, by name.'),
+  lacks: z.array(z.string()).describe('The volumes of its group that it lacks.'),
+  isComplete: z.boolean().describe('It lacks only caches, so it can be restored.'),
+});
+
+export const appHistorySchema = z.strictObject({
+  groups: z
+    .array(z.array(z.string()))
+    .describe('Its volumes. Only those of one group share moments. An app with `together` has one group.'),
+  moments: z.array(momentSchema).describe('Newest first.'),
+  ...volumeHistorySchema.omit({ entries: true }).shape,
+});
+
+export const appRestoreBodySchema = z.strictObject({
+  at: restoreBodySchema.shape.at.describe(
+    'The id of a moment, or an RFC 3339 time for the newest complete one at or before it. Absent: the newest complete backup.',
+  ),
+  group: nameSchema
+    .optional()
+    .describe('A volume of the group to restore. An app with several groups needs it, unless `at` is an id.'),
+});
+
+const appWorkShape = {
+  work: z
+    .array(
+      z.strictObject({
+        volume: z.string().describe('Its name.'),
+        id: z.string().describe('`status.results` of the volume has this id when the work has ended.'),
+      }),
+    )
+    .describe('The volumes on which work has begun.'),
+  skipped: z.array(z.string()).describe('The volumes that take no part.'),
+};
+
+export const appWorkSchema = z.strictObject(appWorkShape);
+
+export const appRestoreStartedSchema = z.strictObject({
+  ...appWorkShape,
+  moment: momentSchema.describe('What is restored.'),
+});
+
 const [pathSource, engineSource] = originalSourceSchema.options;
 
 export const importBodySchema = z.strictObject({
@@ -63,6 +109,11 @@ export const importBodySchema = z.strictObject({
 
 export type HistoryEntry = z.infer<typeof historyEntrySchema>;
 export type VolumeHistory = z.infer<typeof volumeHistorySchema>;
+export type Moment = z.infer<typeof momentSchema>;
+export type AppHistory = z.infer<typeof appHistorySchema>;
+export type AppRestoreBody = z.infer<typeof appRestoreBodySchema>;
+export type AppWork = z.infer<typeof appWorkSchema>;
+export type AppRestoreStarted = z.infer<typeof appRestoreStartedSchema>;
 export type RestoreBody = z.infer<typeof restoreBodySchema>;
 export type RestoreStarted = z.infer<typeof restoreStartedSchema>;
 export type ImportBody = z.infer<typeof importBodySchema>;

@@ -5,7 +5,7 @@ import type { HistoryEntry } from './history-schema.ts';
 
 const timePattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 
-const newestFirst = (a: { readonly time: string }, b: { readonly time: string }): number =>
+export const newestFirst = (a: { readonly time: string }, b: { readonly time: string }): number =>
   Date.parse(b.time) - Date.parse(a.time);
 
 /** Newest first. The backups keep their order, which is that of their creation: a wrong clock may have dated some. */
@@ -37,16 +37,22 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
       entries.find(({ kind }) => kind === 'backup'),
       'no backup',
     );
-  const atMs = timePattern.test(at) ? Date.parse(at) : Number.NaN;
-  if (Number.isNaN(atMs))
+  const lastMs = lastMsOf(at);
+  if (lastMs === undefined)
     return found(
       entries.find(({ id }) => id === at),
       `no entry with the id "${at}"`,
     );
-  // A time without a fraction, as people read and type it, includes its whole second.
-  const lastMs = at.includes('.') ? atMs : atMs + 999;
   return found(
     entries.find(({ time }) => Date.parse(time) <= lastMs),
     `no data from ${at} or earlier`,
   );
+}
+
+/** The last moment that the time `at` includes. Undefined if `at` is an id. */
+export function lastMsOf(at: string): number | undefined {
+  const atMs = timePattern.test(at) ? Date.parse(at) : Number.NaN;
+  if (Number.isNaN(atMs)) return undefined;
+  // A time without a fraction, as people read and type it, includes its whole second.
+  return at.includes('.') ? atMs : atMs + 999;
 }

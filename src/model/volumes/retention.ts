@@ -4,6 +4,7 @@
 // N2. Backups are ordered by their numbers, not by their dates, which a wrong clock may have written.
 // N3. An age is the sum of the plausible intervals between the later backups. So a jump of the clock makes nothing old.
 // N4. A backup with a date in the future stays. One with a doubtful date takes the place of no other.
+// N5. The rules also apply to the whole sets alone. So volumes with the same `keep` keep the same sets, whatever other backups they have.
 
 const dayMs = 86_400_000;
 
@@ -125,4 +126,31 @@ export function surplusOfBackups<Backup extends Dated>(
       .flatMap((series) => lastOfPeriods(series, keep)),
   );
   return all.flatMap((one) => (one.isProtected || kept.has(one) ? [] : [one.backup]));
+}
+
+/** The times of the backups of other volumes, by their names. The backups of a set have the same time. */
+export type SetTimes = ReadonlyMap<string, ReadonlySet<string>>;
+
+interface SetRules {
+  readonly keep: KeepCounts;
+  readonly nowMs: number;
+  /** The volumes with which it is backed up now. Sets need no others to be whole. */
+  readonly groupedWith: readonly string[];
+  /** A set with a volume that is absent here stays, until a later backup can tell whether it is whole. */
+  readonly timesOf: SetTimes;
+}
+
+/** N5. Like {@link surplusOfBackups}. `others`: the volumes that were backed up with it. */
+export function surplusOfSets<Backup extends Dated & { readonly others: readonly string[] }>(
+  backups: readonly Backup[],
+  { keep, nowMs, groupedWith, timesOf }: SetRules,
+): readonly Backup[] {
+  const partnersOf = ({ others }: Backup): string[] => others.filter((name) => groupedWith.includes(name));
+  const needed = new Set(backups.filter((one) => partnersOf(one).some((name) => !timesOf.has(name))));
+  for (const partners of new Map(backups.map(partnersOf).map((names) => [names.join(), names])).values()) {
+    const whole = backups.filter(({ time }) => partners.every((name) => timesOf.get(name)?.has(time)));
+    const surplus = new Set(surplusOfBackups(whole, keep, nowMs));
+    for (const backup of whole) if (!surplus.has(backup)) needed.add(backup);
+  }
+  return surplusOfBackups(backups, keep, nowMs).filter((one) => !needed.has(one));
 }

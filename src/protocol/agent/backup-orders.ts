@@ -68,6 +68,8 @@ const backupOrderSchema = z.strictObject({
   repository: repositorySchema,
   /** Only to agents with `level4`. */
   reason: z.enum(['scheduled', 'manual']).optional(),
+  /** Only to agents with `level4`: the other volumes of its group that have backups. */
+  groupedWith: z.array(z.string()).optional(),
   /** Absent: the agent removes no backup. */
   keep: z.strictObject({ daily: z.int(), weekly: z.int(), monthly: z.int() }).optional(),
   /** The data is a local generation of the volume, not a copy. */
@@ -78,13 +80,28 @@ const backupOrderSchema = z.strictObject({
   isYoung: z.boolean(),
 });
 
+const trialServiceSchema = z.strictObject({
+  /** A replica as the leader would assign it. The agent isolates it. */
+  service: assignedSchema,
+  /** The services that must be ready before it starts. */
+  after: z.array(z.string()),
+  /** It counts as ready once it has exited with status 0. */
+  isStep: z.literal(true).optional(),
+  /** They run in it once all services are ready, and must succeed. */
+  commands: z.array(z.array(z.string())),
+  udpPorts: z.array(z.string()).optional(),
+});
+
 const testOrderSchema = z.strictObject({
   id: z.string(),
+  /** The first of those that have this task. */
   volume: volumeIdSchema,
   /** A replica as the leader would assign it. The agent isolates it. */
   service: assignedSchema,
   command: z.array(z.string()).optional(),
-  /** The volumes of the service that have a backup. Its others are empty. */
+  /** Only to agents with `level4`. It takes the place of `service` and `command`. Each follows those that it starts after. */
+  app: z.array(trialServiceSchema).optional(),
+  /** The volumes of the services that have a backup. Their others start like new ones. */
   sources: z.array(z.strictObject({ name: z.string(), repository: repositorySchema, snapshot: z.string() })),
 });
 
@@ -164,6 +181,7 @@ export type TargetPlace = z.infer<typeof placeSchema>;
 export type Sighting = z.infer<typeof sightingSchema>;
 export type Repository = z.infer<typeof repositorySchema>;
 export type BackupOrder = z.infer<typeof backupOrderSchema>;
+export type TrialService = z.infer<typeof trialServiceSchema>;
 export type TestOrder = z.infer<typeof testOrderSchema>;
 export type BackupOrders = z.infer<typeof backupOrdersSchema>;
 export type Snapshot = z.infer<typeof snapshotSchema>;

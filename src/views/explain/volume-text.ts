@@ -58,11 +58,12 @@ export function activityText({ status }: Volume, steps?: number): string {
 export const isUnavailable = ({ outcome }: PlannedVolume): boolean =>
   outcome === 'waits' || outcome === 'lost';
 
-/** Where a failover would continue. A string says why there is none. `nodeOf` returns undefined for a deleted node. */
+/** Where a failover would continue. A string says why there is none. `nodeOf` returns undefined for a deleted node. `subject`: for hints. */
 export function failoverTarget(
   { metadata, status }: Volume,
   nodeOf: (name: string) => Node | undefined,
   wishes: Omit<FailoverBody, 'generation'> = {},
+  subject = metadata.name,
 ): FailoverTarget | string {
   const volume = `volume/${metadata.name}`;
   const { node, outage, copies = [] } = status;
@@ -70,7 +71,7 @@ export function failoverTarget(
   if (outage === undefined) {
     if (node === undefined || status.phase !== 'ready') return `${volume} has no data yet`;
     return isUp(node)
-      ? `${node} is up: \`orion volume move ${metadata.name} NODE\` loses nothing`
+      ? `${node} is up: \`orion volume move ${subject} NODE\` loses nothing`
       : `${node} is not known to be down yet: try again in a few seconds`;
   }
   // Leaders of 0.3.0 report only the copies.

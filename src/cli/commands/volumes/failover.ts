@@ -1,22 +1,26 @@
 // `orion volume failover NAME [--to NODE]`: continues from a copy while the volume's node is down, or has lost the data.
 
 import { Option } from 'clipanion';
+import { present } from '../../../lib/assert.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import type { Node } from '../../../model/objects.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
+import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { confirmedFailover, failoverTarget, failoverWarning } from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
 import { objectsNow } from '../inspect/observe.ts';
-import { VolumeCommand } from './volume-command.ts';
+import { type AppVolumes, leadsOf } from './app-volumes.ts';
+import { VolumeOrAppCommand } from './volume-command.ts';
 
-export class VolumeFailoverCommand extends VolumeCommand {
+export class VolumeFailoverCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'failover']];
   static override usage = {
     category: 'Volumes',
-    description: 'Continue from a copy when the node or disk of a volume is lost.',
+    description: 'Continue from a copy when the node or disk of a volume or an app is lost.',
     details:
       'States the age of the copy, and asks for confirmation: writes since then are lost. All volumes of a service or app fail over together; those with `copies: 0` start empty. It is refused if the services cannot run on any node with a copy. A node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
     examples: [
       ['Use the newest copy', '$0 volume failover db'],
+      ['All volumes of an app', '$0 volume failover app/photos'],
       ['In a script', '$0 volume failover db --to pi-3 --yes'],
     ] as [string, string][],
   };
@@ -32,20 +36,53 @@ export class VolumeFailoverCommand extends VolumeCommand {
   });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
-  protected override async run(): Promise<void> {
+  protected override async runOnVolume(): Promise<void> {
+    const [moved] = await this.#failOver(
+      [await this.client().get('volumes', this.name)],
+      `the volume ${this.name}`,
+    );
+    const { volume, target } = present(moved, 'each volume fails over');
+    await this.report(
+      volume,
+      volume.status.phase === 'ready' && target.copy ? `failed over to ${target.node}` : 'failed over',
+    );
+  }
+
+  /** Groups whose node works stay there. */
+  protected override async runOnApp(app: AppVolumes): Promise<void> {
+    const all = leadsOf(app);
+    const lost = all.filter(({ status }) => status.outage !== undefined);
+    const leads = lost.length > 0 ? lost : all;
+    await this.#failOver(leads, `the app ${app.name}`, `app/${app.name}`);
+    await this.reportApp(app, await this.membersOf(app, leads), ({ status }) =>
+      status.phase === 'ready' && status.origin?.kind === 'copy'
+        ? `failed over to ${status.node}`
+        : 'starts empty',
+    );
+  }
+
+  /** Asks once for all groups, and changes nothing if one has no target. `app`: for hints. */
+  async #failOver(
+    leads: readonly Volume[],
+    subject: string,
+    app?: string,
+  ): Promise<readonly { readonly volume: Volume; readonly target: FailoverTarget }[]> {
     const client = this.client();
-    const volume = await client.get('volumes', this.name);
     const objects = await objectsNow(client, ['Node']);
     const nodeOf = (name: string): Node | undefined => objects.get('Node', name);
     const consents = { ...(this.force && { force: true }), ...(this.empty && { empty: true }) };
-    const target = failoverTarget(volume, nodeOf, { to: this.to, ...consents });
-    if (typeof target === 'string') throw new OrionError('CONFLICT', target);
-    this.say(failoverWarning(volume, target, { nodeOf, nowMs: Date.now() }).join('\n'));
-    if (!this.yes) await confirm(this.context, `this fails over the volume ${this.name}`);
-    const moved = await client.volume(this.name).failover({ ...confirmedFailover(target), ...consents });
-    await this.report(
-      moved,
-      moved.status.phase === 'ready' && target.copy ? `failed over to ${target.node}` : 'failed over',
-    );
+    const plans = leads.map((volume) => {
+      const target = failoverTarget(volume, nodeOf, { to: this.to, ...consents }, app);
+      if (typeof target === 'string') throw new OrionError('CONFLICT', target);
+      return { volume, target };
+    });
+    for (const { volume, target } of plans)
+      this.say(failoverWarning(volume, target, { nodeOf, nowMs: Date.now() }).join('\n'));
+    if (!this.yes) await confirm(this.context, `this fails over ${subject}`);
+    for (const plan of plans) {
+      const body = { ...confirmedFailover(plan.target), ...consents };
+      plan.volume = await client.volume(plan.volume.metadata.name).failover(body);
+    }
+    return plans;
   }
 }

@@ -1,11 +1,16 @@
-// `orion volume history|restore|forget`: the earlier data of a volume.
+// `orion volume history|restore|forget`: the earlier data of a volume or an app.
 
 import { Option } from 'clipanion';
+import type { WaitOptions } from '../../../client/volume.ts';
 import { unreachable } from '../../../lib/assert.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import { parseMoment, withZone } from '../../../lib/moment.ts';
+import type { Volume } from '../../../model/objects.ts';
 import { presentMs } from '../../../model/volumes/ages.ts';
-import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
+import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { chooseEntry } from '../../../model/volumes/history.ts';
+import { chooseMoments, leadOf } from '../../../model/volumes/moments.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { Kept, KeptCause } from '../../../model/volumes/status-schema.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
@@ -13,7 +18,8 @@ import { confirm } from '../../confirm.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
-import { VolumeCommand } from './volume-command.ts';
+import type { AppVolumes } from './app-volumes.ts';
+import { VolumeCommand, VolumeOrAppCommand } from './volume-command.ts';
 
 const reasons: Readonly<Record<Kept['reason'] | KeptCause, string>> = {
   rollout: 'kept before a rollout',
@@ -43,45 +49,88 @@ const describe = (entry: HistoryEntry): string =>
   `the data of ${timeText(entry.time)} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
 
 /** Piped output keeps RFC 3339, which is one field for a script. */
-const columnsFor = ({ cells }: TableStyle, nowMs: number): readonly Column<HistoryEntry>[] => [
+const columnsFor = <Row extends Pick<HistoryEntry, 'id' | 'time'>>(
+  { cells }: TableStyle,
+  nowMs: number,
+  entryOf: (row: Row) => HistoryEntry,
+): readonly Column<Row>[] => [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'TIME', cell: ({ time }) => (cells === undefined ? time : timeText(time)), leaves: 1 },
   { title: 'AGE', cell: ({ time }) => ageOf(time, nowMs) },
-  { title: 'WHERE', cell: whereOf },
-  { title: 'WHAT', cell: whatOf, isCut: true },
+  { title: 'WHERE', cell: (row) => whereOf(entryOf(row)) },
+  { title: 'WHAT', cell: (row) => whatOf(entryOf(row)), isCut: true },
+];
+
+const entryColumnsFor = (style: TableStyle, nowMs: number): readonly Column<HistoryEntry>[] => [
+  ...columnsFor(style, nowMs, (entry: HistoryEntry) => entry),
   { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
 ];
 
-export class VolumeHistoryCommand extends VolumeCommand {
+/** A moment looks like its first entry. */
+const asEntry = (moment: Moment): HistoryEntry => ({ ...leadOf(moment), id: moment.id, time: moment.time });
+
+const namesIn = ({ entries }: Moment): string => Object.keys(entries).join(', ');
+
+function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean): readonly Column<Moment>[] {
+  const volumes: Column<Moment> = { title: 'VOLUMES', cell: ({ entries }) => Object.keys(entries).join() };
+  return [
+    ...columnsFor(style, nowMs, asEntry),
+    hasGroups ? volumes : { ...volumes, isWide: true },
+    {
+      title: 'LACKS',
+      cell: ({ lacks, isComplete }) =>
+        lacks.map((name) => (isComplete ? `${name} (cache)` : name)).join(', '),
+    },
+  ];
+}
+
+const keptText =
+  'The replaced data stays in the history for at least 7 days, and until three later restores or imports.';
+
+export class VolumeHistoryCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'history']];
   static override usage = {
     category: 'Volumes',
-    description: 'List the copies, backups and kept data of a volume.',
+    description: 'List the copies, backups and kept data of a volume or an app.',
     details:
-      'Nodes keep the data from before a rollout, a restore, an import or a collapse, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories.',
-    examples: [['What can be restored?', '$0 volume history db']] as [string, string][],
+      'Nodes keep the data from before a rollout, a restore, an import or a collapse, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories. An app has a row for each moment, with the volumes that it lacks.',
+    examples: [
+      ['What can be restored?', '$0 volume history db'],
+      ['The moments of an app', '$0 volume history app/photos'],
+    ] as [string, string][],
   };
 
-  protected override async run(): Promise<void> {
+  protected override async runOnApp({ name }: AppVolumes): Promise<void> {
+    const history = await this.client().appVolumes(name).history();
+    await this.show(history, {
+      table: ({ groups, moments, asOf }, style) =>
+        renderTable(momentColumnsFor(style, presentMs(asOf, Date.now()), groups.length > 1), moments, style),
+      names: ({ moments }) => moments.map(({ id }) => id),
+    });
+    for (const warning of history.warnings) this.say(`warning: ${warning}`);
+  }
+
+  protected override async runOnVolume(): Promise<void> {
     const history = await this.client().volume(this.name).history();
     await this.show(history, {
       table: ({ entries, asOf }, style) =>
-        renderTable(columnsFor(style, presentMs(asOf, Date.now())), entries, style),
+        renderTable(entryColumnsFor(style, presentMs(asOf, Date.now())), entries, style),
       names: ({ entries }) => entries.map(({ id }) => id),
     });
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
   }
 }
 
-export class VolumeRestoreCommand extends VolumeCommand {
+export class VolumeRestoreCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'restore']];
   static override usage = {
     category: 'Volumes',
-    description: 'Replace the data of a volume with earlier data.',
+    description: 'Replace the data of a volume or an app with earlier data.',
     details:
-      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. On a terminal it asks for confirmation, except with --as.',
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment that lacks none but caches. On a terminal it asks for confirmation, except with --as.',
     examples: [
       ['Restore the newest backup', '$0 volume restore db'],
+      ['Restore all volumes of an app', '$0 volume restore app/photos'],
       ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
     ] as [string, string][],
   };
@@ -90,7 +139,7 @@ export class VolumeRestoreCommand extends VolumeCommand {
   as = Option.String('--as', { description: 'Restore into a new volume with this name' });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
-  protected override async run(): Promise<void> {
+  protected override async runOnVolume(): Promise<void> {
     const { name, as } = this;
     const wanted = this.at === undefined ? undefined : timeOrId(this.at);
     const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
@@ -121,12 +170,71 @@ export class VolumeRestoreCommand extends VolumeCommand {
         ? []
         : [`starts those of ${caches.join(', ')} empty that stay behind without a backup`]),
     ];
-    this.say(
-      'The replaced data stays in the history for at least 7 days, and until three later restores or imports.',
-    );
+    this.say(keptText);
     await confirm(this.context, effects.join(', and '));
     return at === undefined ? undefined : entry.id; // The leader verifies that the newest backup is a safe default.
   }
+
+  protected override async runOnApp(app: AppVolumes): Promise<void> {
+    if (this.as !== undefined)
+      throw new OrionError(
+        'USAGE',
+        `--as takes one volume, not an app: \`orion volume history ${app.volumes[0]?.metadata.name}\` lists the entries of one`,
+      );
+    const client = this.client().appVolumes(app.name);
+    const requests = await this.#requestsFor(app);
+    const onStart = ({ moment }: { readonly moment: Moment }): void =>
+      this.say(`restoring ${namesIn(moment)} to ${describe(asEntry(moment))}`);
+    const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
+      const restored: Volume[] = [];
+      for (const request of requests)
+        restored.push(...(await client.restore({ ...request, ...options, onStart })));
+      return restored;
+    };
+    await this.followApp(app, work, ({ status }) => `restored on ${status.node}`);
+  }
+
+  /** One request for each group, for exactly the moment that the user has confirmed. Throws before any if one has no moment. */
+  async #requestsFor({ name, volumes }: AppVolumes): Promise<readonly AppRestoreBody[]> {
+    const at = this.at === undefined ? undefined : timeOrId(this.at);
+    const history = await this.client().appVolumes(name).history();
+    for (const warning of history.warnings) this.say(`warning: ${warning}`);
+    const caches = new Set(volumes.filter(isCache).map(({ metadata }) => metadata.name));
+    const needed = history.groups.filter((group) => group.some((one) => !caches.has(one)));
+    const moments = chooseMoments(
+      name,
+      { ...history, groups: needed.length > 0 ? needed : history.groups },
+      at,
+    );
+    if (needed.length > 1)
+      this.say(
+        `app/${name} lacks \`together: true\`, so only the volumes that a service ties together share a moment.`,
+      );
+    const asks = !this.yes && isTerminal(this.context.stdin);
+    if (asks) {
+      this.say(keptText);
+      await confirm(this.context, `this ${moments.flatMap((one) => effectsOf(one, volumes)).join(', and ')}`);
+    }
+    // The leader verifies that the newest backup is a safe default, and refuses a time while it cannot list the backups.
+    return moments.map(({ id, entries }) => ({
+      at: asks && at !== undefined ? id : at,
+      group: Object.keys(entries)[0],
+    }));
+  }
+}
+
+function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly string[] {
+  const lead = asEntry(moment);
+  const replaced = volumes.filter(({ metadata }) => Object.hasOwn(moment.entries, metadata.name));
+  const users = new Set(replaced.flatMap(({ status }) => status.usedBy));
+  const isMoved = lead.kind !== 'backup' && replaced.some(({ status }) => status.node !== lead.node);
+  const leavesNode = isMoved || replaced.some(({ status }) => status.outage !== undefined);
+  return [
+    `replaces ${namesIn(moment)} with ${describe(lead)}`,
+    ...(isMoved ? [`moves them to ${whereOf(lead)}`] : []),
+    ...(users.size === 0 ? [] : [`restarts ${[...users].join(', ')}`]),
+    ...(leavesNode && moment.lacks.length > 0 ? [`starts ${moment.lacks.join(', ')} empty`] : []),
+  ];
 }
 
 /** Converts an age or a local time to RFC 3339. Any other text is an id. */

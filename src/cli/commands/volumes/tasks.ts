@@ -1,112 +1,183 @@
 // `orion volume copy|verify|backup|test|move`: work that loses no data, and so needs no confirmation.
 
 import { Option } from 'clipanion';
+import type { VolumeClient, WaitOptions } from '../../../client/volume.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import type { Volume } from '../../../model/objects.ts';
+import type { AppWork } from '../../../model/volumes/history-schema.ts';
 import { formatBytes } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
-import { VolumeCommand } from './volume-command.ts';
+import { objectName } from '../../kinds.ts';
+import { type AppVolumes, leadsOf } from './app-volumes.ts';
+import { VolumeOrAppCommand } from './volume-command.ts';
 
-export class VolumeCopyCommand extends VolumeCommand {
-  static override paths = [['volume', 'copy']];
-  static override usage = {
-    category: 'Volumes',
-    description: 'Copy a volume to its other nodes now.',
-    details:
-      'Waits until every node that keeps a copy has the current data. All volumes of a service or app are copied together.',
-    examples: [['Before pi-1 is unplugged', '$0 volume copy db']] as [string, string][],
-  };
+/** Work on the whole group of a volume. The groups of an app take turns. */
+abstract class GroupCommand extends VolumeOrAppCommand {
+  protected abstract perform(volume: VolumeClient, options: WaitOptions): Promise<Volume>;
+  protected abstract outcomeOf(volume: Volume): string;
 
-  protected override async run(): Promise<void> {
+  protected leadsOf(app: AppVolumes): readonly Volume[] {
+    return leadsOf(app);
+  }
+
+  protected override async runOnVolume(): Promise<void> {
     await this.follow(
-      (options) => this.client().volume(this.name).copy(options),
-      ({ status }) => `copied to ${(status.holders ?? []).join(', ')}`,
+      (options) => this.perform(this.client().volume(this.name), options),
+      (volume) => this.outcomeOf(volume),
     );
+  }
+
+  protected override async runOnApp(app: AppVolumes): Promise<void> {
+    const leads = this.leadsOf(app);
+    const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
+      for (const { metadata } of leads) await this.perform(this.client().volume(metadata.name), options);
+      return this.membersOf(app, leads);
+    };
+    await this.followApp(app, work, (volume) => this.outcomeOf(volume));
   }
 }
 
-export class VolumeVerifyCommand extends VolumeCommand {
+export class VolumeCopyCommand extends GroupCommand {
+  static override paths = [['volume', 'copy']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Copy a volume or an app to its other nodes now.',
+    details:
+      'Waits until every node that keeps a copy has the current data. All volumes of a service or app are copied together.',
+    examples: [
+      ['Before pi-1 is unplugged', '$0 volume copy db'],
+      ['All volumes of an app', '$0 volume copy app/photos'],
+    ] as [string, string][],
+  };
+
+  protected override leadsOf(app: AppVolumes): readonly Volume[] {
+    const leads = leadsOf(app);
+    const copied = leads.filter(({ spec }) => spec.copies !== 0);
+    return copied.length > 0 ? copied : leads;
+  }
+
+  protected override perform(volume: VolumeClient, options: WaitOptions): Promise<Volume> {
+    return volume.copy(options);
+  }
+
+  protected override outcomeOf({ spec, status: { holders = [] } }: Volume): string {
+    return spec.copies === 0 ? 'is not copied: it has `copies: 0`' : `copied to ${holders.join(', ')}`;
+  }
+}
+
+export class VolumeVerifyCommand extends GroupCommand {
   static override paths = [['volume', 'verify']];
   static override usage = {
     category: 'Volumes',
-    description: 'Read a volume and its copies, and report damage.',
+    description: 'Read a volume or an app and its copies, and report damage.',
     details:
       'Compares all files with the checksums of the last copy, while the services run. It names damaged files, repairs damaged copies from the volume, and exits with status 1 if it found damage or could not read a copy. All volumes of a service or app are verified together.',
     examples: [['After a disk has reported errors', '$0 volume verify photos']] as [string, string][],
   };
 
-  protected override async run(): Promise<void> {
-    await this.follow(
-      (options) =>
-        this.client()
-          .volume(this.name)
-          .verify(options)
-          .catch((error: unknown) => {
-            // Damage exits with status 1, and a refusal to begin like any conflict.
-            const isResult = isOrionError(error, 'CONFLICT') && error.cause !== undefined;
-            throw isResult ? new OrionError('INVALID', error.message) : error;
-          }),
-      ({ spec, status: { node, holders = [] } }) =>
-        holders.length === 0 || spec.copies === 0
-          ? `can be read on ${node}, and has no copy to compare with`
-          : `is intact on ${[node, ...holders].join(', ')}`,
-    );
+  protected override perform(volume: VolumeClient, options: WaitOptions): Promise<Volume> {
+    return volume.verify(options).catch((error: unknown) => {
+      // Damage exits with status 1, and a refusal to begin like any conflict.
+      const isResult = isOrionError(error, 'CONFLICT') && error.cause !== undefined;
+      throw isResult ? new OrionError('INVALID', error.message) : error;
+    });
+  }
+
+  protected override outcomeOf({ spec, status: { node, holders = [] } }: Volume): string {
+    return holders.length === 0 || spec.copies === 0
+      ? `can be read on ${node}, and has no copy to compare with`
+      : `is intact on ${[node, ...holders].join(', ')}`;
   }
 }
 
-export class VolumeBackupCommand extends VolumeCommand {
+const whyOf = ({ spec, status }: Volume): string => {
+  if (spec.backup === undefined) return 'it has no `backup`';
+  return status.phase === 'ready' ? 'no service mounts it' : 'it has no data yet';
+};
+
+/** A line for each volume that a backup or a test of `app` skips. */
+function skippedLines({ volumes }: AppVolumes, { skipped }: AppWork, consequence: string): readonly string[] {
+  return volumes
+    .filter(({ metadata }) => skipped.includes(metadata.name))
+    .map((one) => `${objectName('volume', one.metadata.name)} ${consequence}: ${whyOf(one)}`);
+}
+
+const backedUp = ({ status: { backup } }: Volume): string =>
+  backup === undefined
+    ? 'backed up'
+    : `backed up: ${formatBytes(backup.sizeBytes)} as of ${timeText(backup.time)}`;
+
+export class VolumeBackupCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'backup']];
   static override usage = {
     category: 'Volumes',
-    description: 'Back up a volume now.',
-    details: 'The volume needs `backup` in its manifest. Waits for the result.',
-    examples: [['Before an upgrade', '$0 volume backup db']] as [string, string][],
+    description: 'Back up a volume or an app now.',
+    details:
+      'A volume needs `backup` in its manifest. The backups of an app show one moment, and its volumes without `backup` are named. Waits for the result.',
+    examples: [
+      ['Before an upgrade', '$0 volume backup db'],
+      ['All volumes of an app', '$0 volume backup app/photos'],
+    ] as [string, string][],
   };
 
-  protected override async run(): Promise<void> {
-    await this.follow(
-      (options) => this.client().volume(this.name).backup(options),
-      ({ status: { backup } }) =>
-        backup === undefined
-          ? 'backed up'
-          : `backed up: ${formatBytes(backup.sizeBytes)} as of ${timeText(backup.time)}`,
-    );
+  protected override async runOnVolume(): Promise<void> {
+    await this.follow((options) => this.client().volume(this.name).backup(options), backedUp);
+  }
+
+  protected override async runOnApp(app: AppVolumes): Promise<void> {
+    const onStart = (started: AppWork): void => {
+      for (const line of skippedLines(app, started, 'is not backed up')) this.say(line);
+    };
+    const client = this.client().appVolumes(app.name);
+    await this.followApp(app, (options) => client.backup({ ...options, onStart }), backedUp);
   }
 }
 
-export class VolumeTestCommand extends VolumeCommand {
+const passed = (): string => 'passed its restore test';
+
+export class VolumeTestCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'test']];
   static override usage = {
     category: 'Volumes',
-    description: 'Test the newest backup of a volume now.',
+    description: 'Test the newest backup of a volume or an app now.',
     details:
-      'Restores the backup to a temporary directory, starts the service on it in isolation, and runs `backup.test.command` or the health check. The volume and its running service are not affected.',
-    examples: [['Can the backup be restored?', '$0 volume test db']] as [string, string][],
+      'Restores the backups to a temporary directory, and starts the whole app on them, on a network of its own. It passes if every service becomes ready, and `backup.test.command` succeeds. The volumes and the running services are not affected.',
+    examples: [['Can the backup be restored?', '$0 volume test app/photos']] as [string, string][],
   };
 
-  protected override async run(): Promise<void> {
-    await this.follow(
-      (options) => this.client().volume(this.name).test(options),
-      () => 'passed its restore test',
-    );
+  protected override async runOnVolume(): Promise<void> {
+    await this.follow((options) => this.client().volume(this.name).test(options), passed);
+  }
+
+  protected override async runOnApp(app: AppVolumes): Promise<void> {
+    const onStart = (started: AppWork): void => {
+      for (const line of skippedLines(app, started, 'is not tested')) this.say(line);
+    };
+    const client = this.client().appVolumes(app.name);
+    await this.followApp(app, (options) => client.test({ ...options, onStart }), passed);
   }
 }
 
-export class VolumeMoveCommand extends VolumeCommand {
+export class VolumeMoveCommand extends GroupCommand {
   static override paths = [['volume', 'move']];
   static override usage = {
     category: 'Volumes',
-    description: 'Move a volume and its services to another node.',
+    description: 'Move a volume and its services, or an app, to another node.',
     details:
       'Copies the data while the services run, stops them, copies the rest, and starts them on NODE. No write is lost. All volumes of a service or app move together. After a failure, the services run where they were.',
-    examples: [['Move a database', '$0 volume move db pi-2']] as [string, string][],
+    examples: [
+      ['Move a database', '$0 volume move db pi-2'],
+      ['Move an app', '$0 volume move app/photos pi-2'],
+    ] as [string, string][],
   };
 
   node = Option.String({ name: 'NODE' });
 
-  protected override async run(): Promise<void> {
-    await this.follow(
-      (options) => this.client().volume(this.name).move(this.node, options),
-      () => `moved to ${this.node}`,
-    );
+  protected override perform(volume: VolumeClient, options: WaitOptions): Promise<Volume> {
+    return volume.move(this.node, options);
+  }
+
+  protected override outcomeOf(): string {
+    return `moved to ${this.node}`;
   }
 }

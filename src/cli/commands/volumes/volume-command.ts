@@ -1,4 +1,4 @@
-// The base of `orion volume ...`: starts work on one volume, shows its progress, and prints the result.
+// The base of `orion volume ...`: starts work on a volume or an app, shows its progress, and prints the result.
 
 import { Option } from 'clipanion';
 import type { WaitOptions } from '../../../client/volume.ts';
@@ -8,10 +8,17 @@ import { exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { type LiveLine, LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { type AppVolumes, findAppVolumes } from './app-volumes.ts';
+
+type Work<Result> = (options: WaitOptions) => Promise<Result>;
+/** The text printed after the name of a volume. */
+type Outcome = (volume: Volume) => string;
 
 /** Accepts `volume/NAME`, too. */
 export const volumeName = (word: string): string => nameOfKind('Volume', word) ?? word;
+
+const nameOf = ({ metadata }: Volume): string => objectName('volume', metadata.name);
 
 export abstract class VolumeCommand extends OutputCommand {
   word = Option.String({ name: 'NAME' });
@@ -22,32 +29,76 @@ export abstract class VolumeCommand extends OutputCommand {
 
   /** `outcome`: the text printed after the volume's name. */
   protected async report(volume: Volume, outcome: string): Promise<void> {
-    await this.showOutcome(volume, [objectName('volume', volume.metadata.name)], outcome);
+    await this.showOutcome(volume, [nameOf(volume)], outcome);
   }
 
-  /** Ctrl-C ends only the wait. */
-  protected async follow(
-    work: (options: WaitOptions) => Promise<Volume>,
-    outcome: (volume: Volume) => string,
-  ): Promise<void> {
+  protected async follow(work: Work<Volume>, outcome: Outcome): Promise<void> {
+    const volume = await this.watch(work);
+    if (volume !== undefined) await this.report(volume, outcome(volume));
+  }
+
+  /** Shows the progress of `work`. Ctrl-C ends only the wait, and the result is then undefined. */
+  protected async watch<Result>(work: Work<Result>): Promise<Result | undefined> {
     const { stderr } = this.context;
     const lines = new LiveLines(stderr);
-    let followed = this.name;
+    const shown = new Map<string, LiveLine>();
     const onProgress = (volume: Volume): void => {
-      followed = volume.metadata.name;
-      const text = `${objectName('volume', followed)}: ${activityText(volume, progressSteps(stderr))}`;
-      lines.show([{ key: 'progress', text }]);
+      const key = volume.metadata.name;
+      shown.set(key, {
+        key,
+        text: `${objectName('volume', key)}: ${activityText(volume, progressSteps(stderr))}`,
+      });
+      lines.show([...shown.values()]);
     };
     const onOutage = ({ message }: Error): void => lines.note(`waiting for the cluster: ${message}`);
-    const volume = await interruptible(({ signal }) =>
+    const result = await interruptible(({ signal }) =>
       work({ onProgress, onOutage, signal })
         .catch((error: unknown) => {
           if (!signal.aborted) throw error;
+          return undefined;
         })
         .finally(() => lines.show([])),
     );
-    if (volume !== undefined) return this.report(volume, outcome(volume));
+    if (result !== undefined) return result;
     this.exitCode = exitInterrupted;
-    this.say(`detached; the work continues. Check it: orion describe volume ${followed}`);
+    const [followed] = [...shown.keys()].slice(-1);
+    const check = followed === undefined ? 'orion get volumes' : `orion describe volume ${followed}`;
+    this.say(`detached; the work continues. Check it: ${check}`);
+    return undefined;
+  }
+}
+
+/** A command that also takes an app, and then acts on all its volumes. */
+export abstract class VolumeOrAppCommand extends VolumeCommand {
+  protected override async run(): Promise<void> {
+    const app = await findAppVolumes(this.client(), this.word, this.path.at(-1) ?? '');
+    await (app === undefined ? this.runOnVolume() : this.runOnApp(app));
+  }
+
+  protected abstract runOnVolume(): Promise<void>;
+  protected abstract runOnApp(app: AppVolumes): Promise<void>;
+
+  /** Prints a line for each volume. */
+  protected async reportApp(
+    { name }: AppVolumes,
+    volumes: readonly Volume[],
+    outcome: Outcome,
+  ): Promise<void> {
+    const table = (): string => volumes.map((one) => `${nameOf(one)} ${outcome(one)}\n`).join('');
+    await this.show({ app: name, volumes }, { table, names: () => volumes.map(nameOf) });
+  }
+
+  protected async followApp(app: AppVolumes, work: Work<readonly Volume[]>, outcome: Outcome): Promise<void> {
+    const volumes = await this.watch(work);
+    if (volumes !== undefined) await this.reportApp(app, volumes, outcome);
+  }
+
+  /** The current state of the volumes of `app` that are in the groups of `leads`. */
+  protected async membersOf({ volumes }: AppVolumes, leads: readonly Volume[]): Promise<readonly Volume[]> {
+    const names = new Set(
+      leads.flatMap(({ metadata, status }) => [metadata.name, ...(status.groupedWith ?? [])]),
+    );
+    const own = volumes.map(({ metadata }) => metadata.name).filter((name) => names.has(name));
+    return Promise.all(own.map((name) => this.client().get('volumes', name)));
   }
 }

@@ -2,6 +2,7 @@
 // The route, the automatic failover, the status and all hints use this one plan. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
+import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { Intent } from '../../../model/volumes/operations.ts';
@@ -106,7 +107,9 @@ function optionsOf(
     );
 }
 
-interface Plan extends FailoverPlan {
+export interface Plan extends FailoverPlan {
+  /** What hints call the group. */
+  readonly subject: string;
   readonly scope: Scope;
   readonly options: readonly Option[];
 }
@@ -119,7 +122,8 @@ export function planFailover(
   isOwnerGone = isDown(group.node, facts.view),
 ): Plan {
   const scope = scopeOf(group, isOwnerGone, facts);
-  const command = `orion volume failover ${name}`;
+  const subject = facts.view.level >= 4 ? groupNameOf(group, name) : name;
+  const command = `orion volume failover ${subject}`;
   const backedUp = scope.emptied.find((one) => !isCache(one));
   const options = optionsOf(
     group,
@@ -134,7 +138,13 @@ export function planFailover(
   });
   const hintFor = (volume: Volume): string =>
     restoreHint(volume, siteOf(volume, group, { options, isOwnerGone }, facts), facts);
-  const plan = { scope, options, targets, emptied: scope.emptied.map(({ metadata }) => metadata.name) };
+  const plan = {
+    subject,
+    scope,
+    options,
+    targets,
+    emptied: scope.emptied.map(({ metadata }) => metadata.name),
+  };
   if (targets.length === 0) return { ...plan, refusal: whyNoTarget(scope, hintFor, facts) };
   if (backedUp === undefined) return plan;
   const consent = targets[0]?.obstacle === undefined ? `\`${command} --empty\`` : '--empty';

@@ -15,7 +15,7 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
 import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
-import { planFailover } from './failover-plan.ts';
+import { type Plan, planFailover } from './failover-plan.ts';
 import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
@@ -128,7 +128,7 @@ function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string 
   const waiting = unreportedNodes(facts)[0];
   if (waiting !== undefined) return `waiting for the report of ${waiting}`;
   if (laterData(volume, facts)?.kind === 'directory') return 'it continues from that directory';
-  const manual = manualWay(planFailover(group, name, facts), name, facts);
+  const manual = manualWay(planFailover(group, name, facts), facts);
   const isFailed = isDown(group.node, facts.view) || diskFailedMs(group, facts) !== undefined;
   if (!isAutomatic(group) || !isFailed) return manual;
   const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
@@ -146,11 +146,11 @@ function shownPlan({ metadata }: Volume, group: VolumeGroup, facts: VolumeFacts)
 }
 
 /** The next command that a user must run, with what it gives up. */
-export function manualWay(plan: FailoverPlan, name: string, facts: VolumeFacts): string {
+export function manualWay(plan: Plan, facts: VolumeFacts): string {
   const target = chooseTarget(plan);
   if (typeof target === 'string') return target;
   const { node, copy, newerOn } = target;
-  const command = `\`orion volume failover ${name}\``;
+  const command = `\`orion volume failover ${plan.subject}\``;
   if (copy === undefined)
     return `${command} gives up the data of ${plan.emptied.join(', ')}, and starts empty`;
   const older = newerOn === undefined ? '' : `, since ${newerOn} with its newer copy cannot run its services`;

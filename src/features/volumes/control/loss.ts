@@ -49,7 +49,7 @@ function stranded(
   const users = group.users.map(({ metadata }) => metadata.name).join(', ');
   const waiting = users === '' ? '' : `; ${users} would wait`;
   const plan = planFailover(group, name, facts, true);
-  const way = `${manualWay(plan, name, facts)}${waiting}`;
+  const way = `${manualWay(plan, facts)}${waiting}`;
   const [best] = plan.targets;
   const isEmptied = plan.emptied.includes(name);
   if (best === undefined && status.backup === undefined)

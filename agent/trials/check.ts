@@ -1,4 +1,4 @@
-// Decides whether an isolated service works on its restored data.
+// Decides whether an isolated service works.
 //
 // K1. The check is the test's command, else the service's health check, else that of its image, else a connection to its first port.
 //     Without any, the program must keep running for a few seconds.
@@ -8,6 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Check, startSecondsDefault } from '../../src/model/services/health.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { runProgram } from '../runtimes/process/program.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../runtimes/runtime.ts';
 
@@ -30,6 +31,10 @@ const uncheckedMs = 5_000;
 const commandMs = 30 * 60_000;
 const healthCheckMsMin = 15_000;
 
+/** How long the service may take to pass its check. */
+export const startMsOf = ({ health }: Assigned, { check }: Pick<Isolated, 'check'>): number =>
+  (health?.startSeconds ?? Math.max(startSecondsDefault, check?.startSeconds ?? 0)) * 1_000;
+
 /** Returns why the service does not work. The text may have its output, and so its secrets. */
 export async function checkService(
   isolated: Isolated,
@@ -37,27 +42,39 @@ export async function checkService(
   command: readonly string[] | undefined,
 ): Promise<string | undefined> {
   const { assigned, signal } = options;
-  const declared = [assigned.health?.ready, assigned.health?.live, isolated.check].find(
+  const declared = [assigned.health?.ready, assigned.health?.live, isolated.check?.check].find(
     (one) => one && one.message === undefined,
   );
   const health = healthAttempt(isolated, options, declared ?? {}); // K1
   const attempt = command === undefined ? health : commandAttempt(isolated, command, commandMs);
   const readiness = command && declared && health;
-  const endMs = performance.now() + (assigned.health?.startSeconds ?? startSecondsDefault) * 1_000;
+  const endMs = performance.now() + startMsOf(assigned, isolated);
   if (attempt === undefined) await sleep(uncheckedMs, undefined, { signal });
   for (;;) {
     const hasStarted = readiness !== undefined && (await runOnce(readiness, signal)).hasSucceeded;
     const end = attempt && (await runOnce(attempt, signal));
     const exit = await isolated.endOf();
-    if (exit !== undefined) return describe(`the service ${assigned.service}`, exit);
+    if (exit !== undefined) return describeEnd(`the service ${assigned.service}`, exit);
     if (attempt === undefined || end?.hasSucceeded !== false) return undefined;
-    if (hasStarted || performance.now() > endMs) return describe(attempt.subject, end); // K2
+    if (hasStarted || performance.now() > endMs)
+      // K2
+      return withOutput(describeEnd(`${attempt.subject} of ${assigned.service}`, end), assigned, isolated);
     await sleep(retryMs, undefined, { signal });
   }
 }
 
-const describe = (subject: string, { words, output }: BesideEnd): string =>
-  `${subject} ${words} on the restored data${output === '' ? '' : `:\n${output}`}`;
+export const describeEnd = (subject: string, { words, output }: BesideEnd): string =>
+  `${subject} ${words}${output === '' ? '' : `:\n${output}`}`;
+
+/** Adds the last output of a service that still runs. */
+export async function withOutput(
+  problem: string,
+  { service }: Assigned,
+  isolated: Isolated,
+): Promise<string> {
+  const output = (await isolated.output?.()) ?? '';
+  return output === '' ? problem : `${problem}\nThe last output of ${service}:\n${output}`;
+}
 
 const commandAttempt = (isolated: Isolated, argv: readonly string[], timeoutMs: number): Attempt => ({
   subject: `the command ${argv[0]}`,

@@ -1,0 +1,73 @@
+// Resolves the app that a volume command names, and finds the groups of its volumes.
+
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { type AppMember, membersOf } from '../../../model/apps.ts';
+import type { Volume } from '../../../model/objects.ts';
+import { activeBindings } from '../../../model/services/binding.ts';
+import { volumeGroupsOfApp } from '../../../model/volumes/app-volumes.ts';
+import { appNameIn, findApp } from '../../apps.ts';
+import { listIfKnown } from '../../connection/endpoints.ts';
+
+export interface AppVolumes {
+  readonly name: string;
+  /** At least one. */
+  readonly volumes: readonly Volume[];
+}
+
+/** Undefined if `word` is no app. Throws `NOT_FOUND` for an app without volumes. `verb`: that of the command. */
+export async function findAppVolumes(
+  client: OrionClient,
+  word: string,
+  verb: string,
+): Promise<AppVolumes | undefined> {
+  const name = appNameIn(word) ?? word;
+  if (name.includes('/') || (name === word && (await isVolume(client, name)))) return undefined;
+  const all = await listIfKnown(client, 'volumes');
+  // An app may have no services yet, or none any more.
+  const isOwner = all.some(({ metadata, status }) => metadata.owner === name && status.usedBy.length === 0);
+  const app = await findApp(client, word, ['Volume']).catch((error: unknown) => {
+    if (!isOwner || !isOrionError(error, 'NOT_FOUND')) throw error;
+  });
+  const members = app === undefined ? [] : membersOf(app);
+  const volumes = volumeGroupsOfApp(name, members, all)?.flat();
+  if (volumes?.length === 0)
+    throw new OrionError('NOT_FOUND', `app/${name} has no volumes. ${withoutVolumes(name, members, verb)}`);
+  return volumes && { name, volumes };
+}
+
+const isVolume = (client: OrionClient, name: string): Promise<boolean> =>
+  client.get('volumes', name).then(
+    () => true,
+    (error: unknown) => {
+      if (isOrionError(error, 'NOT_FOUND')) return false;
+      throw error;
+    },
+  );
+
+/** What applies instead. */
+function withoutVolumes(app: string, members: readonly AppMember[], verb: string): string {
+  const services = members.filter((one) => one.kind === 'Service');
+  const [binding] = services.flatMap((one) => activeBindings(one));
+  if (binding !== undefined)
+    return `Its data is on ${binding.node}, where orion neither copies nor backs it up: start its Compose file with --protect, or mount volumes in its manifest.`;
+  if (verb === 'failover')
+    return `When its node is down, it starts on another one that can run it: see \`orion why app/${app}\`.`;
+  if (verb === 'move')
+    return 'It runs on any node that fits: set `placement` in its manifest, or drain its node.';
+  return 'It keeps no data, and the backups of the cluster have its configuration: see `orion get backups`.';
+}
+
+const isUncopied = ({ spec }: Volume): number => Number(spec.copies === 0);
+
+/**
+ * One volume for each group, since a command acts on the whole group of the volume that it names. It is one with copies, if the group
+ * has such. Volumes without data are left out, unless the app has no others.
+ */
+export function leadsOf({ volumes }: AppVolumes): readonly Volume[] {
+  const ready = volumes.filter(({ status }) => status.phase === 'ready' || status.outage !== undefined);
+  const leads: Volume[] = [];
+  for (const volume of ready.toSorted((a, b) => isUncopied(a) - isUncopied(b)))
+    if (!leads.some(({ status }) => status.groupedWith?.includes(volume.metadata.name))) leads.push(volume);
+  return leads.length > 0 ? leads : volumes.slice(0, 1);
+}

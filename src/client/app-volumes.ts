@@ -1,0 +1,70 @@
+// The requests that act on all volumes of an app. To copy, move or fail over an app, use one volume of each of its groups.
+
+import type { Volume } from '../model/objects.ts';
+import type {
+  AppHistory,
+  AppRestoreBody,
+  AppRestoreStarted,
+  AppWork,
+} from '../model/volumes/history-schema.ts';
+import type { Connection } from './connection.ts';
+import { jsonBody, keyOf } from './request-parts.ts';
+import { historyMs, VolumeClient, type WaitOptions, type Work } from './volume.ts';
+
+interface AppOptions<Started> extends WaitOptions {
+  /** Gets the response, which names the volumes that take no part. */
+  readonly onStart?: ((started: Started) => void) | undefined;
+}
+
+/** Methods that wait return the volumes that took part. Once all work has ended, they throw its first failure like those of a volume. */
+export class AppVolumesClient {
+  readonly #connection: Connection;
+  readonly #path: string;
+
+  constructor(connection: Connection, name: string) {
+    this.#connection = connection;
+    this.#path = `/api/apps/${encodeURIComponent(name)}/volumes`;
+  }
+
+  /** The backups of a group show one moment. */
+  async backup(options: AppOptions<AppWork> = {}): Promise<readonly Volume[]> {
+    return this.#perform('backup', {}, options);
+  }
+
+  /** Starts the app on its last backups, in isolation, and checks it. */
+  async test(options: AppOptions<AppWork> = {}): Promise<readonly Volume[]> {
+    return this.#perform('test', {}, options);
+  }
+
+  /** Restores one group of its volumes to one moment. */
+  async restore({ at, group, ...options }: AppRestoreBody & AppOptions<AppRestoreStarted> = {}): Promise<
+    readonly Volume[]
+  > {
+    return this.#perform('restore', { at, group }, options);
+  }
+
+  /** Its moments, newest first. */
+  async history(): Promise<AppHistory> {
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/history`, answerMs: historyMs });
+  }
+
+  async #perform<Started extends AppWork>(
+    kind: Work['kind'],
+    body: object,
+    options: AppOptions<Started>,
+  ): Promise<readonly Volume[]> {
+    const started = await this.#connection.json<Started>({
+      method: 'POST',
+      path: `${this.#path}/${kind}`,
+      answerMs: historyMs,
+      ...jsonBody(body),
+      ...keyOf(options),
+    });
+    options.onStart?.(started);
+    const waits = started.work.map(({ volume, id }) =>
+      new VolumeClient(this.#connection, volume).wait({ id, kind }, options),
+    );
+    await Promise.allSettled(waits);
+    return Promise.all(waits);
+  }
+}

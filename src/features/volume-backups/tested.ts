@@ -1,0 +1,162 @@
+// Decides which services a restore test starts, and describes them for the agent (agent/trials/).
+//
+// E1. The test of a volume starts its service. If that is a container, all containers of its app start with it: the members of an app
+//     with `together`, and otherwise those of its manifest that `dependsOn` or a volume connects with it.
+// E2. Services that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
+// E3. A node gets the secrets and the data of services that run elsewhere only if it is trusted.
+
+import { appNameOf } from '../../model/apps.ts';
+import type { Service, Volume } from '../../model/objects.ts';
+import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
+import { secretsOf } from '../../model/security/secret-references.ts';
+import { dependenciesOf, isStep } from '../../model/services/dependencies.ts';
+import { workloadWith } from '../../model/services/references.ts';
+import { mountsVolume, sharesVolume, volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { trialPortOf } from '../../model/volumes/backups.ts';
+import type { Assigned } from '../../protocol/agent/agent.ts';
+import type { TrialService } from '../../protocol/agent/backup-orders.ts';
+import { assignedSet } from '../../server/dispatcher/assigned.ts';
+import { builtImageName, withBuiltImage } from '../../server/state/apply/built-images.ts';
+import type { View } from '../../server/state/view.ts';
+import { verifiesTargets } from './repositories.ts';
+
+/** E1. Each follows those that it depends on. Empty if no service mounts the volume. */
+export function testedServices(view: View, volume: Volume, node: string): readonly Service[] {
+  const users = volume.status.usedBy.flatMap((name) => view.services.get(name) ?? []);
+  if (!verifiesTargets(view, node)) return [userOf(volume, users) ?? []].flat();
+  const lasting = users.filter(({ spec }) => !isStep(spec));
+  const own = userOf(volume, lasting) ?? userOf(volume, users);
+  if (own?.spec.runtime !== 'container') return [own ?? []].flat();
+  const candidates = [...view.services.values()]
+    .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
+    .filter((one) => one === own || !isOff(one) || isOff(own)); // E2
+  const tested = new Set([own]);
+  for (const member of tested) for (const other of candidates) if (areTied(member, other)) tested.add(other);
+  return inStartOrder([...tested]);
+}
+
+/** The first by name that writes to the volume, else the first that reads it. */
+const userOf = ({ metadata: { name } }: Volume, services: readonly Service[]): Service | undefined =>
+  services.find(({ spec }) => writesVolume(spec, name)) ??
+  services.find(({ spec }) => mountsVolume(spec, name));
+
+const isOff = ({ spec }: Service): boolean =>
+  spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
+
+const dependsOn = ({ spec }: Service, other: Service): boolean =>
+  dependenciesOf(spec).some(({ name }) => name === other.metadata.name);
+
+const areTied = (a: Service, b: Service): boolean =>
+  (a.spec.app !== undefined && a.spec.app === b.spec.app) ||
+  dependsOn(a, b) ||
+  dependsOn(b, a) ||
+  sharesVolume(a.spec, b.spec);
+
+function inStartOrder(services: readonly Service[]): readonly Service[] {
+  const byName = services.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const seen = new Set<Service>();
+  const withDependencies = (service: Service): readonly Service[] => {
+    if (seen.has(service)) return [];
+    seen.add(service);
+    return [...byName.filter((other) => dependsOn(service, other)).flatMap(withDependencies), service];
+  };
+  return byName.flatMap(withDependencies);
+}
+
+export const volumesOfServices = (view: View, services: readonly Service[]): readonly Volume[] =>
+  [...new Set(services.flatMap(({ spec }) => volumeNamesOf(spec)))].flatMap(
+    (name) => view.table('volume').get(name) ?? [],
+  );
+
+/** Gives each volume the id of its test. Volumes whose tests would start the same app share one. */
+export function withTestIds(
+  view: View,
+  volumes: readonly Volume[],
+  newId: () => string,
+): readonly { readonly name: string; readonly id: string }[] {
+  const ids = new Map<string, string>();
+  return volumes.map((volume) => {
+    const { name } = volume.metadata;
+    const services = testedServices(view, volume, volume.status.node ?? '');
+    const key = services.length > 1 ? services.map(({ metadata }) => metadata.name).join() : `volume/${name}`;
+    const id = ids.get(key) ?? newId();
+    ids.set(key, id);
+    return { name, id };
+  });
+}
+
+const hasPrivateParts = ({ spec }: Service): boolean =>
+  secretsOf(spec).size > 0 ||
+  (spec.volumes ?? spec.source ?? spec.mountedFiles ?? spec.dockerfile) !== undefined;
+
+/** E3. Why `node` may not test these services, with a hint. */
+export function obstacleInTrust(view: View, services: readonly Service[], node: string): string | undefined {
+  if (mayEntrust(view, node)) return undefined;
+  const isHere = ({ metadata, status }: Service): boolean =>
+    status.appNode?.name === node ||
+    status.volumes?.some((one) => one.node === node) === true ||
+    view.assignmentsOfService(metadata.name).some(({ spec }) => spec.node === node);
+  const foreign = services.find((one) => !isHere(one) && hasPrivateParts(one));
+  return (
+    foreign &&
+    `it would send the secrets or the data of ${foreign.metadata.name} to ${node}, which is not trusted: ${trustHint([node])}`
+  );
+}
+
+/** Without their secrets. Each `test.command` runs in a service that mounts its volume. */
+export function trialOf(view: View, services: readonly Service[], node: string): readonly TrialService[] {
+  const lasting = services.filter(({ spec }) => !isStep(spec));
+  const volumes = volumesOfServices(view, services);
+  return services.map((service) => {
+    const { spec } = service;
+    const after = services.filter((other) => dependsOn(service, other));
+    const udpPorts = Object.entries(spec.publish ?? {}).flatMap(([name, { protocol }]) =>
+      protocol === 'udp' ? name : [],
+    );
+    return {
+      service: { ...replicaOf(view, service, node), urls: Object.fromEntries(after.flatMap(urlOf)) },
+      after: after.map(({ metadata }) => metadata.name),
+      ...(isStep(spec) && { isStep: true }),
+      commands: volumes
+        .filter((volume) => userOf(volume, lasting) === service)
+        .map((volume) => volume.spec.backup?.test?.command)
+        .filter((command) => command !== undefined),
+      ...(udpPorts.length > 0 && { udpPorts }),
+    };
+  });
+}
+
+/** The value of ORION_URL_<SERVICE> on the isolated network. */
+function urlOf({ metadata: { name }, spec }: Service): readonly (readonly [string, string])[] {
+  const [first] = spec.ports;
+  return first === undefined ? [] : [[name, `http://${name}:${trialPortOf(first, 0)}`]];
+}
+
+/** A replica that runs has the pinned image and the revision that wrote the data. */
+export function replicaOf(view: View, { metadata: { name }, spec, status }: Service, node: string): Assigned {
+  const running = view
+    .assignmentsOfService(name)
+    .filter((one) => one.status.state === 'running' && one.spec.node === node);
+  const replica = assignedSet(running).find(({ desired }) => desired === 'running');
+  if (replica !== undefined) return replica;
+  const workload = workloadWith(
+    spec,
+    (setting) => view.settings.get(setting)?.spec.data,
+    view.level,
+    (secret) => view.table('secret').get(secret)?.spec,
+  );
+  const { health } = spec;
+  const { pushed } = view.revisionsOf(name).at(-1) ?? {};
+  const built = view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
+  const storedImage = (pushed ?? built)?.find(({ arch }) => arch === view.nodes.get(node)?.status.arch);
+  return {
+    assignmentId: name,
+    service: name,
+    index: 0,
+    revision: status.revision,
+    desired: 'running',
+    workload: withBuiltImage(workload),
+    ...(health && { health }),
+    ...(storedImage && { storedImage }),
+  };
+}

@@ -1,0 +1,183 @@
+// The routes that list, back up, test and restore all volumes of an app. Copies, moves and failovers need none: they act on groups.
+
+import { present } from '../../lib/assert.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { Volume } from '../../model/objects.ts';
+import { volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
+import type { AppHistory, AppRestoreBody, AppWork, Moment } from '../../model/volumes/history-schema.ts';
+import { inHistoryOrder, lastMsOf, newestFirst } from '../../model/volumes/history.ts';
+import { chooseMoments, leadOf, momentsOf } from '../../model/volumes/moments.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { renewDeadline } from '../../server/api/request.ts';
+import { originOf } from '../../server/api/submit.ts';
+import type { View } from '../../server/state/view.ts';
+import { withTestIds } from '../volume-backups/tested.ts';
+import { assertOwnEntry, assertUnprotected } from './access.ts';
+import { appVolumeSpec } from './app-spec.ts';
+import { restoreOf } from './control/failover-plan.ts';
+import type { HistoryParts } from './history-routes.ts';
+import {
+  type Backups,
+  entriesOnNodes,
+  listBackups,
+  type Restorable,
+  silentNodes,
+  withoutSource,
+} from './history.ts';
+import { volumeLimits } from './limits.ts';
+import { beginOperation } from './operation-routes.ts';
+
+type Groups = readonly (readonly Volume[])[];
+
+/** The history of one volume. */
+interface Listed extends Omit<Backups, 'entries'> {
+  readonly volume: Volume;
+  readonly entries: readonly Restorable[];
+}
+
+export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
+  handle(appVolumeSpec.appHistory, async ({ context, reply, params, view, isLeader, forward }) => {
+    if (!isLeader()) return forward(volumeLimits.historyMs);
+    await context.controlPlane.readBarrier();
+    const listed = await listAll(parts, groupsOfApp(view, params.name));
+    return sendJson(reply, 200, {
+      ...historyOf(listed),
+      asOf: new Date(parts.clock.wallMs()).toISOString(),
+      warnings: [...listed.flat().flatMap(({ error }) => error ?? []), ...silentNodes(parts.states, view)],
+    } satisfies AppHistory);
+  }),
+
+  ...(['backup', 'test'] as const).map((task) =>
+    handle(appVolumeSpec[task === 'test' ? 'appTest' : 'appBackup'], async (call) => {
+      const { context, request, reply, params, view } = call;
+      await call.readFields();
+      await context.controlPlane.readBarrier();
+      const all = groupsOfApp(view, params.name).flat();
+      const chosen = all.filter(({ spec, status }) => spec.backup !== undefined && status.phase === 'ready');
+      if (chosen.length === 0) throw nothingToBackUp(params.name, all);
+      const { operation } = originOf(request);
+      let count = 0;
+      const newId = (): string => `${operation}-${(count += 1)}`;
+      // A volume that only jobs mount has nothing to start.
+      const testable = chosen.filter(({ status }) =>
+        status.usedBy.some((name) => view.services.get(name) !== undefined),
+      );
+      const volumes =
+        task === 'test'
+          ? withTestIds(view, testable.length > 0 ? testable : chosen, newId)
+          : chosen.map(({ metadata: { name } }) => ({ name, id: newId() }));
+      await call.commit({ kind: 'volume.startTasks', task, volumes });
+      return sendJson(reply, 202, {
+        work: volumes.map(({ name, id }) => ({ volume: name, id })),
+        skipped: namesOf(all).filter((name) => volumes.every((one) => one.name !== name)),
+      } satisfies AppWork);
+    }),
+  ),
+
+  handle(appVolumeSpec.appRestore, async (call) => {
+    const { context, request, reply, params, view } = call;
+    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    await context.controlPlane.readBarrier();
+    const body = await call.readBody();
+    const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
+    for (const volume of groups.flat()) assertUnprotected(context.unredactedView, request.raw, volume);
+    const { moment, listed } = await momentAt(parts, { app: params.name, groups, at: body.at });
+    const restored = listed.flatMap(({ volume, entries }) => {
+      const entry = entries.find(({ id }) => id === moment.entries[volume.metadata.name]?.id);
+      return entry === undefined ? [] : [{ volume, entry }];
+    });
+    for (const { volume, entry } of restored) assertOwnEntry(request.raw, volume, entry);
+    renewDeadline(request); // The lists of backups may have used it up.
+    const volumes = restored.map(({ volume }) => volume);
+    const first = present(
+      volumes.find(({ status }) => status.phase === 'ready') ?? volumes[0],
+      'a moment has a volume',
+    );
+    const site = restoreOf(first, { view, states: parts.states });
+    const lead = leadOf(moment);
+    const to = lead.kind === 'backup' ? site?.to : lead.node;
+    if (to === undefined)
+      throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
+    // The moment lacks only caches. If it is on another node, they start empty there, as after the loss of their own.
+    const leavesCaches = moment.lacks.length > 0 && to !== first.status.node;
+    const id = await beginOperation(call, {
+      operation: 'restore',
+      name: first.metadata.name,
+      to,
+      sources: Object.fromEntries(restored.map(({ volume, entry }) => [volume.metadata.name, entry.source])),
+      ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
+    });
+    const work = namesOf(volumes).map((volume) => ({ volume, id }));
+    return sendJson(reply, 202, { work, skipped: moment.lacks, moment });
+  }),
+];
+
+const namesOf = (volumes: readonly Volume[]): string[] => volumes.map(({ metadata }) => metadata.name);
+
+/** Throws NOT_FOUND unless there is at least one. */
+function groupsOfApp(view: View, name: string): Groups {
+  const members = [...view.services.values(), ...view.table('job').values()];
+  const groups = volumeGroupsOfApp(name, members, [...view.table('volume').values()]);
+  if (groups === undefined) throw new OrionError('NOT_FOUND', `There is no app "${name}".`);
+  if (groups.length === 0) throw new OrionError('NOT_FOUND', `The app "${name}" has no volumes.`);
+  return groups;
+}
+
+function nothingToBackUp(app: string, volumes: readonly Volume[]): OrionError {
+  const problem = volumes.some(({ spec }) => spec.backup !== undefined)
+    ? 'has no data yet: start it'
+    : `has no volume with backups: add \`backup: { to: TARGET }\` to ${namesOf(volumes).join(', ')} in spec.volumes of its manifest, or to \`x-orion\` of its Compose file`;
+  return new OrionError('CONFLICT', `The app "${app}" ${problem}.`);
+}
+
+/** An id may be of any group. Anything else needs exactly one. */
+function groupsToRestore(app: string, groups: Groups, { at, group }: AppRestoreBody): Groups {
+  const named = groups.filter((one) => group === undefined || namesOf(one).includes(group));
+  if (named.length === 0) throw new OrionError('NOT_FOUND', `The app "${app}" has no volume "${group}".`);
+  if (named.length === 1 || isId(at)) return named;
+  const choices = groups.map((one) => namesOf(one)[0]).join(', ');
+  throw new OrionError(
+    'INVALID',
+    `The app "${app}" has several groups of volumes: set "group" to one of ${choices}.`,
+  );
+}
+
+const isId = (at: string | undefined): boolean => at !== undefined && lastMsOf(at) === undefined;
+
+function listAll({ states, backups }: HistoryParts, groups: Groups): Promise<readonly (readonly Listed[])[]> {
+  const list = async (volume: Volume): Promise<Listed> => {
+    const { entries, ...problems } = await listBackups(backups, volume);
+    return { volume, entries: inHistoryOrder([...entriesOnNodes(states, volume), ...entries]), ...problems };
+  };
+  return Promise.all(groups.map((group) => Promise.all(group.map(list))));
+}
+
+function historyOf(listed: readonly (readonly Listed[])[]): Pick<AppHistory, 'groups' | 'moments'> {
+  const moments = listed.flatMap((group) =>
+    momentsOf(group.map(({ volume, entries }) => ({ volume, entries: entries.map(withoutSource) }))),
+  );
+  return {
+    groups: listed.map((group) => namesOf(group.map(({ volume }) => volume))),
+    moments: listed.length > 1 ? moments.toSorted(newestFirst) : moments,
+  };
+}
+
+/** An id on a node needs no lists of backups, which are slow and may fail. Anything else might get the wrong moment without them. */
+async function momentAt(
+  parts: HistoryParts,
+  { app, groups, at }: { readonly app: string; readonly groups: Groups; readonly at: string | undefined },
+): Promise<{ readonly moment: Moment; readonly listed: readonly Listed[] }> {
+  const onNodes = groups.map((group) =>
+    group.map((volume) => ({ volume, entries: entriesOnNodes(parts.states, volume) })),
+  );
+  const isOnNode = historyOf(onNodes).moments.some(({ id, isComplete }) => id === at && isComplete);
+  const listed: readonly (readonly Listed[])[] = isOnNode ? onNodes : await listAll(parts, groups);
+  for (const { error, doubt } of listed.flat()) {
+    if (error !== undefined)
+      throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);
+    if (at === undefined && doubt !== undefined) throw new OrionError('CONFLICT', doubt);
+  }
+  const [moment] = chooseMoments(app, historyOf(listed), at);
+  return { moment: present(moment, 'a group has a moment'), listed: listed.flat() };
+}

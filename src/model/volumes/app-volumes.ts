@@ -1,0 +1,55 @@
+// The volumes of an app, and how they are tied together. Loads without zod.
+
+import { type AppMember, appNamed, appNameOf, membersOf, volumesOfApp } from '../apps.ts';
+import type { Volume } from '../objects.ts';
+import { volumeNamesOf } from '../services/volumes.ts';
+
+/**
+ * The volumes of the app `name`, in the groups that its members form, whether or not they have data yet. An app without members, as
+ * in a new cluster before its restore, has the unused volumes of its manifest as one group. Undefined if there is no such app.
+ */
+export function volumeGroupsOfApp(
+  name: string,
+  members: readonly AppMember[],
+  volumes: readonly Volume[],
+): readonly (readonly Volume[])[] | undefined {
+  const app = appNamed(name, members);
+  const byName = volumes.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  if (app === undefined) {
+    const owned = byName.filter(
+      ({ metadata, status }) => metadata.owner === name && status.usedBy.length === 0,
+    );
+    return owned.length === 0 ? undefined : [owned];
+  }
+  const all = membersOf(app);
+  const ties = all.map((member) =>
+    all
+      .filter(({ spec }) => spec === member.spec || (spec.app !== undefined && spec.app === member.spec.app))
+      .flatMap(({ spec }) => volumeNamesOf(spec)),
+  );
+  const left = new Set(volumesOfApp(app));
+  const groups: Volume[][] = [];
+  for (const first of left) {
+    const names = new Set([first]);
+    for (const one of names) {
+      left.delete(one);
+      for (const tied of ties.filter((tie) => tie.includes(one)).flat()) names.add(tied);
+    }
+    groups.push(byName.filter(({ metadata }) => names.has(metadata.name)));
+  }
+  return groups.filter((group) => group.length > 0);
+}
+
+/** What a hint calls a group of volumes: `app/NAME` if these are several, and all that one app with `together` has. */
+export function groupNameOf(
+  {
+    volumes,
+    users,
+  }: { readonly volumes: readonly Volume[]; readonly users: readonly Pick<AppMember, 'metadata' | 'spec'>[] },
+  volume: string,
+): string {
+  const [first] = users;
+  const app = first?.spec.app;
+  const isOfApp = app !== undefined && users.every((one) => one.spec.app === app && appNameOf(one) === app);
+  return volumes.length > 1 && isOfApp ? `app/${app}` : volume;
+}

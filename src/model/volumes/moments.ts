@@ -1,0 +1,139 @@
+// The moments of an app: the entries in the histories of its volumes that show the same point in time. Loads without zod.
+//
+// M1. Backups, and data that was kept before a rollout or replaced, have one time to the millisecond if they are of one generation.
+//     So sets can be recognised from the repositories alone, also those of earlier releases.
+// M2. The copies of a group on one node change together.
+// M3. A node that returns after a failover sets each directory aside once its programs have stopped, so these times differ a little.
+
+import { present } from '../../lib/assert.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { hash128 } from '../../lib/hash.ts';
+import type { Volume } from '../objects.ts';
+import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
+import { lastMsOf, newestFirst } from './history.ts';
+import { isCache } from './policy.ts';
+
+/** M3. Longer than the usual grace periods of a stop. */
+const setAsideMs = 120_000;
+
+export interface VolumeEntries {
+  readonly volume: Volume;
+  /** Newest first. */
+  readonly entries: readonly HistoryEntry[];
+}
+
+/** The first entry of a moment. The others are of the same kind. */
+export const leadOf = ({ entries }: Pick<Moment, 'entries'>): HistoryEntry =>
+  present(Object.values(entries)[0], 'a moment has an entry');
+
+/** Entries of one moment have the same key. */
+function keyOf({ status }: Volume, entry: HistoryEntry): string {
+  if (entry.kind === 'backup') return `backup ${entry.time}`; // M1
+  if (entry.kind === 'copy') return `copy ${entry.node} ${status.node}`; // M2
+  const why = entry.cause ?? entry.reason;
+  return `${why} ${entry.node} ${why === 'failover' ? '' : entry.time}`; // M1, M3
+}
+
+/** The moments of one group, newest first. */
+export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
+  const byKey = new Map<string, Record<string, HistoryEntry>[]>();
+  const all: Record<string, HistoryEntry>[] = [];
+  for (const { volume, entries } of group) {
+    const { name } = volume.metadata;
+    for (const entry of entries) {
+      const candidates = byKey.get(keyOf(volume, entry)) ?? [];
+      const isNear = ({ time }: HistoryEntry): boolean =>
+        entry.kind === 'copy' || Math.abs(Date.parse(time) - Date.parse(entry.time)) <= setAsideMs;
+      const found = candidates.find((one) => !Object.hasOwn(one, name) && Object.values(one).every(isNear));
+      const moment = Object.assign(found ?? {}, { [name]: entry });
+      if (found !== undefined) continue;
+      byKey.set(keyOf(volume, entry), [...candidates, moment]);
+      all.push(moment);
+    }
+  }
+  // A volume that has never had data misses nothing.
+  const used = group.filter(({ volume, entries }) => volume.status.phase === 'ready' || entries.length > 0);
+  const moments = all.map((entries): Moment => {
+    const lacking = used
+      .map(({ volume }) => volume)
+      .filter(({ metadata }) => !Object.hasOwn(entries, metadata.name));
+    return {
+      id: idOf(entries),
+      time:
+        Object.values(entries)
+          .map(({ time }) => time)
+          .toSorted()[0] ?? '',
+      entries,
+      lacks: lacking.map(({ metadata }) => metadata.name),
+      isComplete: lacking.every(isCache),
+    };
+  });
+  return inOrder(moments, group);
+}
+
+/** Complete backups keep the order of their creation, which the history of any of their volumes has. */
+function inOrder(moments: readonly Moment[], group: readonly VolumeEntries[]): Moment[] {
+  const sets = moments.filter((one) => one.isComplete && leadOf(one).kind === 'backup');
+  const isSet = new Set(sets);
+  const order = group.flatMap(({ entries }) => entries);
+  sets.sort((a, b) => order.indexOf(leadOf(a)) - order.indexOf(leadOf(b)));
+  return moments.toSorted(newestFirst).map((one) => (isSet.has(one) ? (sets.shift() ?? one) : one));
+}
+
+/** The id of its first entry. That of copies changes with each of their generations. */
+function idOf(entries: Moment['entries']): string {
+  const lead = leadOf({ entries });
+  if (lead.kind !== 'copy') return lead.id;
+  return `copy-${lead.node}-${hash128(JSON.stringify(Object.entries(entries).map(([name, { id }]) => [name, id]))).slice(0, 8)}`;
+}
+
+/**
+ * What a restore of the app `app` takes: the moment with the id `at`, or for each group the newest complete moment at or before the
+ * time `at`, or its newest complete backup. Throws NOT_FOUND, or CONFLICT for an incomplete moment.
+ */
+export function chooseMoments(
+  app: string,
+  { groups, moments }: Pick<AppHistory, 'groups' | 'moments'>,
+  at: string | undefined,
+): readonly Moment[] {
+  const listed = `\`orion volume history app/${app}\` lists what --at can restore`;
+  const lastMs = at === undefined ? undefined : lastMsOf(at);
+  const ofGroup = (names: readonly string[]): readonly Moment[] =>
+    moments.filter(({ entries }) => names.some((name) => Object.hasOwn(entries, name)));
+  const complete = (candidates: readonly Moment[], missing: string): Moment => {
+    const [newest] = candidates;
+    if (newest === undefined)
+      throw new OrionError('NOT_FOUND', `The app "${app}" has ${missing}: ${listed}.`);
+    const found = candidates.find(({ isComplete }) => isComplete);
+    if (found !== undefined) return found;
+    throw incomplete(app, newest, ofGroup([...Object.keys(newest.entries), ...newest.lacks]));
+  };
+  if (at !== undefined && lastMs === undefined) {
+    const named = moments.filter(
+      ({ id, entries }) =>
+        id === at || Object.values(entries).some((one) => one.kind !== 'copy' && one.id === at),
+    );
+    return [complete(named, `no moment with the id "${at}"`)];
+  }
+  const isWanted = (one: Moment): boolean =>
+    lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs;
+  return groups.map((names) => {
+    const subject = groups.length === 1 ? '' : ` of ${names.join(', ')}`;
+    const missing = at === undefined ? `no backup${subject}` : `no data${subject} from ${at} or earlier`;
+    return complete(ofGroup(names).filter(isWanted), missing);
+  });
+}
+
+function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): OrionError {
+  const [name] = Object.keys(moment.entries);
+  const earlier = ofGroup.filter(({ time }) => time <= moment.time);
+  const other = [...earlier, ...ofGroup].find((one) => one.isComplete && leadOf(one).kind !== 'copy');
+  const hints = [
+    other && `\`orion volume restore app/${app} --at ${other.id}\` restores all volumes as of ${other.time}.`,
+    `\`orion volume restore ${name} --at ${leadOf(moment).id}\` restores only ${name}, which may then not match the others.`,
+  ];
+  return new OrionError(
+    'CONFLICT',
+    `The moment ${moment.id} of the app "${app}" lacks ${moment.lacks.join(', ')}. ${hints.filter(Boolean).join(' ')}`,
+  );
+}

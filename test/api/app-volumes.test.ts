@@ -1,0 +1,102 @@
+// The routes for all volumes of an app: which entries form a moment, and which moment a restore takes.
+
+import { expect, test } from 'vitest';
+import type { Volume } from '../../src/model/objects.ts';
+import type { AppHistory, AppRestoreStarted, AppWork } from '../../src/model/volumes/history-schema.ts';
+import { BackupWorld } from '../control/backup-world.ts';
+import { CopyWorld, mounting } from '../control/copy-world.ts';
+import { followerOf } from './volume-follower.ts';
+
+const history = 'get /api/apps/{name}/volumes/history';
+const restore = 'post /api/apps/{name}/volumes/restore';
+const path = { name: 'shop' };
+
+const day = (number: number): string => `2001-01-0${number}T12:00:00.500Z`;
+
+/** Both volumes have backups of the days 1 and 2, and `data` one of day 3. Their ids begin with a and b. */
+const list = async ({ metadata: { name, uid } }: Volume) =>
+  ({ data: [3, 2, 1], files: [2, 1] })[name]?.map((n) => ({
+    snapshot: `${name === 'data' ? 'a' : 'b'}000000${n}`,
+    time: day(n),
+    target: 'nas',
+    uid,
+    isSuccessor: false,
+  })) ?? [];
+
+async function started(together = true) {
+  const world = await CopyWorld.with({
+    together,
+    services: { db: mounting('data'), web: mounting('files', 'cache') },
+    volumes: [{ name: 'cache', copies: 0 }],
+  });
+  world.lab.raiseLevel(4);
+  return { world, ask: await followerOf(world, { backups: { list } }) };
+}
+
+test('the history has a row for each moment, with the volumes that it lacks', async () => {
+  const { ask } = await started();
+  expect((await ask<AppHistory>(history, '200', { path })).moments).toMatchObject([
+    { id: expect.stringMatching(/^copy-/), lacks: ['cache'], isComplete: true },
+    { id: 'a0000003', lacks: ['cache', 'files'], isComplete: false },
+    { id: 'a0000002', lacks: ['cache'], isComplete: true },
+    { id: 'a0000001', entries: { files: { id: 'b0000001' } } },
+  ]);
+  await ask(history, '404 NOT_FOUND', { path: { name: 'other' } });
+});
+
+test.each([
+  [undefined, '2'],
+  [day(3), '2'],
+  ['b0000001', '1'],
+])('a restore at %s is one operation on the set of day %s', async (at, n) => {
+  const { world, ask } = await started();
+  const { work } = await ask<AppRestoreStarted>(restore, '202', { path, body: { at } });
+  expect(['data', 'files', 'cache'].map((name) => world.row(name).status.operation)).toMatchObject([
+    { id: work[0]?.id, source: { snapshot: `a000000${n}` } },
+    { id: work[0]?.id, source: { snapshot: `b000000${n}` } },
+    undefined,
+  ]);
+});
+
+test('an incomplete moment is refused, and a copy on another node is not held up by a cache', async () => {
+  const { world, ask } = await started();
+  expect(await ask(restore, '409 CONFLICT', { path, body: { at: 'a0000003' } })).toMatchObject({
+    detail: expect.stringContaining('`orion volume restore app/shop --at a0000002`'),
+  });
+  const [copy] = (await ask<AppHistory>(history, '200', { path })).moments;
+  await ask(restore, '202', { path, body: { at: copy?.id } });
+  expect(world.row('files').status.operation).toMatchObject({ to: world.status().holders?.[0] });
+});
+
+test('an app without `together` is restored group by group', async () => {
+  const { ask } = await started(false);
+  await ask(restore, '422 INVALID', { path });
+  expect(await ask(restore, '202', { path, body: { group: 'data' } })).toMatchObject({
+    moment: { id: 'a0000003' },
+  });
+});
+
+test('an app of a new cluster is restored before it has services', async () => {
+  const world = await CopyWorld.with({
+    services: {},
+    volumes: [{ name: 'data' }, { name: 'files' }, { name: 'other' }],
+  });
+  const ask = await followerOf(world, { backups: { list } });
+  expect(await ask(restore, '202', { path })).toMatchObject({ moment: { id: 'a0000002', lacks: [] } });
+});
+
+test('the backups of an app begin together or not at all', async () => {
+  const backups = await BackupWorld.with({ data: {}, files: {}, cache: { backup: undefined } });
+  backups.world.lab.raiseLevel(4);
+  const ask = await followerOf(backups.world);
+  const backup = 'post /api/apps/{name}/volumes/backup';
+  backups.request('backup', 'files');
+  await ask(backup, '409 CONFLICT', { path });
+  expect(backups.world.status().tasks).toBeUndefined();
+  await backups.pass(4);
+  expect(await ask<AppWork>(backup, '202', { path })).toMatchObject({
+    work: [{ volume: 'data' }, { volume: 'files' }],
+    skipped: ['cache'],
+  });
+  await ask('post /api/apps/{name}/volumes/test', '202', { path });
+});
