@@ -18,7 +18,7 @@ export function withoutSupplied(assigned: Assigned): Assigned {
 
 /**
  * `assigned` with sources that exist. A missing /etc/timezone becomes one of its files. A missing /etc/localtime is left out: the node
- * then uses UTC, as images do. `root`: where /etc is.
+ * then uses UTC, as images do. `root`: where /etc and /run are.
  */
 export function withSupplied(assigned: Assigned, engineSocket: string, root = ''): Assigned {
   const { workload } = assigned;
@@ -26,8 +26,11 @@ export function withSupplied(assigned: Assigned, engineSocket: string, root = ''
   const files = [...(workload.files ?? [])];
   for (const mount of workload.mounts ?? []) {
     if (!isSupplied(mount)) mounts.push(mount);
-    else if (isEngineSocket(mount)) mounts.push({ ...mount, source: engineSocket });
-    else if (isFile(root + mount.source)) mounts.push(mount);
+    else if (isEngineSocket(mount)) {
+      // Before level 4, it may have meant the socket of another engine.
+      const isKept = (workload.level ?? 0) < 4 && statOf(root + mount.source)?.isSocket() === true;
+      mounts.push(isKept ? mount : { ...mount, source: engineSocket });
+    } else if (statOf(root + mount.source)?.isFile() === true) mounts.push(mount);
     else if (normalPath(mount.source) === '/etc/timezone')
       files.push({ setting: 'timezone', path: mount.target, data: `${timeZoneOf(root)}\n` });
   }
@@ -35,7 +38,7 @@ export function withSupplied(assigned: Assigned, engineSocket: string, root = ''
 }
 
 /** Docker leaves an empty directory where a container has mounted a missing file. */
-const isFile = (path: string): boolean => fs.existsSync(path) && fs.statSync(path).isFile();
+const statOf = (path: string): fs.Stats | undefined => (fs.existsSync(path) ? fs.statSync(path) : undefined);
 
 function timeZoneOf(root: string): string {
   const localTime = `${root}/etc/localtime`;

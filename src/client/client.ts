@@ -374,16 +374,16 @@ export class OrionClient {
 
   /** Where the replicas of a node would be placed if it were gone. */
   async planLoss(node: string, options: ReadOptions = {}): Promise<LossResponse> {
-    return this.#read(`${objectPath('nodes', node)}/loss`, { ...options });
+    return this.#readSurvival(`${objectPath('nodes', node)}/loss${queryText({ ...options })}`);
   }
 
   /** All apps, with whether each survives the loss of its machine. Peers before 0.4.0 respond with NOT_FOUND. */
   async apps(): Promise<readonly AppView[]> {
-    return (await this.#read<{ items: readonly AppView[] }>('/api/apps')).items;
+    return (await this.#readSurvival<{ items: readonly AppView[] }>('/api/apps')).items;
   }
 
   async app(name: string): Promise<AppView> {
-    return this.#read(appPath(name));
+    return this.#readSurvival(appPath(name));
   }
 
   /** The replica moves that would balance the nodes. */
@@ -730,6 +730,10 @@ export class OrionClient {
     answerMs?: number,
   ): Promise<T> {
     return this.#connection.json({ method, path, answerMs, ...jsonBody(body, options), ...keyOf(options) });
+  }
+
+  #readSurvival<T>(path: string): Promise<T> {
+    return this.#connection.json({ method: 'GET', path, answerMs: limits.survivalMs + limits.requestMs });
   }
 
   #read<T>(path: string, query: Parameters<typeof queryText>[0] = {}): Promise<T> {

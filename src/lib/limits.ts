@@ -45,6 +45,8 @@ export const limits = {
   commitReserveMs: 500,
   /** Deadline of a read or write: 2 s, less the time for the response to travel. */
   requestMs: 1_900,
+  /** The same for the survival of apps: the leader waits up to 3 s for the images of nodes, and then plans. */
+  survivalMs: 8_000,
   /** Deadline of a request to upgrade, for which the leader first asks every agent. */
   upgradeRequestMs: 10_000,
   /** Polling interval of a request that waits for a leader. */

@@ -1,8 +1,10 @@
 // What an agent reports about the paths of its node, and the mounts that it supplies.
 
+import { once } from 'node:events';
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { findUnreachable } from '../../agent/mounts/directories.ts';
 import { withSupplied } from '../../agent/mounts/supplied.ts';
 import { statesOf } from '../../agent/paths/module.ts';
@@ -73,4 +75,18 @@ test("a container gets its engine's socket, and the time zone of a node without 
     mounts: [{ source: '/run/user/1000/podman/podman.sock', target: '/var/run/docker.sock' }],
     files: [{ path: '/etc/timezone', data: 'Europe/Oslo\n' }],
   });
+});
+
+test('a revision from before level 4 keeps a socket that exists', async () => {
+  const root = temporaryDirectory();
+  const source = '/run/docker.sock';
+  mkdirSync(join(root, 'run'));
+  const server = createServer().listen(root + source);
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const one = replica({ source, target: source });
+  const sourceAt = (level: number): string | undefined =>
+    withSupplied({ ...one, workload: { ...one.workload, level } }, '/own.sock', root).workload.mounts?.[0]
+      ?.source;
+  expect([sourceAt(3), sourceAt(4)]).toEqual([source, '/own.sock']);
 });

@@ -3,6 +3,7 @@
 import { addressRoutes } from '../../src/features/address/routes.ts';
 import { alertRoutes } from '../../src/features/alerts/routes.ts';
 import { appActionRoutes } from '../../src/features/app-actions/routes.ts';
+import { imageFinder } from '../../src/features/apps/control/local-images.ts';
 import { appPorts, appRoutes } from '../../src/features/apps/routes.ts';
 import { archiveRoutes } from '../../src/features/archives/routes.ts';
 import { assistantRoutes } from '../../src/features/assistant/routes.ts';
@@ -65,7 +66,13 @@ export function buildTestApi(options: TestApiOptions): Api {
   } = options;
   const { backups = { list: async () => [] }, agents = noAgents } = options;
   const { federation = { memberLinks: unused, secret: () => undefined } } = options;
-  const appParts = { view: controlPlane.view, states, agents: noAgents, spareBytesOf: () => undefined };
+  const appParts = {
+    view: controlPlane.view,
+    states,
+    agents: noAgents,
+    findImages: imageFinder(controlPlane.view, noAgents),
+    spareBytesOf: () => undefined,
+  };
   const ports = { archives, lastPoll: () => undefined, ...volumePorts(appParts), ...appPorts(appParts) };
   const tunnels = { find: unused, open: unused, assertReachable: unused, attach: unused };
   return buildApi({

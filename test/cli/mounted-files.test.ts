@@ -51,6 +51,8 @@ test('a secure cluster gets another encrypted archive each time', async () => {
   const [plain, one, other] = [await sent(files), await sent(files, true), await sent(files, true)];
   expect([one.content.includes('hunter2'), one.content.equals(other.content)]).toEqual([false, false]);
   expect(decryptArchive(one.content, one.secret).equals(plain.content)).toBe(true);
+  const claimed = `${one.secret.slice(0, 65)}${'0'.repeat(64)}`;
+  expect(() => decryptArchive(one.content, claimed)).toThrow('digest');
 });
 
 test('a commit sends nothing of git, and nothing from outside', async () => {

@@ -46,8 +46,8 @@ class PathWorld extends AppWorld {
     this.#paths.tick();
   }
 
-  async poll(): Promise<void> {
-    this.#skippedMs += pollLimits.pollMs;
+  async poll(afterMs: number = pollLimits.pollMs): Promise<void> {
+    this.#skippedMs += afterMs;
     this.#paths.tick();
     await drained();
     await this.settle();
@@ -110,7 +110,7 @@ test('an app stays when a path vanishes, and moves when a rollout adds one', asy
   const web = { mounts: [certificates] };
   await world.deployApp({ web });
   world.has.set('n1', []);
-  await world.poll();
+  await world.poll(pollLimits.recheckMs);
   await world.deployApp({ web, db: {} });
   expect(world.created).toEqual(['web@n1', 'db@n1']);
   await world.deployApp({ web, db: { mounts: [{ ...certificates, source: '/srv/keys' }] } });
@@ -177,4 +177,28 @@ test('bindTo is refused if the volumes of the app are on another node', async ()
     message: like('… on n1 … `orion volume move data n2` …'),
   });
   expect(world.lab.state.services.get('db')).toBeUndefined();
+});
+
+test('a path that is present is checked less often than a missing one', async () => {
+  const world = new PathWorld({ n1: [certificates.source], n2: [certificates.source, '/srv/keys'] });
+  await world.deployApp({
+    web: { mounts: [certificates, { ...certificates, source: '/srv/keys', target: '/keys' }] },
+  });
+  const states = (): unknown => world.lab.node('n1').status.paths?.map(({ state }) => state);
+  world.has.set('n1', ['/srv/keys']);
+  await world.poll();
+  expect(states()).toEqual(['present', 'present']);
+  await world.poll(pollLimits.recheckMs);
+  expect(states()).toEqual(['missing', 'present']);
+});
+
+test('bindTo refuses a new directory for a service whose data is on another node', async () => {
+  const world = new PathWorld();
+  await world.bindTo('n3', { db: { mounts: [directory] } });
+  const more = { db: { mounts: [directory, { source: '/srv/photos', target: '/photos' }] } };
+  expect(await world.bindTo('n2', more)).toMatchObject({
+    code: 'CONFLICT',
+    message: like('… on n3 … /srv/photos … `orion unbind db --to n2` …'),
+  });
+  expect(await world.bindTo('n3', more)).toMatchObject({ kind: 'applied' });
 });

@@ -4,6 +4,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { SurvivalFacts } from '../../src/features/apps/control/facts.ts';
+import { imageFinder, imageObstacle } from '../../src/features/apps/control/local-images.ts';
 import { planAppLoss, surveyApps } from '../../src/features/apps/control/survival.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
@@ -159,6 +160,22 @@ test('an image that no registry has must be on the other node', async () => {
     'no: pending?',
   ]);
   expect(survivalLine(shopWith())).toContain(`orion image push ${image}`);
+});
+
+test('nodes are asked once, and only for the images of the app; an image beyond the limit is unknown', async () => {
+  const image = 'localhost/shop:1';
+  const world = await worldWith({ services: { db: { ...db, image } }, volumes: [automatic] });
+  const asked: string[] = [];
+  const find = imageFinder(world.lab.state, { call: async (node) => void asked.push(node) });
+  await find('other');
+  expect(asked).toEqual([]);
+  await Promise.all([find('shop'), find()]);
+  expect(asked).toEqual(nodes);
+  const facts = {
+    ...factsOf(world, { images: new Map([['n2', new Set()]]) }),
+    unaskedImages: new Set([image]),
+  };
+  expect(imageObstacle(world.lab.service('db'), 'n2', facts)).toMatchObject({ kind: 'pending' });
 });
 
 test('an app inherits the obstacles of another one that mounts its volume', async () => {

@@ -89,7 +89,11 @@ export class FollowRig {
       proposeAsLeader: (_term, body) => this.propose(body),
     },
     git: this.git,
-    archives: () => ({ ensure: async () => undefined, sort: async (here) => ({ here, lost: [] }) }),
+    archives: () => ({
+      ensure: async () => undefined,
+      sort: async (here) => ({ here, lost: [] }),
+      read: () => Promise.reject(new Error('no archive is read')),
+    }),
     bodies: createBodies(),
     registrar: { sealSecret },
     openSecret: ({ secret }) => this.state.security.secret(secret)?.data.trimEnd(),

@@ -1,20 +1,26 @@
 // The keys of mounted files: how they enter the state, who may use them, and when they go.
 
+import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { randomHex } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { hasSecrets } from '../../src/model/security/secret-output.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { encryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { sealFileKeys } from '../../src/server/api/resources/file-keys.ts';
 import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
 
+const stored = new Map<string, Buffer>();
+
 /** As a client sends the same `content`: encrypted with a new key each time. */
-const upload = (content: number): object => ({
-  digest: `sha256:${randomHex(32)}`,
-  bytes: 1,
-  secret: `${randomHex(32)}.${String(content).padStart(64, '0')}`,
-});
+function upload(content: number, claimed = content): object {
+  const sent = encryptArchive(Buffer.from(String(content)));
+  const digest = `sha256:${randomHex(32)}`;
+  stored.set(digest, sent.content);
+  const secret = sent.secret.slice(0, 64) + encryptArchive(Buffer.from(String(claimed))).secret.slice(64);
+  return { digest, bytes: sent.content.length, secret };
+}
 
 const mounting = (name: string, files: unknown, fields: object = {}): object => ({
   services: [{ name, image: 'web', mounts: [{ files, target: '/etc/app' }], ...fields }],
@@ -28,14 +34,18 @@ class Rig extends FollowRig {
     this.lab.raiseLevel(4);
   }
 
-  async command(owner: string, spec: object): Promise<CommandBody> {
+  async command(owner: string, spec: object, isDeveloper = false): Promise<CommandBody> {
     const command = applying(owner, spec);
     const sealed = await sealFileKeys(command.manifests, {
       view: this.state,
       registrar: { sealSecret },
       openSecret: ({ secret }) => this.state.security.secret(secret)?.data,
-      archives: { sort: async (all) => (this.isLost ? { here: [], lost: all } : { here: all, lost: [] }) },
+      archives: {
+        sort: async (all) => (this.isLost ? { here: [], lost: all } : { here: all, lost: [] }),
+        read: async (digest) => Readable.from([stored.get(digest) ?? Buffer.alloc(1)]),
+      },
       catchUp: async () => undefined,
+      isDeveloper,
     });
     return { ...command, ...sealed };
   }
@@ -84,7 +94,7 @@ test('a key stays as long as a revision has it', async () => {
 test('a developer can mount the stored files only of revisions that are not privileged', async () => {
   const rig = new Rig();
   const copy = async (files: unknown): Promise<string> =>
-    rig.asDeveloper(await rig.command('copy', mounting('copy', files)));
+    rig.asDeveloper(await rig.command('copy', mounting('copy', files), true));
   await rig.apply('vpn', upload(1), { container: { privileged: true } });
   const ofPrivileged = rig.filesOf('vpn');
   expect(await copy(ofPrivileged)).toBe('FORBIDDEN');
@@ -103,4 +113,29 @@ test('a commit with the same files is no new revision, and a preview gets no fil
   await rig.push(mounting('web', rig.filesOf('web')), { branch: 'try' });
   const previews = [...rig.state.services.values()].filter(({ metadata }) => metadata.name !== 'web');
   expect(previews.map(({ spec }) => spec.mountedFiles)).toEqual([undefined]);
+});
+
+test("an admin's apply keeps a developer's archive only if it has the content that it claims", async () => {
+  const rig = new Rig();
+  const byDeveloper = async (files: unknown): Promise<string> =>
+    rig.asDeveloper(await rig.command('web', mounting('web', files), true));
+  await byDeveloper(upload(2));
+  expect(await rig.apply('web', upload(2))).toBe('unchanged');
+  await byDeveloper(upload(666, 1));
+  expect(await rig.apply('web', upload(1))).toBe('updated');
+  const ofAdmin = rig.filesOf('web');
+  await byDeveloper(upload(1));
+  expect([await rig.apply('web', upload(1)), rig.filesOf('web')]).toEqual(['unchanged', ofAdmin]);
+  await byDeveloper({ ...ofAdmin, digest: `sha256:${randomHex(32)}` });
+  expect(await rig.apply('web', upload(1))).toBe('updated');
+});
+
+test('a developer cannot confirm a guess of the files of a privileged service', async () => {
+  const rig = new Rig();
+  const fields = { container: { privileged: true } };
+  await rig.apply('vpn', upload(1), fields);
+  for (const guess of [1, 2])
+    expect(rig.asDeveloper(await rig.command('vpn', mounting('vpn', upload(guess), fields), true))).toBe(
+      'FORBIDDEN',
+    );
 });

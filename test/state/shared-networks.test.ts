@@ -3,9 +3,12 @@
 import { expect, test } from 'vitest';
 import { isBehindOwnProxy } from '../../src/features/certificates/own-proxy.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { networksKey } from '../../src/model/network/network-rows.ts';
+import { networksSchema } from '../../src/model/network/shared-network-schema.ts';
 import { namesSeenBy } from '../../src/model/network/shared-networks.ts';
-import type { Certificate, ServiceSpec } from '../../src/model/objects.ts';
+import type { Certificate, Repository, ServiceSpec } from '../../src/model/objects.ts';
 import { networkWarnings } from '../../src/server/api/resources/network-warnings.ts';
+import { keysOfChange } from '../../src/server/dispatcher/network.ts';
 import { sharingIn } from '../../src/server/state/shared-networks.ts';
 import { applying, type Lab } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';
@@ -106,4 +109,42 @@ test("no certificate is ordered while a user's own proxy has the ports of routes
     isHeldWith('routes cannot listen on TCP port 80 on this machine: another program listens there.'),
   ).toBe(true);
   expect(isHeldWith()).toBe(false);
+});
+
+test("a dotted alias from before level 4 is a developer's until an admin applies it", () => {
+  const lab = secure(3);
+  const old = app('old', { container: { aliases: ['web', 'github.com'] } });
+  asDeveloper(lab, old);
+  lab.raiseLevel(4);
+  lab.run(app('proxy', { ...on('old_default'), container: { privileged: true } }));
+  expect(Object.keys(seenBy(lab, 'proxy'))).toEqual(['old', 'web', 'old-1']);
+  expect(lab.run(old)).toMatchObject({ changes: [{ action: 'unchanged' }] });
+  expect(seenBy(lab, 'proxy')).toHaveProperty(['github.com']);
+});
+
+test('the names of a service and of the cluster are limited', () => {
+  const aliases = Array.from({ length: 127 }, (_, at) => `a${at}`.padEnd(253, 'x'));
+  const networks = ['a', 'b', 'c'].map((name) => ({ name: name.repeat(255), aliases }));
+  expect([3, 2].map((count) => networksSchema.safeParse(networks.slice(0, count)).success)).toEqual([
+    false,
+    true,
+  ]);
+  const lab = secure(4);
+  const codes = Array.from({ length: 12 }, (_, at) =>
+    asDeveloper(lab, app(`app-${at}`, { networks: networks.slice(0, 2) })),
+  );
+  expect([...new Set(codes)]).toEqual(['OK', 'CONFLICT']);
+  expect(asDeveloper(lab, app('plain'))).toBe('OK');
+});
+
+test('the row is derived again when a job changes, or a secret becomes reserved', () => {
+  const lab = secure(4);
+  lab.run(asked('shop', '{ together: true, jobs: [{ name: dump, image: "app:1" }] }'));
+  const job = lab.state.table('job').get('dump');
+  expect(keysOfChange({ before: job, after: job && { ...job, spec: { ...job.spec } } })).toContain(
+    networksKey,
+  );
+  expect(keysOfChange({ before: job, after: job && { ...job } })).not.toContain(networksKey);
+  const repository = { kind: 'Repository', spec: { credentials: 'token', role: 'admin' } } as Repository;
+  expect(keysOfChange({ before: undefined, after: repository })).toContain(networksKey);
 });

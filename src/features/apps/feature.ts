@@ -2,6 +2,7 @@
 
 import type { Feature } from '../../server/feature.ts';
 import { volumeFeedOf } from '../volumes/feed.ts';
+import { imageFinder } from './control/local-images.ts';
 import { appPorts, appRoutes, appSpec } from './routes.ts';
 
 export const appFeature = {
@@ -12,7 +13,7 @@ export const appFeature = {
       view: peer.view,
       states: volumeFeedOf(host).states,
       spareBytesOf: (node: string) => usage.spareBytesOf(node),
-      agents,
+      findImages: imageFinder(peer.view, agents),
     };
     return { routes: appRoutes(parts), ports: appPorts(parts) };
   },

@@ -1,14 +1,13 @@
 // `GET /api/apps`, `GET /api/apps/NAME`, and the apps in the plan for the loss of a node. Only the leader has the reports that they need.
 
 import { OrionError } from '../../lib/errors.ts';
-import { findImages, soughtImagesMax } from '../../protocol/agent/images.ts';
+import { limits } from '../../lib/limits.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { fresh, jsonResponse, type Spec, unavailable } from '../../server/api/spec/route.ts';
-import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { PlanningContext, Ports } from '../../server/ports.ts';
 import type { SurvivalFacts } from './control/facts.ts';
-import { localImagesIn } from './control/local-images.ts';
+import type { ImageFinder } from './control/local-images.ts';
 import { planAppLoss, surveyApps } from './control/survival.ts';
 
 const reading = { method: 'get', access: 'readonly', linked: true, tag: 'services' } as const;
@@ -32,21 +31,21 @@ export const appSpec = {
 } as const satisfies Spec;
 
 interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'spareBytesOf'> {
-  readonly agents: Pick<Agents, 'call'>;
+  readonly findImages: ImageFinder;
 }
 
 export const appRoutes = (parts: AppParts): readonly Handler[] => [
   handle(appSpec.list, async ({ context, reply, isLeader, forward, readView }) => {
-    if (!isLeader()) return forward();
+    if (!isLeader()) return forward(limits.survivalMs);
     await readView();
     const items = await context.turns.run(surveyApps(await gatherFacts(parts, context)));
     return sendJson(reply, 200, { items });
   }),
 
   handle(appSpec.read, async ({ context, reply, params: { name }, isLeader, forward, readView }) => {
-    if (!isLeader()) return forward();
+    if (!isLeader()) return forward(limits.survivalMs);
     await readView();
-    const [app] = await context.turns.run(surveyApps(await gatherFacts(parts, context), name));
+    const [app] = await context.turns.run(surveyApps(await gatherFacts(parts, context, name), name));
     if (app === undefined) throw new OrionError('NOT_FOUND', `There is no app "${name}".`);
     return sendJson(reply, 200, app);
   }),
@@ -58,17 +57,9 @@ export const appPorts = (parts: AppParts): Pick<Ports, 'planAppLoss'> => ({
 });
 
 async function gatherFacts(
-  { agents, ...parts }: AppParts,
+  { findImages, ...parts }: AppParts,
   { controlPlane, planner }: PlanningContext,
+  app?: string,
 ): Promise<SurvivalFacts> {
-  const sought = localImagesIn(parts.view).slice(0, soughtImagesMax);
-  const asked = sought.length === 0 ? [] : [...parts.view.nodes.values()];
-  const images = new Map<string, ReadonlySet<string>>();
-  await Promise.all(
-    asked.map(async ({ metadata: { name } }) => {
-      const response = await agents.call(name, findImages, { images: sought });
-      if (response !== undefined) images.set(name, new Set(response.images));
-    }),
-  );
-  return { ...parts, images, cluster: controlPlane.cluster(), planLoss: planner.loss };
+  return { ...parts, ...(await findImages(app)), cluster: controlPlane.cluster(), planLoss: planner.loss };
 }

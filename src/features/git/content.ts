@@ -50,7 +50,7 @@ export const stackSourceIn = (view: View, role?: Repository['spec']['role']): St
 
 /** Resolves once a majority has the archives. Throws as `POST /api/apply` does. */
 export async function contentOf(
-  { host, planned }: Scope,
+  { host, planned, repository }: Scope,
   target: Target,
   plan: CommitPlan,
 ): Promise<CommitContent> {
@@ -62,11 +62,13 @@ export async function contentOf(
     target.preview &&
     previewOf(asked, { repository: planned.name, owner: target.owner, view: host.peer.view });
   const { values, manifests: withSecrets } = preview ?? asked;
+  const { role } = repository.spec;
   const { manifests, ...fileKeys } = await sealFileKeys(withSecrets, {
     ...host,
     view: host.peer.view,
     archives: host.archives(),
     catchUp: () => host.peer.readBarrier(),
+    isDeveloper: role !== 'admin' || target.preview === true,
   });
   await host.archives().ensure(archivesIn({ manifests }), gitLimits.copyMs);
   const { notes, ...changed } = changedValues(host, target, values);

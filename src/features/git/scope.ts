@@ -20,7 +20,7 @@ export interface GitHost extends Pick<
 > {
   readonly peer: Pick<ControlPlane, 'view' | 'cluster' | 'propose' | 'proposeAsLeader' | 'readBarrier'>;
   readonly git: Pick<GitCalls, 'canUse' | 'list' | 'prepare' | 'report'>;
-  readonly archives: () => Pick<Archives, 'ensure' | 'sort'>;
+  readonly archives: () => Pick<Archives, 'ensure' | 'sort' | 'read'>;
 }
 
 /** A failure of the network, the server or a node. It says nothing about a commit. */

@@ -3,6 +3,7 @@
 // Q1. The first reports about a new path go into one command, so that the fastest node does not get every replica.
 // Q2. A node is asked at once when its agent connects, and when a spec with such a path changes. One that lacks a path is also asked when
 //     a replica starts, gets ready or ends there, since that may have created it.
+// Q3. A poll leaves out the paths that were present, except every few minutes, and after a replica that needs one has started or ended.
 
 import type { Assignment, Node } from '../../model/objects.ts';
 import { pathLimits, type PathState, type RequiredPath } from '../../model/scheduling/path-schema.ts';
@@ -38,6 +39,8 @@ interface Survey {
   /** By node. One without an entry is due. */
   readonly dueMs: Map<string, number>;
   readonly pending: Set<string>;
+  /** The last states by node, and until when the present ones hold (Q3). */
+  readonly known: Map<string, { readonly states: readonly PathState[]; readonly untilMs: number }>;
   /** The responses that the rows may not have yet, by node. */
   readonly reports: Map<string, readonly PathState[]>;
 }
@@ -59,6 +62,7 @@ export class PathController extends LeaderLoop {
   /** Q2. */
   onSession(node: string): void {
     this.#survey?.dueMs.delete(node);
+    this.#survey?.known.delete(node);
   }
 
   /** Q2. */
@@ -71,6 +75,7 @@ export class PathController extends LeaderLoop {
     for (const { before, after } of changes) {
       if (before?.kind !== 'Assignment' || after?.kind !== 'Assignment' || !hasAdvanced(before, after))
         continue;
+      if (requiredPaths(after.spec.workload).length > 0) this.#survey?.known.delete(after.spec.node); // Q3
       const { paths = [] } = this.#options.view.nodes.get(after.spec.node)?.status ?? {};
       if (paths.some(({ state }) => state === 'missing')) this.#survey?.dueMs.delete(after.spec.node);
     }
@@ -105,7 +110,14 @@ export class PathController extends LeaderLoop {
       .sort(([a], [b]) => byCodeUnits(a, b))
       .slice(0, pathLimits.pathsMax)
       .map(([, one]) => one);
-    return { paths, startedMs: nowMs(), dueMs: new Map(), pending: new Set(), reports: new Map() };
+    return {
+      paths,
+      startedMs: nowMs(),
+      dueMs: new Map(),
+      pending: new Set(),
+      known: new Map(),
+      reports: new Map(),
+    };
   }
 
   #isDue({ paths, dueMs, pending }: Survey, { metadata: { name }, status }: Node): boolean {
@@ -114,18 +126,26 @@ export class PathController extends LeaderLoop {
     return !pending.has(name) && (dueMs.get(name) ?? -Infinity) <= nowMs() && isConnected(name);
   }
 
-  async #ask({ paths, dueMs, pending, reports }: Survey, node: string): Promise<void> {
+  async #ask({ paths, dueMs, pending, known, reports }: Survey, node: string): Promise<void> {
     const { view, ask, nowMs } = this.#options;
     const isSecure = view.security.cluster?.mode === 'locked';
     const directories = isSecure
       ? [...permittedDirectories(view.settings.get(mountsSetting)?.spec.data)]
       : [];
     dueMs.set(node, nowMs() + pollLimits.pollMs);
+    const last = known.get(node);
+    const held = last !== undefined && nowMs() < last.untilMs ? last : undefined;
+    const asked = paths.filter((_, at) => held?.states[at] !== 'present'); // Q3
+    if (held !== undefined && asked.length === 0) return;
     pending.add(node);
-    const states = await ask(node, { paths, directories });
+    const found = await ask(node, { paths: asked, directories });
     pending.delete(node);
-    if (states?.length === paths.length) reports.set(node, states);
-    else dueMs.set(node, nowMs() + pollLimits.retryMs);
+    if (found?.length === asked.length) {
+      const states = paths.map((one) => found[asked.indexOf(one)] ?? 'present');
+      reports.set(node, states);
+      if (known.get(node) === last)
+        known.set(node, { states, untilMs: held?.untilMs ?? nowMs() + pollLimits.recheckMs });
+    } else dueMs.set(node, nowMs() + pollLimits.retryMs);
     this.tick();
   }
 }

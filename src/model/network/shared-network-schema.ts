@@ -1,6 +1,7 @@
 // The schemas of the networks that apps share (shared-networks.ts).
 
 import { z } from 'zod';
+import { MiB } from '../../lib/limits.ts';
 import { hostSchema } from '../services/container-schema.ts';
 
 export const sharedNetworkLimits = {
@@ -8,6 +9,10 @@ export const sharedNetworkLimits = {
   networksMax: 32,
   /** Of one service on one network. */
   aliasesMax: 128,
+  /** Of one service on all its networks, with its own name on each. */
+  namesMax: 256,
+  /** Apply refuses to grow the row that every agent gets beyond this. */
+  rowBytesMax: 2 * MiB,
   /** Of one image. Each costs a socket on every node. */
   exposedPortsMax: 64,
   /** That one node reports. */
@@ -37,6 +42,10 @@ export const networksSchema = z
   )
   .min(1)
   .max(sharedNetworkLimits.networksMax)
+  .refine(
+    (all) => all.length + all.flatMap(({ aliases = [] }) => aliases).length <= sharedNetworkLimits.namesMax,
+    `at most ${sharedNetworkLimits.namesMax} networks and aliases in all`,
+  )
   .optional()
   .describe(
     'Networks on which it and the containers of other apps find each other by name. Absent: APP_default. A change creates no revision.',

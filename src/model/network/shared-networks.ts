@@ -34,11 +34,19 @@ export const lowerCase = (names: readonly string[]): string[] => [
   ...new Set(names.map((name) => name.toLowerCase())),
 ];
 
-/** Names without a record are an admin's, on the app's own default network, and so older than any other. */
+/** Such a name could stand for a host outside the cluster. */
+export const isDotted = (name: string): boolean => name.includes('.');
+
+/**
+ * Names without a record are on the app's own default network, and older than any other. Before level 4, a developer may have added
+ * them, so the dotted ones count as a developer's (W3).
+ */
 export const networkNamesOf = ({ metadata, spec, status }: Service): readonly NetworkName[] =>
   canShare(spec)
     ? (status.networkNames ??
-      wantedNames(metadata.name, spec).map(({ network, name }) => ({ network, name, since: 0 })))
+      wantedNames(metadata.name, spec).map(({ network, name }) =>
+        Object.assign({ network, name, since: 0 }, isDotted(name) && { byDeveloper: true as const }),
+      ))
     : [];
 
 export const memberOf = ({ members }: SharedNetworks, service: string): Member | undefined =>

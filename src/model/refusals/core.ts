@@ -27,6 +27,8 @@ export const coreRefusals = {
   'limit-reached': (kind: string, max: number) => `A cluster has at most ${max} ${toNoun(kind)}s.`,
   'too-many-file-keys': (max: number) =>
     `A cluster keeps at most ${max} versions of mounted files: mount directories instead of single files, or delete services.`,
+  'too-many-network-names': (mebibytes: number) =>
+    `The names on the shared networks of a cluster take at most ${mebibytes} MiB: remove aliases or networks, or delete services.`,
   'file-key-missing': () => 'The manifest mounts encrypted files that this cluster cannot open.',
   'other-owner': (kind: string) =>
     `A ${toNoun(kind)} belongs to another owner: rename it, or delete that one.`,
@@ -149,6 +151,8 @@ export const coreRefusals = {
     `"${name}" mounts the volume "${volume}", which is on ${node}. \`orion volume move ${volume} NODE\` moves both. To start without its data, mount a volume with another name.`,
   'bound-away-from-volume': (name: string, node: string, volume: string, home: string) =>
     `"${name}" would have its directories on ${node}, but has to run with the volume "${volume}", which is on ${home}. Run \`orion volume move ${volume} ${node}\` first, or copy the directories to ${home} and start it there.`,
+  'bound-away-from-directory': (name: string, node: string, source: string, home: string) =>
+    `"${name}" has its data on ${home}, where it would not find the files that ${source} has on ${node}. Copy them to ${home} and start it there, or copy its other directories to ${node} and run \`orion unbind ${name} --to ${node}\` first.`,
   'not-bound': (name: string) => `"${name}" is not bound to a node.`,
   'replica-not-bound': (name: string, index: number) =>
     `Replica ${index} of "${name}" is not bound to a node.`,

@@ -5,6 +5,8 @@
 // M2. The request carries that key and the digest of the plain archive as `secret`. The peer seals both like a secret, and only their
 //     name, `key`, enters the spec (src/server/api/resources/file-keys.ts). So they are rotated, backed up and delivered like secrets.
 // M3. If a program already mounts the same content, the peer keeps that archive and key, and the program is unchanged.
+// M4. The plain digest is a client's claim. Agents verify it, and so does an admin's apply before it keeps a developer's archive.
+//     A developer's keeps none of a privileged program: the response would confirm a guess of its files.
 
 import { MiB } from '../../lib/limits.ts';
 

@@ -82,7 +82,9 @@ export class NetworkFeed {
   poll(): void {
     if (this.#rows === undefined) return;
     const { settings } = this.#options.controlPlane.view;
-    for (const key of ['api/peers', 'keys/all'] as const) if (this.#rows.has(key)) this.#touched.add(key);
+    // An app also stops being privileged when the last replica of such a revision ends.
+    for (const key of ['api/peers', 'keys/all', networksKey] as const)
+      if (this.#rows.has(key)) this.#touched.add(key);
     if (!this.#rows.has('trust/proxies') && settings.get(proxySetting) !== undefined)
       this.#touched.add('trust/proxies');
     this.#touchMembers();

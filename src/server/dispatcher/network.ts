@@ -14,11 +14,14 @@ import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts
 import type { Assignment, Service } from '../../model/objects.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { mountsSetting, proxySetting } from '../../model/security/privileges.ts';
+import { isReserving } from '../../model/security/secret-uses.ts';
 import { wakeSecondsOf } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
 import { isReady } from '../../model/services/replica.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
+import { same } from '../state/same.ts';
+import { secretUsesOf } from '../state/secret-users.ts';
 import { sharingIn } from '../state/shared-networks.ts';
 import type { RowChange, View } from '../state/view.ts';
 
@@ -86,7 +89,17 @@ function usesNames(view: View): boolean {
 }
 
 /** The keys of the rows that a change of an object may affect. */
-export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[] {
+export const keysOfChange = (change: RowChange): readonly NetworkKey[] =>
+  changesPrivileges(change) ? [...ownKeysOf(change), networksKey] : ownKeysOf(change);
+
+/** Besides its services, jobs and reserved secrets decide whether an app is privileged. */
+function changesPrivileges({ before, after }: RowChange): boolean {
+  if ((after ?? before)?.kind === 'Job') return before?.spec !== after?.spec;
+  if ((after ?? before)?.kind === 'Service') return false;
+  return !same(secretUsesOf(before).filter(isReserving), secretUsesOf(after).filter(isReserving));
+}
+
+function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
   const object = after ?? before;
   switch (object?.kind) {
     case 'Service':

@@ -1,10 +1,15 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
 import { groupBy } from '../../lib/group-by.ts';
-import type { NetworkName, SharedNetworks } from '../../model/network/shared-network-schema.ts';
+import {
+  type NetworkName,
+  sharedNetworkLimits,
+  type SharedNetworks,
+} from '../../model/network/shared-network-schema.ts';
 import { joinsEngine, lowerCase, networkNamesOf, sees } from '../../model/network/shared-networks.ts';
 import type { Service } from '../../model/objects.ts';
 import { Privileges } from './privileged.ts';
+import type { Rows } from './rows.ts';
 import type { View } from './view.ts';
 
 interface Sharing {
@@ -25,9 +30,12 @@ export function sharingIn(view: View): Sharing | undefined {
   return sharing;
 }
 
-function derive(view: View): Sharing | undefined {
-  const services = [...view.services.values()];
-  if (services.every(({ spec }) => spec.networks === undefined)) return undefined;
+/** The names on networks that several apps use, and the services that the row lists. */
+function findShared(services: readonly Service[]): {
+  readonly claims: readonly { readonly service: Service; readonly name: NetworkName }[];
+  readonly members: ReadonlySet<Service>;
+} {
+  if (services.every(({ spec }) => spec.networks === undefined)) return { claims: [], members: new Set() };
   const names = services.flatMap((service) => networkNamesOf(service).map((name) => ({ service, name })));
   const claims = [...groupBy(names, ({ name }) => name.network).values()]
     .filter((all) => all.some(({ service }) => service.spec.app !== all[0]?.service.spec.app))
@@ -40,8 +48,46 @@ function derive(view: View): Sharing | undefined {
     ...claims.map(({ service }) => service),
     ...services.filter((one) => joinsEngine(one.spec) && networkNamesOf(one).length > 0),
   ]);
-  if (members.size === 0) return undefined;
+  return { claims, members };
+}
+
+const namesInApp = ({ metadata, spec }: Service): readonly string[] =>
+  [metadata.name].concat(spec.container?.aliases ?? [], spec.container?.hostname ?? []);
+
+/** Estimates the bytes of each member without building the row, in which each repeats the names of its whole app. */
+function weigh(members: ReadonlySet<Service>, rows: Pick<Rows, 'membersOf'>): ReadonlyMap<Service, number> {
+  const ofApps = new Map<string, number>();
+  const bytesOf = (service: Service): number => {
+    const { app = '', networks, container } = service.spec;
+    const ofApp = ofApps.get(app) ?? JSON.stringify(rows.membersOf(app).flatMap(namesInApp)).length;
+    ofApps.set(app, ofApp);
+    const claims = networkNamesOf(service).map((name) => claimOf(service, name));
+    return ofApp + JSON.stringify([claims, networks, networks, container?.extraHosts]).length;
+  };
+  return new Map([...members].map((one) => [one, bytesOf(one)]));
+}
+
+/** About the size of the row for these services. */
+export const sharedBytesOf = (services: readonly Service[], rows: Pick<Rows, 'membersOf'>): number =>
+  [...weigh(findShared(services).members, rows).values()].reduce((sum, bytes) => sum + bytes, 0);
+
+/** An undo can bring back names without the check of apply. Far beyond the limit, the largest members are left out. */
+function withinLimit(members: ReadonlySet<Service>, rows: Rows): ReadonlySet<Service> {
+  const kept = new Set(members);
+  let total = 0;
+  for (const [member, bytes] of [...weigh(members, rows)].sort(([, a], [, b]) => a - b)) {
+    total += bytes;
+    if (total > 2 * sharedNetworkLimits.rowBytesMax) kept.delete(member);
+  }
+  return kept;
+}
+
+function derive(view: View): Sharing | undefined {
+  const all = findShared([...view.services.values()]);
+  if (all.members.size === 0) return undefined;
   const privileges = Privileges.in(view);
+  const members = withinLimit(all.members, privileges.rows);
+  const claims = all.claims.filter(({ service }) => members.has(service));
   const row = {
     members: Object.fromEntries([...members].map((one) => [one.metadata.name, rowOf(one, privileges)])),
     claims: claims.map(({ service, name }) => claimOf(service, name)),
@@ -65,11 +111,7 @@ function rowOf(service: Service, privileges: Privileges): SharedNetworks['member
   const { app = '', container, networks = [] } = service.spec;
   const own = networkNamesOf(service).filter(({ name }) => name === service.metadata.name);
   const byDeveloper = own.filter((one) => one.byDeveloper).map(({ network }) => network);
-  const ofApp = privileges.rows
-    .membersOf(app)
-    .flatMap(({ metadata, spec }) =>
-      [metadata.name].concat(spec.container?.aliases ?? [], spec.container?.hostname ?? []),
-    );
+  const ofApp = privileges.rows.membersOf(app).flatMap(namesInApp);
   const extraHosts = (container?.extraHosts ?? []).map((entry) => entry.replace(/:.*/, ''));
   const engine = networks.flatMap(({ name, aliases = [], engine: mode }) =>
     mode === undefined

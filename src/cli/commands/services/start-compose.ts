@@ -91,9 +91,14 @@ export class ComposeStart {
     const written = this.draft.data.paths.filter(({ isWritable, isMounted }) => isWritable && !isMounted);
     if (cluster.data === undefined || written.length === 0) return undefined;
     if (this.#plan?.node !== undefined) return this.#plan.node;
-    const isHere = written.some(
-      ({ path, isInProject }) => isInProject || localDisk().contentAt(path) === 'files',
+    const { name, data } = this.draft;
+    // An empty directory may just as well start on the node that the app has.
+    const isElsewhere = cluster.data.services.some(
+      ({ app, node }) => app === name && node !== undefined && node !== localNode,
     );
+    const isHere =
+      (!isElsewhere && written.some(({ isInProject }) => isInProject)) ||
+      (data.isNew ? data.paths : written).some(({ path }) => localDisk().contentAt(path) === 'files');
     return isHere && cluster.localNodes.kind === 'some' ? localNode : undefined;
   }
 

@@ -11,6 +11,8 @@ export interface SurvivalFacts extends VolumeFacts {
   readonly spareBytesOf: SpareBytesOf;
   /** By node that has responded: its images among those that no registry serves (local-images.ts). */
   readonly images: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Such images beyond the limit of one request. */
+  readonly unaskedImages?: ReadonlySet<string>;
   /** The scheduler's plan for the replicas of a node. `failovers` has the new node of the volumes, by service. */
   readonly planLoss: (
     node: string,

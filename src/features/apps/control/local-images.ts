@@ -4,10 +4,13 @@ import { agentSupports } from '../../../model/capabilities.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
+import { findImages, soughtImagesMax } from '../../../protocol/agent/images.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
+import type { Agents } from '../../../server/dispatcher/agents.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { pending } from './hints.ts';
+import { appOfMember, unitOf } from './units.ts';
 
 const pinOf = ({ metadata, status }: Service, view: View): RevisionPin | undefined =>
   view
@@ -25,17 +28,53 @@ function localImageOf(member: Service, view: View): string | undefined {
   return isLocal ? image : undefined;
 }
 
-export function localImagesIn(view: View): readonly string[] {
-  const members = [...view.services.values(), ...[...view.table('job').values()].map(asService)];
+/** Those of all apps, or of `app` and what leaves a node together with it. */
+function localImagesIn(view: View, app: string | undefined): readonly string[] {
+  const all = [...view.services.values(), ...[...view.table('job').values()].map(asService)];
+  const members =
+    app === undefined
+      ? all
+      : all.flatMap((one) => (appOfMember(one) === app ? unitOf(one, view).members : []));
   return [...new Set(members.flatMap((member) => localImageOf(member, view) ?? []))];
+}
+
+export type ImageFinder = (app?: string) => Promise<Pick<SurvivalFacts, 'images' | 'unaskedImages'>>;
+
+/** Asks the nodes for the local images of one app, or of all. Equal questions share the requests in flight. */
+export function imageFinder(view: View, agents: Pick<Agents, 'call'>): ImageFinder {
+  const inFlight = new Map<string, Promise<SurvivalFacts['images']>>();
+  const ask = async (sought: string[]): Promise<SurvivalFacts['images']> => {
+    const images = new Map<string, ReadonlySet<string>>();
+    const nodes = [...view.nodes.values()].filter(
+      ({ status }) => sought.length > 0 && status.state !== 'down',
+    );
+    await Promise.all(
+      nodes.map(async ({ metadata: { name } }) => {
+        const response = await agents.call(name, findImages, { images: sought });
+        if (response !== undefined) images.set(name, new Set(response.images));
+      }),
+    );
+    return images;
+  };
+  return async (app) => {
+    const needed = localImagesIn(view, app);
+    const sought = needed.slice(0, soughtImagesMax);
+    const key = sought.join(' ');
+    const images = inFlight.get(key) ?? ask(sought).finally(() => inFlight.delete(key));
+    inFlight.set(key, images);
+    return { images: await images, unaskedImages: new Set(needed.slice(soughtImagesMax)) };
+  };
 }
 
 /** Why `member` would not find its image on `node`. */
 export function imageObstacle(member: Service, node: string, facts: SurvivalFacts): Obstacle | undefined {
   const { view, images } = facts;
   const image = localImageOf(member, view);
-  if (image === undefined || (images.get(node)?.has(image) ?? pinOf(member, view)?.nodes[node] !== undefined))
-    return undefined;
+  if (image === undefined) return undefined;
+  const isUnasked = facts.unaskedImages?.has(image) === true;
+  const found = isUnasked ? undefined : images.get(node);
+  if (found?.has(image) ?? pinOf(member, view)?.nodes[node] !== undefined) return undefined;
+  if (isUnasked) return pending(`only \`orion get app ${appOfMember(member)}\` looks for the image ${image}`);
   if (!images.has(node) && agentSupports(view.nodes.get(node), 'level4'))
     return pending(`${node} has not reported its images yet`);
   return {

@@ -69,6 +69,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
       openSecret: (use) => context.registrar.openSecret(use),
       archives: context.ports.archives,
       catchUp: () => context.controlPlane.readBarrier(),
+      isDeveloper: restrictedRoleOf(request.raw) !== undefined,
     },
   );
   const command: ApplyCommand = {

@@ -3,11 +3,12 @@
 // T1. It binds only a service or job that has no binding, and has not run with its directories. So it never moves data away, and
 //     repeating it changes nothing.
 // T2. It is refused if it would bind a service whose volumes, or those of its app, are on another node.
+// T3. It is refused if it adds a directory to a service that stays on another node, where that directory would start empty.
 
 import type { ApplyResult, Manifest } from '../../../model/command.ts';
-import { serviceNameOf } from '../../../model/jobs/jobs.ts';
+import { jobNameOf, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
-import { sharesMount } from '../../../model/services/binding.ts';
+import { activeBindings, normalPath, sharesMount } from '../../../model/services/binding.ts';
 import { bindableMountsOf } from '../../../model/services/node-mounts.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { Overlay } from '../overlay.ts';
@@ -33,7 +34,12 @@ export function bindNew(
   if (overlay.get('node', node) === undefined) return notFound('Node', node);
   for (const name of namesWithData(manifests)) {
     const owner = ownerOf(overlay, name);
-    if (owner === undefined || owner.status.bindings !== undefined || hasRun(overlay, owner)) continue; // T1
+    if (owner === undefined) continue;
+    if (owner.status.bindings !== undefined || hasRun(overlay, owner)) {
+      const refusal = refusedDirectory(overlay, owner, node);
+      if (refusal !== undefined) return refusal;
+      continue; // T1
+    }
     const members = owner.spec.app === undefined ? [owner] : overlay.membersOf(owner.spec.app);
     for (const volume of members.flatMap(({ spec }) => volumeNamesOf(spec))) {
       const status = overlay.get('volume', volume)?.status;
@@ -43,6 +49,23 @@ export function bindNew(
     rebind(overlay, owner, { chosen: [], node });
   }
   return undefined;
+}
+
+/** T3. */
+function refusedDirectory(overlay: Overlay, owner: Service, node: string): ApplyResult | undefined {
+  const { name } = owner.metadata;
+  const job = jobNameOf(name);
+  const before = job === undefined ? overlay.before('service', name) : overlay.before('job', job);
+  if (before === undefined) return undefined;
+  const had = new Set(before.spec.mounts?.map(({ source }) => normalPath(source)));
+  const added = bindableMountsOf(owner.spec).find((source) => !had.has(source));
+  const places =
+    owner.status.bindings === undefined
+      ? overlay.assignmentsOfService(name).map(({ spec }) => spec)
+      : activeBindings(owner);
+  const home = places[0]?.node;
+  if (added === undefined || home === undefined || places.some((one) => one.node === node)) return undefined;
+  return refused('CONFLICT', ['bound-away-from-directory', name, node, added, home]);
 }
 
 /** Such a service has no binding while it starts, if it was stopped before level 3, or if its mounts turned out to be sockets. */

@@ -23,7 +23,7 @@ import { storeFileKeys } from './file-keys.ts';
 import { withImageMounts } from './image-volumes.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { refusedModels } from './models.ts';
-import { absorbNetworks, recordNetworkNames } from './networks.ts';
+import { absorbNetworks, recordNetworkNames, refusedNetworks } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { refusedRenames } from './renames.ts';
@@ -91,6 +91,7 @@ export function applyManifests(
   return (
     bindNew(overlay, command) ??
     refusedApps(overlay, manifests) ??
+    refusedNetworks(overlay) ??
     refusedWriters(overlay, manifests) ?? { kind: 'applied', changes }
   );
 }

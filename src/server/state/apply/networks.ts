@@ -1,14 +1,18 @@
 // The shared networks of a service in an apply, from level 4 on (src/model/network/shared-networks.ts).
 
-import type { ManifestService } from '../../../model/command.ts';
+import { MiB } from '../../../lib/limits.ts';
+import type { ApplyResult, ManifestService } from '../../../model/command.ts';
+import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
 import { importLabel } from '../../../model/metadata.ts';
-import type { NetworkName } from '../../../model/network/shared-network-schema.ts';
-import { networkNamesOf, wantedNames } from '../../../model/network/shared-networks.ts';
+import { type NetworkName, sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
+import { isDotted, networkNamesOf, wantedNames } from '../../../model/network/shared-networks.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { sharedBytesOf } from '../shared-networks.ts';
 import { withField } from '../with-field.ts';
 import { currentOf } from './revision.ts';
+import { refused } from './validate.ts';
 
 /**
  * Before level 4, an import left out the networks of a project and its labels for Traefik. The same project stays unchanged, and
@@ -53,7 +57,23 @@ export function recordNetworkNames(overlay: Overlay, name: string, before: Servi
   });
   const { spec, status } = service;
   const isImplied = (spec.networks ?? status.networkNames) === undefined;
-  if ((isImplied && names.every((one) => one.byDeveloper !== true)) || same(status.networkNames, names))
-    return;
+  const needsRecord = !isImplied || names.some((one) => one.byDeveloper === true || isDotted(one.name));
+  if (!needsRecord || same(status.networkNames, names)) return;
   overlay.put('service', { ...service, status: { ...status, networkNames: names } });
+}
+
+/** Called after the other writes of the request. One that does not add to the excess passes. */
+export function refusedNetworks(overlay: Overlay): ApplyResult | undefined {
+  if (overlay.level < 4) return undefined;
+  const { rowBytesMax } = sharedNetworkLimits;
+  const bytes = sharedBytesOf(overlay.services(), overlay);
+  if (bytes <= rowBytesMax) return undefined;
+  const before = ({ metadata: { name } }: Service): Service | readonly Service[] => {
+    const job = jobNameOf(name);
+    const row = job === undefined ? overlay.before('service', name) : overlay.before('job', job);
+    return row?.kind === 'Job' ? asService(row) : (row ?? []);
+  };
+  const rows = { membersOf: (app: string) => overlay.membersOf(app).flatMap(before) };
+  if (bytes <= sharedBytesOf(overlay.services().flatMap(before), rows)) return undefined;
+  return refused('CONFLICT', ['too-many-network-names', rowBytesMax / MiB]);
 }
