@@ -70,7 +70,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     view: controlPlane.view,
     states,
     agents: noAgents,
-    findImages: imageFinder(controlPlane.view, noAgents),
+    findImages: imageFinder(controlPlane.view, async () => undefined),
     spareBytesOf: () => undefined,
   };
   const ports = { archives, lastPoll: () => undefined, ...volumePorts(appParts), ...appPorts(appParts) };

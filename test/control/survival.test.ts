@@ -166,7 +166,7 @@ test('nodes are asked once, and only for the images of the app; an image beyond 
   const image = 'localhost/shop:1';
   const world = await worldWith({ services: { db: { ...db, image } }, volumes: [automatic] });
   const asked: string[] = [];
-  const find = imageFinder(world.lab.state, { call: async (node) => void asked.push(node) });
+  const find = imageFinder(world.lab.state, async (node) => void asked.push(node));
   await find('other');
   expect(asked).toEqual([]);
   await Promise.all([find('shop'), find()]);

@@ -1,5 +1,6 @@
 // Apps: whether each survives the loss of a machine. It has no state and no controller, and works only on request.
 
+import { findImages } from '../../protocol/agent/images.ts';
 import type { Feature } from '../../server/feature.ts';
 import { volumeFeedOf } from '../volumes/feed.ts';
 import { imageFinder } from './control/local-images.ts';
@@ -13,7 +14,7 @@ export const appFeature = {
       view: peer.view,
       states: volumeFeedOf(host).states,
       spareBytesOf: (node: string) => usage.spareBytesOf(node),
-      findImages: imageFinder(peer.view, agents),
+      findImages: imageFinder(peer.view, (node, images) => agents.call(node, findImages, { images })),
     };
     return { routes: appRoutes(parts), ports: appPorts(parts) };
   },

@@ -4,9 +4,8 @@ import { agentSupports } from '../../../model/capabilities.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
-import { findImages, soughtImagesMax } from '../../../protocol/agent/images.ts';
+import { soughtImagesMax } from '../../../protocol/agent/images.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
-import type { Agents } from '../../../server/dispatcher/agents.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { pending } from './hints.ts';
@@ -41,7 +40,10 @@ function localImagesIn(view: View, app: string | undefined): readonly string[] {
 export type ImageFinder = (app?: string) => Promise<Pick<SurvivalFacts, 'images' | 'unaskedImages'>>;
 
 /** Asks the nodes for the local images of one app, or of all. Equal questions share the requests in flight. */
-export function imageFinder(view: View, agents: Pick<Agents, 'call'>): ImageFinder {
+export function imageFinder(
+  view: View,
+  askNode: (node: string, images: string[]) => Promise<{ readonly images: readonly string[] } | undefined>,
+): ImageFinder {
   const inFlight = new Map<string, Promise<SurvivalFacts['images']>>();
   const ask = async (sought: string[]): Promise<SurvivalFacts['images']> => {
     const images = new Map<string, ReadonlySet<string>>();
@@ -50,7 +52,7 @@ export function imageFinder(view: View, agents: Pick<Agents, 'call'>): ImageFind
     );
     await Promise.all(
       nodes.map(async ({ metadata: { name } }) => {
-        const response = await agents.call(name, findImages, { images: sought });
+        const response = await askNode(name, sought);
         if (response !== undefined) images.set(name, new Set(response.images));
       }),
     );
