@@ -8,7 +8,7 @@ import { limits } from '../../lib/limits.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
 import { parseDocument } from '../../model/documents/document.ts';
 import { jsonFault } from '../../model/documents/json-fault.ts';
-import { fenceLine, fenceMessage } from '../../model/documents/paste-faults.ts';
+import { fenceLine, fenceMessage } from '../../model/documents/markdown-fence.ts';
 import { foreignProgram } from '../../model/manifest/foreign-files.ts';
 import { type RunError, tryRun } from '../../platform/process/run.ts';
 import { entriesOf } from '../../platform/tar/directory-entries.ts';

@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { Findings, type ManifestDraft, namesFor, ServiceDraft, shown } from '../../importing/draft.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
-import { fenceLine, fenceMessage } from '../../model/documents/paste-faults.ts';
+import { fenceLine, fenceMessage } from '../../model/documents/markdown-fence.ts';
 import { nameFrom } from '../../model/names.ts';
 import { portFrom } from '../detect/listening.ts';
 import { textOfFile } from '../input-text.ts';
