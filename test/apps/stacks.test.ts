@@ -8,6 +8,7 @@ import type { Node } from '../../src/model/objects.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image, type LabNode } from './app-lab.ts';
+import { isDocker } from './engine-name.ts';
 import { caddyImage, loadImage, type TestImage, traefikImage } from './images.ts';
 
 const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
@@ -216,7 +217,8 @@ journey(
         await untilServed(80, 'wiki.test', /pages/);
         await untilServed(81, 'wiki.test', /Server: Caddy[^]*pages/);
         expect(await wget('wiki-app', 'legacy:5433')).toBe('not moved');
-        expect(await wget('wiki-app', 'cache:5432')).toBe('own cache');
+        // Podman's DNS server has no order among the networks of a container.
+        expect(await wget('wiki-app', isDocker ? 'cache:5432' : 'wiki-cache:5432')).toBe('own cache');
         expect(await wget('wiki-app', 'base-db.orion:5432')).toBe('rows');
         expect(await start('wiki', wiki)).toMatch(/wiki-app\s+unchanged/);
       },

@@ -2,7 +2,7 @@
 //
 // E1. A container with `engine` also joins the engine's network of that name, where it meets containers that orion does not run. It joins
 //     before it starts, or while it runs if the network or the wish comes later. A failure to join never stops it.
-// E2. It stays first on the network of its app, which has its default route and its own names.
+// E2. The network of its app keeps the default route and answers names first. Only Docker 28 and later have such an order.
 // E3. Only a bridge is joined: another driver would put all its ports on the LAN.
 // E4. The proxy reaches the ports that only an image exposes at the container's address, so sharing them needs no new container.
 
