@@ -5,7 +5,6 @@ import { present } from '../../src/lib/assert.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import { mount, nodes } from './data-world.ts';
 import { mounting, OperationWorld } from './operation-world.ts';
-import { drained } from './world.ts';
 
 const source = { kind: 'path', path: '/srv/old' } as const;
 

@@ -179,26 +179,27 @@ function foreignMountsOf(
   source: ImportSource,
   path: string,
 ): NonNullable<Finding['foreignMounts']> {
-  const all = containers.flatMap(({ Names, State, Labels, Mounts }) =>
-    (Mounts ?? []).flatMap(({ Name, Source = '', RW }) => {
+  const all: NonNullable<Finding['foreignMounts']> = [];
+  for (const { Names, State = '', Labels, Mounts } of containers) {
+    const project = Labels?.['com.docker.compose.project'];
+    const directory = Labels?.['com.docker.compose.project.working_dir'];
+    for (const { Name, Source = '', RW } of Mounts ?? []) {
       const mounted = Source.startsWith('/') ? (resolved(Source) ?? Source) : undefined;
       const isWithinIt =
         (source.kind === 'docker' && (Name === source.volume || Source === source.volume)) ||
         (mounted !== undefined && isWithin(mounted, [path]));
       const isAbove = source.kind === 'path' && mounted !== undefined && isWithin(path, [mounted]);
-      if (!isWithinIt && !isAbove) return [];
-      const project = Labels?.['com.docker.compose.project'];
-      const directory = Labels?.['com.docker.compose.project.working_dir'];
-      return {
+      if (!isWithinIt && !isAbove) continue;
+      all.push({
         container: Names[0]?.replace(/^\//, '') ?? '',
         ...(project !== undefined && { project }),
         ...(directory !== undefined && { directory }),
-        isRunning: State === 'running' || State === 'paused' || State === 'restarting',
+        isRunning: ['running', 'paused', 'restarting'].includes(State),
         isWritable: RW !== false,
         ...(!isWithinIt && { parent: Source }),
-      };
-    }),
-  );
+      });
+    }
+  }
   return all
     .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning))
     .slice(0, conversionLimits.foreignMountsMax);

@@ -89,7 +89,7 @@ export function mappedInodesOf(pids: Iterable<number>): ReadonlySet<bigint> {
 /** Those of all processes that the agent may inspect. */
 export function allMappedInodes(): ReadonlySet<bigint> {
   const pids = fs.readdirSync('/proc').map(Number).filter(Number.isInteger);
-  return new Set(pids.flatMap((pid) => [...(unlessUnreadable(() => mappedInodesOf([pid])) ?? [])]));
+  return new Set(pids.flatMap((pid) => Array.from(unlessUnreadable(() => mappedInodesOf([pid])) ?? [])));
 }
 
 function readMaps(pid: number): string {
