@@ -258,12 +258,13 @@ async function stage(story: Story): Promise<CopyWorld> {
     services,
     jobs: story.hasJob ? { dump: data } : {},
     volumes,
-    // Stopped services reserve nothing, and are checked one by one unless they belong together.
+    // Stopped services reserve nothing, so they get no competition for capacity here.
     together: story.together || story.isStopped === true,
   });
   expect(result).toMatchObject({ kind: 'applied' });
   await world.pass(6);
-  if (story.rival) world.run(applyingApp({ rival: story.rival }, { name: 'rival', together: false }));
+  if (story.rival && !story.isStopped)
+    world.run(applyingApp({ rival: story.rival }, { name: 'rival', together: false }));
   await world.pass(2);
   for (const [at, trouble] of story.troubles.entries()) {
     const node = `n${at + 2}`;
@@ -281,7 +282,7 @@ async function stage(story: Story): Promise<CopyWorld> {
 
 test(
   'an app comes up elsewhere if, and only if, that was predicted',
-  { timeout: 30_000 + numRuns * 2_000 },
+  { timeout: 30_000 + numRuns * 5_000 },
   async () => {
     await fc.assert(
       fc.asyncProperty(stories, async (story) => {

@@ -68,6 +68,28 @@ function showRoutes(driver: Driver): void {
   driver.take({ kind: 'changes', changes, resourceVersion: '18234' });
 }
 
+function showApps(driver: Driver): void {
+  const obstacles = [
+    {
+      kind: 'directory',
+      message: '/srv/mail is a directory of pi-2, and is not copied',
+      hint: 'run `orion start FILE --protect` in the directory of its Compose file, or mount a volume',
+    },
+  ] as const;
+  const status = {
+    survives: 'no',
+    obstacles,
+    nodes: ['pi-2'],
+    services: ['mail'],
+    jobs: [],
+    volumes: [],
+    losses: [],
+  } as const;
+  driver.type(':apps');
+  const value = new Map([['shop', { metadata: { name: 'shop' }, status }]]);
+  driver.take({ kind: 'apps', response: { value } });
+}
+
 /** Adds jobs to the demo, types `command`, and presses `keys`. */
 const withJobs = (name: string, command: string, ...keys: readonly string[]): Screen => ({
   name,
@@ -149,6 +171,7 @@ const screens: readonly Screen[] = [
           'The service "web" has no canary: its rollout goes on by itself once its replicas are healthy.',
       }),
   },
+  { name: 'apps', keys: '', after: showApps },
   { name: 'stale', keys: '', after: loseEveryPeer },
   // Other terminals and options
   { name: 'wide-pulse', options: wide, keys: '0' },

@@ -38,7 +38,6 @@ export function* planNodeLoss(
     moves.set(unit, planAlone(unit, node, holders, facts)); // L1
     yield;
   }
-  const isAutomatic = ({ obstacles }: Move): boolean => obstacles.length === 0;
   const failing = [...moves].filter(
     ([, { to, obstacles }]) => to !== undefined && outlookOf(obstacles) !== 'no',
   );
@@ -60,6 +59,8 @@ export function* planNodeLoss(
   }
   return outcomes;
 }
+
+const isAutomatic = ({ obstacles }: Move): boolean => obstacles.length === 0;
 
 const failoversOf = (moves: readonly (readonly [Unit, Move])[]): ReadonlyMap<string, string> =>
   new Map(moves.flatMap(([{ members }, { to = '' }]) => members.map(({ metadata }) => [metadata.name, to])));
