@@ -216,7 +216,6 @@ const volumeSpecs = {
   manual: {},
   automatic: { failover: { afterSeconds: 10 } },
   twice: { copies: 2, failover: { afterSeconds: 10 } },
-  strict: { failover: { afterSeconds: 10, maxAgeSeconds: 10 } },
   cache: { copies: 0 },
   onlyBackedUp: { copies: 0, backup: { to: 'nas' } },
 } as const;

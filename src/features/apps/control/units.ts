@@ -62,10 +62,11 @@ export function nodesOf(unit: Unit): readonly string[] {
   return [...new Set([...pinsOf(unit).map(({ node }) => node), ...running.map(({ spec }) => spec.node)])];
 }
 
+const start = ({ spec: { stopped: _stopped, ...spec }, ...rest }: Service): Service => ({ ...rest, spec });
+
 /** A unit that is stopped as a whole counts as it will run. A single stopped member is left out, as the scheduler does. */
 export function asStarted(unit: Unit): Unit {
   const services = unit.members.filter((member) => !isJobMember(member));
   if (services.some(({ spec }) => spec.stopped !== true)) return unit;
-  const start = ({ spec: { stopped: _stopped, ...spec }, ...rest }: Service): Service => ({ ...rest, spec });
   return { ...unit, members: unit.members.map(start) };
 }
