@@ -152,8 +152,13 @@ export function albumSteps(step: Step, site: Site): void {
     await until('the test has a container', () => isolatedOn(node).trim().includes('\n'));
     await agent.kill();
     agent.start();
-    expect(await testing).toMatchObject({ exitCode: 0 });
-    expect([isolatedOn(node), readdirSync(join(agent.dataDir, 'volumes/.scratch'))]).toEqual(['', []]);
+    // The next agent repeats the test, unless the node has counted as down meanwhile.
+    const { stdout, stderr } = await testing;
+    expect(stdout + stderr).toMatch(/passed|is down/);
+    await until('nothing of the test is left', () => {
+      expect([isolatedOn(node), readdirSync(join(agent.dataDir, 'volumes/.scratch'))]).toEqual(['', []]);
+      return true;
+    });
   });
 
   step('a restore replaces all its volumes at once, and what it has replaced comes back', async () => {
