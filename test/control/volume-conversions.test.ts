@@ -132,6 +132,18 @@ test('files and the volumes of images are converted, and replicas that shared a 
   expect(world.running('db')).toHaveLength(2);
 });
 
+test('the first replicas on converted data keep no further copy of it, and later ones do', async () => {
+  const world = await running({ other: {} });
+  await convert(world);
+  const keeps = async (version: string): Promise<boolean> => {
+    const db = { env: { VERSION: version }, mounts: [{ volume: 'data', target: '/db' }] };
+    await world.pass(1);
+    await world.deployApp({ other: {}, db }, { together: true });
+    return world.running('db')[0]?.spec.keep !== undefined;
+  };
+  expect([await keeps('1'), await keeps('2')]).toEqual([false, true]);
+});
+
 test('it is refused for another node, during another conversion, and for a volume with data', async () => {
   const world = await running();
   const other: Converted = { volume: 'other', source: { kind: 'docker', volume: 'shop_other' } };

@@ -173,7 +173,7 @@ export const protect =
         await second.root('echo late > /home/tester/home/config/late');
         for (const app of apps) {
           const output = await second.type(`cd ~/${app} && orion start compose.yaml 2>&1`);
-          assert.doesNotMatch(output, /created|updated/);
+          assert.doesNotMatch(output, / (created|updated)$/m);
           assert.equal(/config\/late has changed/.test(output), app === 'home', output);
         }
       },

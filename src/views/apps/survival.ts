@@ -72,3 +72,6 @@ export function predicateOf({ name, node, to, obstacles }: Omit<PlannedApp, 'sur
   }
   return `survives the loss of ${node}${outlook === 'yes' ? `: it continues${where}` : ''} ${how}`;
 }
+
+/** `orion start` knows the file, and puts its own command in place of this one. */
+export const protectHint = 'run `orion start FILE --protect` in the directory of its Compose file';

@@ -39,7 +39,7 @@ export function progressText({ activity, doneBytes, totalBytes = 0 }: Progress, 
   if (totalBytes === 0) return steps === undefined ? `${activity}, ${formatBytes(doneBytes)}` : activity;
   const exact = Math.min(1, doneBytes / totalBytes);
   const share = steps === undefined ? exact : Math.floor(exact * steps) / steps;
-  return `${activity}, ${formatBytes(share * totalBytes)} of ${formatBytes(totalBytes)} (${Math.floor(share * 100)} %)`;
+  return `${activity}, ${formatBytes(Math.round(share * totalBytes))} of ${formatBytes(totalBytes)} (${Math.floor(share * 100)} %)`;
 }
 
 /** The operation, task or regular copy in progress. Empty for an idle volume. `steps`: as for `progressText`. */

@@ -85,6 +85,11 @@ export class ComposeStart {
     return new ComposeStart(client, request, terminal, await readCluster(client));
   }
 
+  /** The same command with `--protect`. */
+  get protectCommand(): string {
+    return protectCommandOf(this.#request);
+  }
+
   /** The node on which new directories of the app must be, because it has their files. */
   get bindTo(): string | undefined {
     const { cluster, localNode } = this.#reading;

@@ -27,7 +27,7 @@ import { isCompose } from '../../../project/import/compose/file-names.ts';
 import { draftOfFile } from '../../../project/import/importing.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
-import { survivalLine } from '../../../views/apps/survival.ts';
+import { protectHint, survivalLine } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { parseCount, parsePublishedPort, parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
@@ -262,11 +262,7 @@ export class StartCommand extends FollowCommand {
     if (this.exitCode !== 0) return;
     const automatic = await compose?.withFailover();
     if (automatic !== undefined) await this.#apply(client, automatic);
-    await this.#saySurvival(
-      client,
-      draft.name,
-      compose?.draft.data.isProtected === true && this.wait !== false,
-    );
+    await this.#saySurvival(client, draft.name, compose);
   }
 
   async #apply(client: OrionClient, draft: ManifestDraft, compose?: ComposeStart): Promise<ApplyResponse> {
@@ -287,12 +283,14 @@ export class StartCommand extends FollowCommand {
     }
   }
 
-  /** The last line of a start. `settles`: it first waits for what is in progress, such as the first copy. */
-  async #saySurvival(client: OrionClient, name: string, settles = false): Promise<void> {
+  /** The last line of a start. For a protected app, it first waits for what is in progress, such as the first copy. */
+  async #saySurvival(client: OrionClient, name: string, compose?: ComposeStart): Promise<void> {
     if (this.exitCode !== 0) return;
+    const settles = compose?.draft.data.isProtected === true && this.wait !== false;
+    const hint = compose === undefined ? protectHint : `run \`${compose.protectCommand}\``;
     try {
       const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
-      this.say(printable(survivalLine(app)));
+      this.say(printable(survivalLine(app).replace(protectHint, () => hint)));
     } catch (error) {
       // The start has succeeded. A peer of 0.3.0 has no such route.
       if (!isOrionError(error)) throw error;

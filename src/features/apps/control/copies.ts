@@ -10,6 +10,7 @@ import { obstacleOnNode } from '../../../model/volumes/operations.ts';
 import { automaticFailoverOf, decidingVolumes, isCache } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
+import { protectHint } from '../../../views/apps/survival.ts';
 import { namesText } from '../../../views/explain/loss.ts';
 import { isCopied, isDown } from '../../volumes/control/copies.ts';
 import { planFailover } from '../../volumes/control/failover-plan.ts';
@@ -17,7 +18,7 @@ import { chooseAutomatically, chooseCopy, lastWriteOf, unreported } from '../../
 import { groupIn } from '../../volumes/control/groups.ts';
 import type { HolderPass } from '../../volumes/control/holders.ts';
 import type { SurvivalFacts } from './facts.ts';
-import { addMachineHint, isProtectable, pending, protectHint } from './hints.ts';
+import { addMachineHint, isProtectable, pending } from './hints.ts';
 import { awaitedPath, fitsOn, misfitsOn, openNodes } from './misfits.ts';
 import { appOfMember, isWanted, type Unit } from './units.ts';
 

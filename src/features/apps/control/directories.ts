@@ -3,7 +3,8 @@
 import type { Service } from '../../../model/objects.ts';
 import { activeBindings, dataMountsOf, keptVolumesOf } from '../../../model/services/binding.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
-import { isProtectable, isProtected, protectHint } from './hints.ts';
+import { protectHint } from '../../../views/apps/survival.ts';
+import { isProtectable, isProtected } from './hints.ts';
 import { replicasOf, type Unit } from './units.ts';
 
 /** It has mounts that will bind it, and has not started yet. */

@@ -1,5 +1,6 @@
 // Why a unit would not run on other nodes. The check of a failover decides, and the scheduler's filters name every cause.
 
+import { nodeLabel } from '../../../model/data-facts.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { needsOf, sumOf } from '../../../model/scheduling/app.ts';
 import {
@@ -14,8 +15,9 @@ import { normalPath } from '../../../model/services/binding.ts';
 import { misfitAfterFailover, rivalsAfterFailover } from '../../../model/volumes/operations.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
+import { protectHint } from '../../../views/apps/survival.ts';
 import type { SurvivalFacts } from './facts.ts';
-import { addMachineHint, nodeLabel, pending, protectHint } from './hints.ts';
+import { addMachineHint, pending } from './hints.ts';
 import { imageObstacle } from './local-images.ts';
 import { appOfMember, asStarted, type Unit } from './units.ts';
 

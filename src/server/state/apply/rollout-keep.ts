@@ -5,8 +5,10 @@
 // K2. A revert, an undo and a restart run a known program, and keep nothing. A restart that pulls the image does.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
 //     rolled out, and the agent spares the first generation after that.
+// K4. Neither do the first replicas of an app that `orion start --protect` has just taken over. They run the program that wrote the data,
+//     and a library would take its space a third time.
 
-import type { Assignment, Service } from '../../../model/objects.ts';
+import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { groupsOf } from '../../../model/volumes/groups.ts';
 import type { Overlay } from '../overlay.ts';
@@ -22,6 +24,7 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
   );
   const volumes = (group?.volumes ?? [])
     .filter(({ metadata }) => metadata.createdAt < row.time)
+    .filter((volume) => row.revision > 1 || !isJustConverted(volume, row)) // K4
     .map(({ metadata: { name, uid } }) => ({ name, uid }));
   if (group === undefined || volumes.length === 0) return {};
   const times = group.users.flatMap(
@@ -29,6 +32,13 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
   );
   return { keep: { volumes, rollout: row.time, since: times.toSorted()[0] ?? row.time } };
 }
+
+/** The longest time between a conversion and the apply of the same command. */
+const takeoverMs = 600_000;
+
+const isJustConverted = ({ status: { original, results = [] } }: Volume, row: RevisionRow): boolean =>
+  original !== undefined &&
+  results.some(({ kind, time }) => kind === 'import' && Date.parse(row.time) - Date.parse(time) < takeoverMs);
 
 /** K3. Undefined for a service that has no part in `rollout`, and whose own last one succeeded. `rows`: oldest first. */
 function goodSince(rows: readonly RevisionRow[], rollout: RevisionRow): string | undefined {
