@@ -37,10 +37,13 @@ export class AppVolumesClient {
   }
 
   /** Restores one group of its volumes to one moment. */
-  async restore({ at, group, ...options }: AppRestoreBody & AppOptions<AppRestoreStarted> = {}): Promise<
-    readonly Volume[]
-  > {
-    return this.#perform('restore', { at, group }, options);
+  async restore({
+    at,
+    group,
+    partial,
+    ...options
+  }: AppRestoreBody & AppOptions<AppRestoreStarted> = {}): Promise<readonly Volume[]> {
+    return this.#perform('restore', { at, group, partial }, options);
   }
 
   /** Its moments, newest first. */

@@ -23,10 +23,10 @@ const list = async ({ metadata: { name, uid } }: Volume) =>
     isSuccessor: false,
   })) ?? [];
 
-async function started(together = true) {
+async function started(together = true, more: readonly string[] = []) {
   const world = await CopyWorld.with({
     together,
-    services: { db: mounting('data'), web: mounting('files', 'cache') },
+    services: { db: mounting('data'), web: mounting('files', 'cache', ...more) },
     volumes: [{ name: 'cache', copies: 0 }],
   });
   world.lab.raiseLevel(4);
@@ -66,6 +66,28 @@ test('an incomplete moment is refused, and a copy on another node is not held up
   const [copy] = (await ask<AppHistory>(history, '200', { path })).moments;
   await ask(restore, '202', { path, body: { at: copy?.id } });
   expect(world.row('files').status.operation).toMatchObject({ to: world.status().holders?.[0] });
+});
+
+test.each([
+  ['keeps its data on a node that is up', [], { phase: 'ready', node: 'n1' }],
+  ['waits for a failover to its copy', ['n1'], { phase: 'ready', node: 'n2' }],
+  ['starts empty without its node and its copy', ['n1', 'holder'], { phase: 'creating', node: 'n3' }],
+])('a volume without backups needs consent, and %s', async (_name, lost, status) => {
+  const { world, ask } = await started(true, ['redis']);
+  const [holder = ''] = world.copies('redis');
+  if (lost.includes('holder')) world.wipe(holder);
+  for (const node of lost) world.kill(node === 'holder' ? holder : node);
+  await world.pass(90);
+  await ask(restore, '409 CONFLICT', { path });
+  const { work, moment } = await ask<AppRestoreStarted>(restore, '202', { path, body: { partial: true } });
+  expect(moment).toMatchObject({ id: 'a0000002', lacks: ['cache', 'redis'], isPartial: true });
+  const step = { name: 'data', id: work[0]?.id ?? '', fence: { term: world.lab.term } };
+  world.run({ kind: 'volume.stop', ...step });
+  await world.pass(3);
+  expect(world.run({ kind: 'volume.commit', ...step, generations: {} })).toEqual({ kind: 'done' });
+  expect(world.row('files').status.origin?.kind).toBe('staged');
+  if (lost.length === 1) expect(world.failOver({}, 'redis')).toBeUndefined();
+  expect(world.row('redis').status).toMatchObject(status);
 });
 
 test('an app without `together` is restored group by group', async () => {

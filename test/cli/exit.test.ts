@@ -89,6 +89,14 @@ test('when nobody answers it exits with 3 and lists whom it tried', async () => 
   expect(outcome.stderr).toContain(url);
 });
 
+test('an unknown kind is a usage error, also when no peer can tell whether it is an app', async () => {
+  const outcome = await orion(['describe', 'unicorn'], {
+    ORION_PEERS: `http://127.0.0.1:${await closedPort()}`,
+  });
+  expect(outcome.exitCode).toBe(2);
+  expect(outcome.stderr).toContain('unknown kind "unicorn"');
+});
+
 test.each([
   [['frobnicate']],
   [['get']],

@@ -212,6 +212,14 @@ test('the test of an app starts its services in order, once for all volumes, and
         { name: 'db', image: 'db:1', ...mounting('data', 'files') },
         { name: 'api', image: 'api:1', dependsOn: ['db'], ...more },
         { name: 'unrelated', image: 'other:1' },
+        { name: 'radio', image: 'radio:1', dependsOn: ['db'], devices: ['/dev/ttyUSB0'] },
+        {
+          name: 'tunnel',
+          image: 'tunnel:1',
+          dependsOn: ['db'],
+          labels: { 'orion/skip-restore-test': 'true' },
+        },
+        { name: 'behind', image: 'behind:1', dependsOn: ['db', 'tunnel'] },
       ],
       volumes: ['data', 'files'].map((name) => ({ name, backup: backup(name) })),
     });

@@ -4,12 +4,15 @@
 //     with `together`, and otherwise those of its manifest that `dependsOn` or a volume connects with it.
 // E2. Services that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
 // E3. A node gets the secrets and the data of services that run elsewhere only if it is trusted.
+// E4. Other services that cannot work in isolation are left out, with those that depend on them: they have a device, the engine's
+//     socket or `skipLabel`. A service that would lack a container whose namespace it joins starts alone.
 
 import { appNameOf } from '../../model/apps.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import { dependenciesOf, isStep } from '../../model/services/dependencies.ts';
+import { isEngineSocket } from '../../model/services/node-mounts.ts';
 import { workloadWith } from '../../model/services/references.ts';
 import { mountsVolume, sharesVolume, volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import { trialPortOf } from '../../model/volumes/backups.ts';
@@ -20,6 +23,8 @@ import { builtImageName, withBuiltImage } from '../../server/state/apply/built-i
 import type { View } from '../../server/state/view.ts';
 import { verifiesTargets } from './repositories.ts';
 
+const skipLabel = 'orion/skip-restore-test';
+
 /** E1. Each follows those that it depends on. Empty if no service mounts the volume. */
 export function testedServices(view: View, volume: Volume, node: string): readonly Service[] {
   const users = volume.status.usedBy.flatMap((name) => view.services.get(name) ?? []);
@@ -27,9 +32,15 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   const lasting = users.filter(({ spec }) => !isStep(spec));
   const own = userOf(volume, lasting) ?? userOf(volume, users);
   if (own?.spec.runtime !== 'container') return [own ?? []].flat();
-  const candidates = [...view.services.values()]
+  const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
     .filter((one) => one === own || !isOff(one) || isOff(own)); // E2
+  const left = new Set(members.filter((one) => one !== own && needsOutside(one))); // E4
+  for (const one of left)
+    for (const other of members) if (other !== own && dependsOn(other, one)) left.add(other);
+  const candidates = members.filter((one) => !left.has(one));
+  const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
+  if (dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name))) return [own];
   const tested = new Set([own]);
   for (const member of tested) for (const other of candidates) if (areTied(member, other)) tested.add(other);
   return inStartOrder([...tested]);
@@ -42,6 +53,9 @@ const userOf = ({ metadata: { name } }: Volume, services: readonly Service[]): S
 
 const isOff = ({ spec }: Service): boolean =>
   spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
+
+const needsOutside = ({ metadata, spec: { devices = [], mounts = [] } }: Service): boolean =>
+  devices.length > 0 || mounts.some(isEngineSocket) || Object.hasOwn(metadata.labels, skipLabel);
 
 const dependsOn = ({ spec }: Service, other: Service): boolean =>
   dependenciesOf(spec).some(({ name }) => name === other.metadata.name);

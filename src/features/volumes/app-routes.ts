@@ -6,7 +6,8 @@ import type { Volume } from '../../model/objects.ts';
 import { volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
 import type { AppHistory, AppRestoreBody, AppWork, Moment } from '../../model/volumes/history-schema.ts';
 import { inHistoryOrder, lastMsOf, newestFirst } from '../../model/volumes/history.ts';
-import { chooseMoments, leadOf, momentsOf } from '../../model/volumes/moments.ts';
+import { chooseMoments, hasReachableCopy, leadOf, momentsOf } from '../../model/volumes/moments.ts';
+import { isCache } from '../../model/volumes/policy.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { renewDeadline } from '../../server/api/request.ts';
@@ -83,6 +84,14 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
     for (const volume of groups.flat()) assertUnprotected(context.unredactedView, request.raw, volume);
     const { moment, listed } = await momentAt(parts, { app: params.name, groups, at: body.at });
+    const unsaved = listed.filter(
+      ({ volume }) => moment.lacks.includes(volume.metadata.name) && !isCache(volume),
+    );
+    if (moment.isPartial && body.partial !== true)
+      throw new OrionError(
+        'CONFLICT',
+        `The moment ${moment.id} lacks ${moment.lacks.join(', ')}, without backups: set "partial" to restore the other volumes.`,
+      );
     const restored = listed.flatMap(({ volume, entries }) => {
       const entry = entries.find(({ id }) => id === moment.entries[volume.metadata.name]?.id);
       return entry === undefined ? [] : [{ volume, entry }];
@@ -99,14 +108,21 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const to = lead.kind === 'backup' ? site?.to : lead.node;
     if (to === undefined)
       throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
-    // The moment lacks only caches. If it is on another node, they start empty there, as after the loss of their own.
-    const leavesCaches = moment.lacks.length > 0 && to !== first.status.node;
+    // If a complete moment is on another node, the caches that it lacks start empty there, as after the loss of their own.
+    const leavesCaches = moment.isComplete && moment.lacks.length > 0 && to !== first.status.node;
+    const emptied = unsaved
+      .filter(
+        ({ volume, entries }) =>
+          volume.status.node !== to && !hasReachableCopy(entries, [...view.nodes.values()]),
+      )
+      .map(({ volume }) => volume.metadata.name);
     const id = await beginOperation(call, {
       operation: 'restore',
       name: first.metadata.name,
       to,
       sources: Object.fromEntries(restored.map(({ volume, entry }) => [volume.metadata.name, entry.source])),
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
+      ...(emptied.length > 0 && { emptied }),
     });
     const work = namesOf(volumes).map((volume) => ({ volume, id }));
     return sendJson(reply, 202, { work, skipped: moment.lacks, moment });

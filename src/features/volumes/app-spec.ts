@@ -48,7 +48,7 @@ export const appVolumeSpec = {
     path: '/api/apps/{name}/volumes/restore',
     summary: 'Restore a group of volumes of an app to one moment',
     description:
-      'One commit replaces all volumes, and the data that it replaces is kept. An incomplete moment is refused.',
+      'One commit replaces all volumes, and the data that it replaces is kept. An incomplete moment is refused, unless it is partial and `partial` is set.',
     body: { schema: 'RestoreAppBody', required: false },
     responses: { 202: jsonResponse('AppRestoreStarted', 'it has begun') },
   },

@@ -34,14 +34,17 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
     regarding: { kind: 'Volume', name, uid },
     type: 'Warning',
     reason: 'VolumeEmptied',
-    message: `it has \`copies: 0\`, and starts empty after ${cause}; ${node} sets its directory aside`,
+    message: `it has ${volume.spec.copies === 0 ? '`copies: 0`' : 'no copy'}, and starts empty after ${cause}; ${node} sets its directory aside`,
     source: 'scheduler',
   });
 }
 
-/** The caches that would be all that keeps the users from starting after a restore or an import. */
-export function strandedCaches(overlay: Overlay, intent: Intent): readonly Volume[] {
+/** What a restore or an import leaves behind: the volumes that its user gave up, and caches if only these keep the users from starting. */
+export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volume[] {
   if (overlay.level < 4 || intent.kind === 'move') return [];
   const left = volumesLeftBehind(intent, overlay);
-  return left.every((one) => isCache(one) && isStranded(one, intent, overlay)) ? left : [];
+  const stranded = left.filter((one) => isStranded(one, intent, overlay));
+  const isGivenUp = ({ metadata }: Volume): boolean => intent.emptied?.includes(metadata.name) === true;
+  const expendable = stranded.filter((one) => isCache(one) || isGivenUp(one));
+  return expendable.length === left.length ? left : stranded.filter(isGivenUp);
 }

@@ -33,7 +33,7 @@ import { withdrawn } from '../../server/state/apply/succession.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { switchToVolumes } from './apply-conversion.ts';
-import { startEmpty, strandedCaches } from './apply-emptying.ts';
+import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch } from './apply-epoch.ts';
 import { withResult } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
@@ -68,8 +68,8 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
     putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
   }
-  const isOwnerOutdated = overlay.level >= 4 && command.operation !== 'move' && command.isOwnerOutdated;
-  const outage = isOwnerOutdated === true && { isOwnerOutdated };
+  const { isOwnerOutdated, emptied } = (overlay.level >= 4 && command.operation !== 'move' && command) || {};
+  const outage = { ...(isOwnerOutdated && { isOwnerOutdated }), ...(emptied && { emptied }) };
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const obstacle = obstacleToBegin(intent, overlay);
   if (obstacle !== undefined)
@@ -132,7 +132,7 @@ function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>):
 function begin(
   overlay: Overlay,
   { kind, to, volumes }: Intent,
-  identity: Pick<VolumeOperation, 'id' | 'isForDrain' | 'isOwnerOutdated'>,
+  identity: Pick<VolumeOperation, 'id' | 'isForDrain' | 'isOwnerOutdated' | 'emptied'>,
   sources: Readonly<Record<string, DataSource>> = {},
 ): ApplyResult {
   for (const volume of volumes) {
@@ -220,7 +220,7 @@ function commit(
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   const app = convertedAppOf(volumes);
   if (app !== undefined && step !== 'finishing') return stale('the conversion has no final copy');
-  for (const cache of strandedCaches(overlay, running)) startEmpty(overlay, cache, `a ${kind} on ${to}`);
+  for (const left of volumesToEmpty(overlay, running)) startEmpty(overlay, left, `a ${kind} on ${to}`);
   for (const volume of volumes) {
     const { name } = volume.metadata;
     const generation = generations[name];

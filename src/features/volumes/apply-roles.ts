@@ -30,6 +30,8 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     id: 'developer',
     to: 'developer',
     isOwnerOutdated: 'developer',
+    emptied: (command, privileges) =>
+      'emptied' in command ? privileges.protectionOfVolumes(command.emptied ?? []) : undefined,
   },
   'volume.convert': {
     volumes: () => ['import-needs-admin'],

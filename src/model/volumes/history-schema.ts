@@ -62,6 +62,9 @@ const momentSchema = z.strictObject({
     .describe('The entry of each volume that it has, by name.'),
   lacks: z.array(z.string()).describe('The volumes of its group that it lacks.'),
   isComplete: z.boolean().describe('It lacks only caches, so it can be restored.'),
+  isPartial: z
+    .boolean()
+    .describe('An incomplete backup that lacks only volumes without backups. A restore needs `partial`.'),
 });
 
 export const appHistorySchema = z.strictObject({
@@ -79,6 +82,12 @@ export const appRestoreBodySchema = z.strictObject({
   group: nameSchema
     .optional()
     .describe('A volume of the group to restore. An app with several groups needs it, unless `at` is an id.'),
+  partial: z
+    .boolean()
+    .optional()
+    .describe(
+      'Accepts a partial moment. The volumes that it lacks keep their data, or start empty if their node is lost and they have no copy.',
+    ),
 });
 
 const appWorkShape = {

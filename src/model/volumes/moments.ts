@@ -8,7 +8,7 @@
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
-import type { Volume } from '../objects.ts';
+import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
 import { lastMsOf, newestFirst } from './history.ts';
 import { isCache } from './policy.ts';
@@ -53,10 +53,20 @@ export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
   }
   // A volume that has never had data misses nothing.
   const used = group.filter(({ volume, entries }) => volume.status.phase === 'ready' || entries.length > 0);
+  const unsaved = new Set(
+    used
+      .filter(
+        ({ volume, entries }) =>
+          volume.spec.backup === undefined && entries.every(({ kind }) => kind !== 'backup'),
+      )
+      .map(({ volume }) => volume),
+  );
   const moments = all.map((entries): Moment => {
     const lacking = used
       .map(({ volume }) => volume)
       .filter(({ metadata }) => !Object.hasOwn(entries, metadata.name));
+    const isComplete = lacking.every(isCache);
+    const isBackup = leadOf({ entries }).kind === 'backup';
     return {
       id: idOf(entries),
       time:
@@ -65,15 +75,25 @@ export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
           .toSorted()[0] ?? '',
       entries,
       lacks: lacking.map(({ metadata }) => metadata.name),
-      isComplete: lacking.every(isCache),
+      isComplete,
+      isPartial: !isComplete && isBackup && lacking.every((one) => unsaved.has(one)),
     };
   });
   return inOrder(moments, group);
 }
 
-/** Complete backups keep the order of their creation, which the history of any of their volumes has. */
+const isRestorable = ({ isComplete, isPartial }: Moment): boolean => isComplete || isPartial;
+
+/** A history also lists the copies on nodes that are down, which do not count here. */
+export const hasReachableCopy = (entries: readonly HistoryEntry[], nodes: readonly Node[]): boolean =>
+  nodes.some(
+    ({ metadata, status }) =>
+      status.state !== 'down' && entries.some((one) => one.kind === 'copy' && one.node === metadata.name),
+  );
+
+/** Whole sets keep the order of their creation, which the history of any of their volumes has. */
 function inOrder(moments: readonly Moment[], group: readonly VolumeEntries[]): Moment[] {
-  const sets = moments.filter((one) => one.isComplete && leadOf(one).kind === 'backup');
+  const sets = moments.filter((one) => isRestorable(one) && leadOf(one).kind === 'backup');
   const isSet = new Set(sets);
   const order = group.flatMap(({ entries }) => entries);
   sets.sort((a, b) => order.indexOf(leadOf(a)) - order.indexOf(leadOf(b)));
@@ -89,7 +109,7 @@ function idOf(entries: Moment['entries']): string {
 
 /**
  * What a restore of the app `app` takes: the moment with the id `at`, or for each group the newest complete moment at or before the
- * time `at`, or its newest complete backup. Throws NOT_FOUND, or CONFLICT for an incomplete moment.
+ * time `at`, or its newest complete backup. Partial ones count, too, and need consent. Throws NOT_FOUND, or CONFLICT for any other.
  */
 export function chooseMoments(
   app: string,
@@ -104,7 +124,7 @@ export function chooseMoments(
     const [newest] = candidates;
     if (newest === undefined)
       throw new OrionError('NOT_FOUND', `The app "${app}" has ${missing}: ${listed}.`);
-    const found = candidates.find(({ isComplete }) => isComplete);
+    const found = candidates.find(isRestorable);
     if (found !== undefined) return found;
     throw incomplete(app, newest, ofGroup([...Object.keys(newest.entries), ...newest.lacks]));
   };
@@ -127,9 +147,9 @@ export function chooseMoments(
 function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): OrionError {
   const [name] = Object.keys(moment.entries);
   const earlier = ofGroup.filter(({ time }) => time <= moment.time);
-  const other = [...earlier, ...ofGroup].find((one) => one.isComplete && leadOf(one).kind !== 'copy');
+  const other = [...earlier, ...ofGroup].find((one) => isRestorable(one) && leadOf(one).kind !== 'copy');
   const hints = [
-    other && `\`orion volume restore app/${app} --at ${other.id}\` restores all volumes as of ${other.time}.`,
+    other && `\`orion volume restore app/${app} --at ${other.id}\` restores the app as of ${other.time}.`,
     `\`orion volume restore ${name} --at ${leadOf(moment).id}\` restores only ${name}, which may then not match the others.`,
   ];
   return new OrionError(

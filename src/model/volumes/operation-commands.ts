@@ -18,6 +18,7 @@ export type OperationRequest = {
       readonly operation: 'restore' | 'import';
       readonly sources: Readonly<Record<string, DataSource>>;
       readonly isOwnerOutdated?: true;
+      readonly emptied?: readonly string[];
     }
 );
 

@@ -45,7 +45,7 @@ export interface OperationRows extends AppRows {
 }
 
 /** What an operation does, whether or not it has begun. */
-export interface Intent extends Pick<VolumeOperation, 'kind' | 'to' | 'isOwnerOutdated'> {
+export interface Intent extends Pick<VolumeOperation, 'kind' | 'to' | 'isOwnerOutdated' | 'emptied'> {
   readonly volumes: readonly Volume[];
 }
 

@@ -127,6 +127,11 @@ export const operationSchema = z.strictObject({
     .describe(
       'The node of the volume is up, but cannot serve it. So a restore may leave other volumes behind.',
     ),
+  emptied: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .describe('Other volumes that start empty after this restore, if their node cannot hand them over.'),
 });
 
 const taskKindSchema = z.enum(['copy', 'verify', 'backup', 'test']);

@@ -2,7 +2,7 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
-import { OrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { AppMembers } from '../../../model/apps.ts';
 import { type Collection, collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { OrionObject, Service } from '../../../model/objects.ts';
@@ -46,7 +46,7 @@ export class DescribeCommand extends OutputCommand {
     const appName = appNameOfTarget(this.kind, this.name);
     if (appName !== undefined) return this.#describeApp(await readApp(this.client(), appName));
     const isPlain = this.name === undefined && !isKindWord(this.kind);
-    const app = isPlain ? await findApp(this.client(), this.kind, ['Service']) : undefined;
+    const app = isPlain ? await this.#plainApp() : undefined;
     if (app !== undefined) return this.#describeApp(app);
     const { kind, name } = parseTarget(this.kind, this.name);
     if (name === undefined) {
@@ -60,6 +60,17 @@ export class DescribeCommand extends OutputCommand {
       () => this.#describeObject('Service', name),
       (one) => this.#describeApp(one),
     );
+  }
+
+  /** Unless the cluster confirms the app, the word is an unknown kind: a usage error, also while offline. */
+  async #plainApp(): Promise<AppMembers | undefined> {
+    try {
+      return await findApp(this.client(), this.kind, ['Service']);
+    } catch (error) {
+      if (!isOrionError(error)) throw error;
+      this.say(`cannot show "${this.kind}" as an app: ${error.message}`);
+      return undefined;
+    }
   }
 
   async #describeApp(app: AppMembers): Promise<void> {

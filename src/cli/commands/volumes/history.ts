@@ -9,7 +9,7 @@ import type { Volume } from '../../../model/objects.ts';
 import { presentMs } from '../../../model/volumes/ages.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { chooseEntry } from '../../../model/volumes/history.ts';
-import { chooseMoments, leadOf } from '../../../model/volumes/moments.ts';
+import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { Kept, KeptCause } from '../../../model/volumes/status-schema.ts';
 import { ageOf } from '../../../views/text.ts';
@@ -127,7 +127,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Replace the data of a volume or an app with earlier data.',
     details:
-      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment that lacks none but caches. On a terminal it asks for confirmation, except with --as.',
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that lacks volumes without `backup` that are no caches, it needs a confirmation or --yes. On a terminal it asks for confirmation, except with --as.',
     examples: [
       ['Restore the newest backup', '$0 volume restore db'],
       ['Restore all volumes of an app', '$0 volume restore app/photos'],
@@ -200,7 +200,15 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const history = await this.client().appVolumes(name).history();
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
     const caches = new Set(volumes.filter(isCache).map(({ metadata }) => metadata.name));
-    const needed = history.groups.filter((group) => group.some((one) => !caches.has(one)));
+    const kept = history.groups.filter((group) => group.some((one) => !caches.has(one)));
+    const backedUp = new Set(
+      history.moments
+        .filter((one) => leadOf(one).kind === 'backup')
+        .flatMap(({ entries }) => Object.keys(entries))
+        .concat(volumes.flatMap(({ metadata, spec }) => (spec.backup === undefined ? [] : metadata.name))),
+    );
+    const needed = kept.filter((group) => at !== undefined || group.some((one) => backedUp.has(one)));
+    const skipped = kept.filter((group) => !needed.includes(group)).flat();
     const moments = chooseMoments(
       name,
       { ...history, groups: needed.length > 0 ? needed : history.groups },
@@ -211,16 +219,40 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
         `app/${name} lacks \`together: true\`, so only the volumes that a service ties together share a moment.`,
       );
     const asks = !this.yes && isTerminal(this.context.stdin);
-    if (asks) {
+    const lacking = new Set([
+      ...skipped,
+      ...moments.flatMap(({ isPartial, lacks }) => (isPartial ? lacks : [])),
+    ]);
+    const unsaved = volumes.filter((one) => lacking.has(one.metadata.name) && !isCache(one));
+    const nodes = unsaved.length === 0 ? [] : (await this.client().listAll('nodes')).items;
+    for (const one of unsaved) {
+      const { name: volume } = one.metadata;
+      const own = history.moments.flatMap(({ entries }) => entries[volume] ?? []);
+      const fate = fateOf(one, hasReachableCopy(own, nodes), skipped.includes(volume));
+      this.say(`warning: ${volume} has no backup, and is not restored: ${fate}`);
+    }
+    if (asks || (!this.yes && unsaved.length > 0)) {
       this.say(keptText);
       await confirm(this.context, `this ${moments.flatMap((one) => effectsOf(one, volumes)).join(', and ')}`);
     }
     // The leader verifies that the newest backup is a safe default, and refuses a time while it cannot list the backups.
-    return moments.map(({ id, entries }) => ({
+    return moments.map(({ id, entries, isPartial }) => ({
+      partial: isPartial,
       at: asks && at !== undefined ? id : at,
       group: Object.keys(entries)[0],
     }));
   }
+}
+
+/** What a restore of its app means for a volume without backups. `isApart`: nothing of its group is restored. */
+function fateOf({ metadata: { name }, status }: Volume, hasCopy: boolean, isApart: boolean): string {
+  const keeps = 'it keeps its present data, which may not match the others';
+  if (isApart) return keeps;
+  if (status.outage === undefined)
+    return hasCopy ? keeps : `${keeps}; it starts empty if the restore has to leave ${status.node}`;
+  return hasCopy
+    ? `the app then waits for \`orion volume failover ${name}\`, which continues with its copy`
+    : `no working node has a copy, so it starts empty on another node; ${status.node} sets its directory aside`;
 }
 
 function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly string[] {
@@ -229,11 +261,15 @@ function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly string[
   const users = new Set(replaced.flatMap(({ status }) => status.usedBy));
   const isMoved = lead.kind !== 'backup' && replaced.some(({ status }) => status.node !== lead.node);
   const leavesNode = isMoved || replaced.some(({ status }) => status.outage !== undefined);
+  const emptied = volumes
+    .filter(isCache)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => moment.lacks.includes(name));
   return [
     `replaces ${namesIn(moment)} with ${describe(lead)}`,
     ...(isMoved ? [`moves them to ${whereOf(lead)}`] : []),
     ...(users.size === 0 ? [] : [`restarts ${[...users].join(', ')}`]),
-    ...(leavesNode && moment.lacks.length > 0 ? [`starts ${moment.lacks.join(', ')} empty`] : []),
+    ...(leavesNode && emptied.length > 0 ? [`starts ${emptied.join(', ')} empty`] : []),
   ];
 }
 
