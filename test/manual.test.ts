@@ -80,6 +80,7 @@ function parseManifest(manifest: object): void {
   parseManifests(JSON.stringify(manifest), 'json', {
     resolvePath: (path = '.') => resolve('/srv', path),
     readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1024 }),
+    readMounted: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1024 }),
     readDigest: () => '0'.repeat(64),
     readEnvFile: () => ({}),
     readPage: () => rootCertificates[0] ?? '', // valid both as `ca` and as `errorPage`

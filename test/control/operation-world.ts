@@ -12,7 +12,7 @@ import { applyingApp, type Members } from './app-world.ts';
 import { DataWorld, nodes } from './data-world.ts';
 import { drained } from './world.ts';
 
-export const empty: VolumeState = {
+const empty: VolumeState = {
   directories: [],
   missing: [],
   copies: [],

@@ -66,7 +66,7 @@ export const convertedAppOf = (volumes: readonly Volume[]): string | undefined =
   volumes[0]?.status.operation?.conversion?.app;
 
 /** The volumes that a conversion of `app` fills now. */
-export const conversionOf = (app: string, rows: OperationRows): readonly Volume[] =>
+const conversionOf = (app: string, rows: OperationRows): readonly Volume[] =>
   rows.all('volume').filter(({ status }) => status.operation?.conversion?.app === app);
 
 /** Lists the services and jobs that mount one of the volumes, and the others of their apps (X2). */
