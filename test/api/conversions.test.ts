@@ -16,12 +16,15 @@ test("a survey has the findings of the node's agent", async () => {
   const agents = fakeAgents((node) =>
     node === 'n1' ? { calls: serving(surveyOriginals, () => found) } : undefined,
   );
-  const ask = await followerOf(await CopyWorld.with(), { agents });
+  const world = await CopyWorld.with();
+  const ask = await followerOf(world, { agents });
   const of = (name: string, path = source.path) => ({
     path: { name },
     body: { originals: [{ source: { ...source, path } }] },
   });
   expect(await ask<Survey>(survey, '200', of('n1'))).toEqual(found);
+  await ask(survey, '503 BUSY', of('n2'));
+  await world.pullPlug('n2');
   await ask(survey, '409 CONFLICT', of('n2'));
   await ask(survey, '404 NOT_FOUND', of('n9'));
   await ask(survey, '422 INVALID', of('n1', 'relative'));

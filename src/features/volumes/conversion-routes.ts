@@ -1,6 +1,7 @@
 // The routes with which `orion start --protect` inspects the data of a node, and turns it into volumes.
 
 import { OrionError } from '../../lib/errors.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { sendJson } from '../../server/api/context.ts';
@@ -53,13 +54,14 @@ export const conversionRoutes = ({ agents, spareBytesOf }: ConversionParts): rea
   handle(conversionSpec.survey, async ({ reply, params: { name }, view, readBody, isLeader, forward }) => {
     if (!isLeader()) return forward(2 * surveyOriginals.timeoutMs);
     const body = await readBody();
-    findObject(view, 'Node', name);
+    const node = findObject(view, 'Node', name);
+    if (node.status.state === 'down' || !agentSupports(node, 'level4')) {
+      const reason = node.status.state === 'down' ? 'is down' : 'has an agent older than 0.4.0';
+      throw new OrionError('CONFLICT', `${name} ${reason}: see \`orion describe node ${name}\`.`);
+    }
     const found = await agents.call(name, surveyOriginals, body);
-    if (found === undefined)
-      throw new OrionError(
-        'CONFLICT',
-        `The agent of ${name} does not respond, or is older than 0.4.0: see \`orion describe node ${name}\`.`,
-      );
+    // An agent reconnects after each election.
+    if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
     const { findings, isMeasuring, spareBytes } = found;
     const others = [...view.nodes.values()].flatMap(({ metadata }) =>
       metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),

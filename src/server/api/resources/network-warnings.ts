@@ -11,10 +11,20 @@ export const networkWarnings = (view: View, manifests: readonly Manifest[]): rea
     .flatMap(({ services }) => services)
     .filter(({ spec }) => spec.networks !== undefined)
     .flatMap(({ name }) =>
-      view.services.get(name)?.spec.networks === undefined
+      isWithoutNetworks(view, name)
         ? `service "${name}" runs as an earlier release started it, without its networks: run \`orion restart ${name}\`, and start or deploy it again`
         : lostNames(view, name),
     );
+
+/** A follower may not have applied the entry yet, so a missing service or field alone proves nothing. */
+function isWithoutNetworks(view: View, name: string): boolean {
+  const revision = view.revisionsOf(name).at(-1);
+  return (
+    revision !== undefined &&
+    (revision.level ?? 0) < 4 &&
+    view.services.get(name)?.spec.networks === undefined
+  );
+}
 
 function lostNames(view: View, service: string): readonly string[] {
   const row = sharingIn(view)?.row;
