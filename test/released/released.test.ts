@@ -53,7 +53,9 @@ async function expectHeld(client: OrionClient, { at, objects, revisions, operati
     expect(items).toEqual(objects[collection]);
   }
   for (const [service, kept] of Object.entries(revisions)) {
-    expect((await client.revisions(service)).items).toEqual(kept);
+    // No release has shown the index of a revision.
+    const { items: rows } = await client.revisions(service);
+    expect(rows.map(({ index: _index, ...row }) => row)).toEqual(kept);
   }
   const { items } = await client.audit({ limit: 500 });
   expect(items.filter(({ index }) => index <= Number(at))).toEqual(operations);
