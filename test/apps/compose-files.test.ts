@@ -29,10 +29,10 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     return directory;
   }
 
-  test('started on a node, the app stays on that node', async () => {
+  test('started on a node, an app with a writable directory stays there, and says so', async () => {
     const { box } = present(lab.nodes[1], 'the lab has two nodes');
     const peers = `http://${lab.stranger.address}:6060`;
-    const directory = project('here', './site:/www:ro', 8081);
+    const directory = project('here', './site:/www', 8081);
     const started = await box.run('env', [
       '-C',
       directory,
@@ -48,9 +48,8 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     expect(items.filter(({ spec }) => spec.service === 'here-web').map(({ spec }) => spec.node)).toEqual([
       'pi-2',
     ]);
-    expect((await client.get('services', 'here-web')).spec.placement.labels).toEqual({
-      'orion/node': 'pi-2',
-    });
+    expect((await client.get('services', 'here-web')).spec.placement.labels).toEqual({});
+    expect(started.stderr).toMatch(/here does not survive the loss of pi-2[^]*--protect/);
   });
 
   test('started elsewhere, a file is sent, and a writable directory needs confirmation', async () => {
@@ -64,7 +63,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     );
     expect(sent).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringContaining('setting/file-web-www-index-html set') as string,
+      stderr: expect.stringContaining('file survives the loss of') as string,
     });
     expect((await lab.exec('file-web', 'wget -qO- web')).stdout).toBe('file\n');
   });
