@@ -31,6 +31,8 @@ const putSetting = 'put /api/settings/{name}';
 const follow = 'put /api/repositories/{name}';
 const deploy = 'post /api/deploy';
 const usage = 'get /api/usage';
+/** It reads before it writes, so it submits nothing without a quorum. */
+const undoApp = 'post /api/apps/{name}/undo';
 const upload = 'put /api/archives/{digest}/content';
 const add = 'post /api/cluster/peers';
 const promote = 'post /api/cluster/peers/{id}/promote';
@@ -410,7 +412,11 @@ journey('a cluster gives every response of its document', (step) => {
   step('while the other peers sleep nobody knows what becomes of a write', async () => {
     const writes = contract.answering(504).filter((name) => !name.includes('/api/cluster'));
     await whileOthersSleep(cluster, ({ api }) =>
-      Promise.all(writes.map((name) => contract.expect(api, name, '504 OUTCOME_UNKNOWN', sound[name]))),
+      Promise.all(
+        writes.map((name) =>
+          contract.expect(api, name, name === undoApp ? '503 NO_LEADER' : '504 OUTCOME_UNKNOWN', sound[name]),
+        ),
+      ),
     );
     await whileOthersSleep(cluster, ({ api }) =>
       contract.expect(api, transfer, '504 OUTCOME_UNKNOWN', sound[transfer]),
@@ -478,8 +484,9 @@ journey('a cluster gives every response of its document', (step) => {
       'STORE_FULL',
       'UNAUTHENTICATED',
     ] as const;
-    // Where the leader is of an earlier version.
-    expect(contract.missing(elsewhere).filter((place) => place !== `${usage} 404`)).toEqual([]);
+    // The first needs a leader of an earlier version, the second a quorum that is lost between a read and a write.
+    const rare = new Set([`${usage} 404`, `${undoApp} 504`]);
+    expect(contract.missing(elsewhere).filter((place) => !rare.has(place))).toEqual([]);
   });
 });
 
