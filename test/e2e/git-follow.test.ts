@@ -189,7 +189,7 @@ journey('a repository is followed until it is removed', (step) => {
     await shell.json('git', 'sync', 'shop');
     expect((await shell.run('delete', 'app', 'shop', '--yes')).stderr).toContain('orion git resume shop');
     expect((await shell.run('git', 'ls')).stdout).toMatch(/shop .* trunk .* paused/);
-    expect((await cluster.get('/api/services/web')).status).toBe(404);
+    await expect(cluster.get('/api/services/web')).rejects.toThrow('NOT_FOUND');
     await shell.json('git', 'resume', 'shop');
     await cluster.until('the same commit serves', async () => (await served().catch(String)) === id);
   });
