@@ -209,7 +209,7 @@ journey('a cluster is read while its services change and its leader fails', (ste
 
   step('completion offers what the cluster has', async () => {
     const { stdout } = await orion(['__complete', '--', 'logs', ...shell.peers, '']);
-    expect(stdout).toBe('count\t\nweb\t\n');
+    expect(stdout).toBe('count\t\nweb\t\napp/shop\t\n');
   });
 
   step('get -w prints what there is, and a line for each change, one object or all', async () => {
