@@ -225,7 +225,7 @@ async function recover(directory: string, work: Work): Promise<void> {
     earlier.close();
     journalled.close();
   }
-  // What the interrupted pass has left in the page cache must be durable before the index vouches for it.
+  // Data that the interrupted pass left in the page cache must be durable before the index vouches for it.
   await syncFileSystem(directory, work.signal);
   fs.renameSync(next, index);
   fsyncDirectorySync(directory);

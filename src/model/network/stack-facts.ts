@@ -1,4 +1,4 @@
-// What an import needs to know about the other apps of a cluster: the ports that they use, and the networks of the nodes' engines.
+// The facts that an import needs about the other apps of a cluster: the ports that they use, and the networks of the nodes' engines.
 
 import { z } from 'zod';
 import type { Node, Route, Service } from '../objects.ts';

@@ -1,4 +1,4 @@
-// What the survival of an app depends on.
+// The facts that decide whether an app survives.
 
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';

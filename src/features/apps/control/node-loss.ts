@@ -1,4 +1,4 @@
-// What the loss of one node does to units.
+// The effect of one node's loss on units.
 // L1. Each unit is checked alone first. The scheduler then plans all of them together, since they compete for capacity.
 // L2. A unit that needs a user, or a copy that is still to come, gets the capacity that the others leave.
 // L3. A service that keeps a replica on another node continues, even if the lost replica fits nowhere.

@@ -1,4 +1,4 @@
-// What the mounts of a project depend on: what the app has in the cluster, `x-orion`, and what `orion start --protect` has decided.
+// The inputs that decide the mounts of a project: what the app has in the cluster, `x-orion`, and what `orion start --protect` has decided.
 //
 // S1. A service keeps the form of a mount that it has, unless the user asks for protection. So a new default moves no data.
 // S2. A path that a volume has replaced stays replaced, with or without protection, also for other apps on its node.

@@ -77,7 +77,7 @@ function wasShared({ members, storage }: App, volume: string): boolean {
 const needsDevice = ({ draft, placement }: Member): boolean =>
   (draft.get('devices') ?? placement['gpus']) !== undefined;
 
-/** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so others judge by the file. */
+/** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so others decide by the file. */
 function isAutomatic({ cluster, members, storage }: App): boolean {
   if (!storage.isProtected) return false;
   const wasAutomatic = storage.services.some(({ imageVolumes }) => imageVolumes?.isAutomatic === true);

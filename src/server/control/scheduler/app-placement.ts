@@ -137,9 +137,9 @@ function reasonToLeave(
   const { node, free } = site;
   const isPermitted = app.members.every(({ spec }) => spec.stopped === true || meetsPlacement(spec, node));
   if (needs === undefined && isPermitted && node.spec.drain === undefined) return undefined;
-  const judged = mayLeaveForPath(app, node) ? assumingPaths(node, app.members) : ignoringPaths(node);
-  const misfit = misfitOfApp(app, needs ?? [], judged, free);
-  return misfit && `${home} ${misfitText(misfit, judged, free)}`;
+  const viewed = mayLeaveForPath(app, node) ? assumingPaths(node, app.members) : ignoringPaths(node);
+  const misfit = misfitOfApp(app, needs ?? [], viewed, free);
+  return misfit && `${home} ${misfitText(misfit, viewed, free)}`;
 }
 
 /** P6. */

@@ -105,7 +105,7 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   const { survey, node, project } = situation;
   const space = { own: survey.spareBytes, holder: survey.holderBytes ?? Infinity };
   const found = candidates.map((candidate, at) => ({ candidate, finding: survey.findings[at] ?? missing }));
-  // What cannot stay gets its space first, and then the smallest, so that one large library keeps nothing else back.
+  // Data that cannot stay gets its space first, and then the smallest, so that one large library keeps nothing else back.
   const weightOf = ({ candidate, finding }: (typeof found)[number]): number =>
     candidate.path === undefined ? -1 : (finding.bytes ?? 0);
   const decisions = new Map<Candidate, Decision>();
