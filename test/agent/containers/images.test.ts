@@ -92,7 +92,8 @@ describe.skipIf(obstacle !== undefined)(
       const image = `${registry.address}/public/tool:1`;
       const rig = new RuntimeRig(make, shell('echo ran', { image, container: { pull: 'always' } }));
       const offered = (): Promise<readonly NamedImage[]> => make(rig.options).pulledImages.list();
-      const has = (): boolean => engine().podman('images').includes('/public/tool');
+      // Other tests leave images with this path from their own registries.
+      const has = (): boolean => engine().podman('images').includes(`${registry.address}/public/tool`);
 
       const path = `/images/create?fromImage=${encodeURIComponent(image)}`;
       await text(await new Engine(() => engine().socket).open({ method: 'POST', path }));
