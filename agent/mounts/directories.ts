@@ -7,8 +7,7 @@ import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import { isCreatable } from '../../src/model/services/node-mounts.ts';
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import { locate } from '../paths/locate.ts';
-import { networkTimeoutMs } from '../paths/network-file-system.ts';
+import { locate, networkTimeoutMs } from '../paths/locate.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
 
@@ -49,7 +48,7 @@ export async function prepareMounts(
   return undefined;
 }
 
-/** Why the replica cannot start, if a file system hangs or a `remote` source is local. Other checks would block on one that hangs. */
+/** Why the replica cannot start, if a file system hangs or a `remote` source is local. Call it before checks that could block. */
 export async function findUnreachable({ workload: { mounts = [] } }: Assigned): Promise<string | undefined> {
   for (const { source, remote } of mounts) {
     const location = await locate(source, { timeoutMs: networkTimeoutMs });

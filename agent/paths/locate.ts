@@ -14,11 +14,13 @@ import { type FileSystem, fileSystemOf, isNetwork, mayHang, readMountTable } fro
 const linksMax = 40;
 /** After this time, a process that hangs is replaced. */
 const probeMsMax = 600_000;
+/** Long enough for autofs to mount a share of a server whose disks sleep. */
+export const networkTimeoutMs = 30_000;
 
 export type Location =
   /** `path` has no symbolic links. */
   | { readonly kind: 'found'; readonly path: string; readonly isOnNetwork: boolean }
-  /** `missing` includes a path that this process may not see. `barred`: it leads to a step that `mayVisit` has refused. */
+  /** `missing` includes a path that this process may not see. `barred`: `mayVisit` refused a step of it. */
   | { readonly kind: 'missing' | 'unresponsive' | 'barred' };
 
 interface LocateOptions {

@@ -9,6 +9,7 @@ import { findUnreachable } from '../../agent/mounts/directories.ts';
 import { withSupplied } from '../../agent/mounts/supplied.ts';
 import { statesOf } from '../../agent/paths/module.ts';
 import { fileSystemOf, isNetwork, readMountTable } from '../../agent/paths/mount-table.ts';
+import { unusualPath } from '../../agent/volumes/conversion/survey.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
@@ -63,6 +64,12 @@ test('a local directory does not count as remote, and a replica does not start o
   expect(await findUnreachable(replica({ ...mount, remote: true }))).toContain(
     'not on a network file system',
   );
+});
+
+test('a survey refuses a path whose file system hangs', async () => {
+  const path = temporaryDirectory();
+  expect(await unusualPath(path)).toBeUndefined();
+  await expect(unusualPath(path, async () => ({ kind: 'unresponsive' }))).rejects.toThrow('does not respond');
 });
 
 test("a container gets its engine's socket, and the time zone of a node without /etc/timezone", () => {

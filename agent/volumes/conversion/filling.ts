@@ -14,7 +14,7 @@ import { stageMove } from '../orders/moved-original.ts';
 import type { Task } from '../orders/tasks.ts';
 import { dataName } from '../paths.ts';
 import type { Work } from '../replication/jobs.ts';
-import { canMove, locate, type Surroundings } from './originals.ts';
+import { canMove, findOriginal, type Surroundings } from './originals.ts';
 
 interface Options extends Surroundings {
   readonly host: VolumeHost;
@@ -61,7 +61,7 @@ export function conversions(options: Options): VolumeExtension {
 }
 
 async function draft(filling: Filling, work: Work, options: Options): Promise<void> {
-  const { path } = await find(filling, options);
+  const { path } = await findChecked(filling, options);
   if (filling.isFile !== true && !moves(filling, path, options))
     await mirror(filling, { from: path, isFinal: false }, work, options.host);
 }
@@ -72,7 +72,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
   const { layout } = host;
   const entry = layout.stagedEntryOf(filling.volume, filling.id);
   if (fs.existsSync(layout.pathOf('staged', entry))) return;
-  const { path, source } = await find(filling, options);
+  const { path, source } = await findChecked(filling, options);
   await assertUnused(source, path, engine);
   await layout.withScratch(async (directory) => {
     if (filling.isFile === true) await copyFile(path, join(directory, dataName, nameOf(filling)), work);
@@ -88,9 +88,9 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
   });
 }
 
-/** Throws a message for the user. */
-async function find({ source, isFile }: Filling, options: Options): ReturnType<typeof locate> {
-  const found = await locate(source, options);
+/** Throws a message for the user, also if a file has become a directory or the reverse. */
+async function findChecked({ source, isFile }: Filling, options: Options): ReturnType<typeof findOriginal> {
+  const found = await findOriginal(source, options);
   const stats = fs.statSync(found.path);
   if (isFile === true ? stats.isFile() : stats.isDirectory()) return found;
   throw new Error(`${found.path} is not a ${isFile === true ? 'file' : 'directory'}`);

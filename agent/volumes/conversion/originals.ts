@@ -19,7 +19,7 @@ export interface Surroundings extends ImportSurroundings {
 }
 
 /** `path` is without links. Throws MissingSource, or a message for the user. */
-export async function locate(
+export async function findOriginal(
   original: OriginalSource,
   surroundings: Surroundings,
 ): Promise<{ readonly source: ImportSource; readonly path: string }> {

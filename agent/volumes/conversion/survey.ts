@@ -16,7 +16,7 @@ import { bulkTool, quickTool, run, tryRun } from '../../../src/platform/process/
 import type { ResultOf } from '../../../src/protocol/agent/declare.ts';
 import type { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import { absentMountPointOf } from '../../mounts/mount-points.ts';
-import { isOnNetworkFileSystem } from '../../paths/network-file-system.ts';
+import { locate, networkTimeoutMs } from '../../paths/locate.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { isEmpty } from '../directories.ts';
 import {
@@ -27,7 +27,7 @@ import {
 } from '../history/import-source.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { spareBytesIn } from '../space.ts';
-import { canMove, locate, type Surroundings } from './originals.ts';
+import { canMove, findOriginal, type Surroundings } from './originals.ts';
 
 /** How long a request waits for sizes, and looks for edits. */
 const waitMs = 3_000;
@@ -77,7 +77,7 @@ export class Surveyor {
     try {
       const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
       if (unusual !== undefined) return unusual;
-      const { source, path } = await locate(original, this.#surroundings);
+      const { source, path } = await findOriginal(original, this.#surroundings);
       const stats = fs.statSync(path);
       const kind = stats.isFile() ? 'file' : 'directory';
       if (editedSince !== undefined) return { kind, ...(await editIn(path, editedSince)) };
@@ -141,11 +141,17 @@ export class Surveyor {
 }
 
 /** Undefined for a file or directory on a local disk, and for a path that could be created there. Throws a message for the user. */
-async function unusualPath(path: string): Promise<Finding | undefined> {
-  if (await isOnNetworkFileSystem(path)) return { kind: 'remote' };
+export async function unusualPath(path: string, locatePath = locate): Promise<Finding | undefined> {
+  const isOnNetwork = async (one: string): Promise<boolean> => {
+    const location = await locatePath(one, { timeoutMs: networkTimeoutMs });
+    // The synchronous calls that follow would block the agent.
+    if (location.kind === 'unresponsive') throw new Error(`the file system of ${one} does not respond`);
+    return location.kind === 'found' && location.isOnNetwork;
+  };
+  if (await isOnNetwork(path)) return { kind: 'remote' };
   let existing = path;
   while (resolved(existing) === undefined) existing = dirname(existing);
-  if (existing !== path && (await isOnNetworkFileSystem(existing)))
+  if (existing !== path && (await isOnNetwork(existing)))
     throw new Error(`it would be on the network file system of ${existing}, but does not exist: create it`);
   // Its data may be on a disk that is not there.
   const absent = absentMountPointOf(join(resolved(existing) ?? existing, relative(existing, path)));
