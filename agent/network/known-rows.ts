@@ -76,7 +76,7 @@ export class KnownRows {
     return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
   }
 
-  get shared(): NetworkRowOf['networks'] | undefined {
+  get sharedNetworks(): NetworkRowOf['networks'] | undefined {
     return this.#rows.get(networksKey) as NetworkRowOf['networks'] | undefined;
   }
 

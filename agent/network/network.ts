@@ -188,9 +188,9 @@ export class Network implements Lifecycle {
   #followNames(): void {
     const { names, runtimes } = this.#options;
     const { networks } = runtimes.container;
-    if (this.#rows.version !== undefined) networks.follow(this.#rows.shared);
+    if (this.#rows.version !== undefined) networks.follow(this.#rows.sharedNetworks);
     names?.update(this.#rows.named, networks.bridges);
-    names?.share(this.#rows.shared);
+    names?.share(this.#rows.sharedNetworks);
   }
 
   #onEngineNetworks(): void {

@@ -21,7 +21,7 @@ const expectsNames = ({ workload: { level, run }, urls }: Assigned): boolean =>
 
 export const proxyStep = (
   names: Pick<ServiceNames, 'isEnabled' | 'settled' | 'isRouted'> | undefined,
-  isInRows: (service: string) => boolean = () => true,
+  knowsNetworksOf: (service: string) => boolean = () => true,
 ): ReplicaStep => ({
   name: 'proxy',
   async run({ replica, refreshUrls, isWanted, waitFor }) {
@@ -29,10 +29,10 @@ export const proxyStep = (
       await waitFor('the proxy of its node', untilReached(refreshUrls, isWanted));
     }
     const { isShared, service } = replica.assigned;
-    if (isShared === true && !isInRows(service)) {
+    if (isShared === true && !knowsNetworksOf(service)) {
       await waitFor(
         'its shared networks',
-        untilReady(() => isInRows(service), isWanted),
+        untilReady(() => knowsNetworksOf(service), isWanted),
       );
     }
     if (names === undefined) return;

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
-import { askedLimits, uncoveredPaths } from '../../src/model/services/image-volumes.ts';
+import { imageVolumeLimits, uncoveredPaths } from '../../src/model/services/image-volumes.ts';
 import type {
   VolumeClaim,
   VolumeEpoch,
@@ -110,8 +110,8 @@ export class Volumes implements Lifecycle {
     const { assignmentId, workload } = launch.latest();
     const found = (await this.#options.runtimes[workload.runtime].newImagePathsOf?.(launch.latest())) ?? [];
     const paths = found
-      .filter(({ length }) => length <= askedLimits.pathCharsMax)
-      .slice(0, askedLimits.pathsMax);
+      .filter(({ length }) => length <= imageVolumeLimits.pathCharsMax)
+      .slice(0, imageVolumeLimits.pathsMax);
     const isWaiting = (): boolean =>
       launch.isWanted() &&
       launch.latest().asksForVolumes === true &&

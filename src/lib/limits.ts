@@ -45,7 +45,7 @@ export const limits = {
   commitReserveMs: 500,
   /** Deadline of a read or write: 2 s, less the time for the response to travel. */
   requestMs: 1_900,
-  /** The same for the survival of apps: the leader waits up to 3 s for the images of nodes, and then plans. */
+  /** Deadline of a request for the survival of apps: the leader waits up to 3 s for the images of nodes, and then plans. */
   survivalMs: 8_000,
   /** Deadline of a request to upgrade, for which the leader first asks every agent. */
   upgradeRequestMs: 10_000,
@@ -219,8 +219,8 @@ export const proxyLimits = {
   firstBytesMs: 50,
   /** Between two tries to listen on a port that is in use, in milliseconds. */
   listenRetryMs: 5_000,
-  /** How long routes leave their ports to a user's own proxy that has stopped. */
-  returnMs: 9_000,
+  /** How long routes wait for a user's own proxy to restart before they take its ports, in milliseconds. */
+  takeoverDelayMs: 9_000,
   /** How long proxies speak both plain text and TLS after their agent got its first credentials, in milliseconds: others get theirs meanwhile. */
   conversionMs: 60_000,
   /** Between two reports of traffic, in milliseconds. */

@@ -9,7 +9,7 @@
 // P5. A proxy that replaces another one gets its listening sockets (replacement.ts), and opens none of them itself meanwhile.
 // P6. The routed address of a service serves only that same address as a source. The machine's own clients have it
 //     (agent/network/names/rules.ts), and the kernel drops it on packets from elsewhere.
-// P7. A patient claim takes a port from another program only after that has left it free for a while, and so survives its restart.
+// P7. A claim with `delaysTakeover` takes another program's port only after it has been free for a while, so that program can restart.
 
 import { proxyLimits } from '../lib/limits.ts';
 import { wildcardOf } from '../model/network/listening-address.ts';
@@ -27,7 +27,7 @@ export interface Claim<Take> extends Place {
   readonly owner: string;
   readonly take: Take;
   /** P7. Only for TCP. */
-  readonly isPatient?: () => boolean;
+  readonly delaysTakeover?: () => boolean;
 }
 
 interface ListeningSocket {
@@ -189,19 +189,19 @@ export class Ports<Take, Listener extends ListeningSocket> {
     for (const port of this.#claims.keys()) this.#adjust(port);
     for (const [key, listening] of this.#listening) {
       if (listening.socket !== undefined || this.#expected.has(key)) continue;
-      if (!this.#waitsForReturn(listening)) this.#open(key, listening);
+      if (!this.#isTakeoverDelayed(listening)) this.#open(key, listening);
     }
   }
 
   /** P7. */
-  #waitsForReturn(listening: Listening<Listener>): boolean {
+  #isTakeoverDelayed(listening: Listening<Listener>): boolean {
     const { port, result } = listening;
     if (typeof result !== 'object' || result.code !== 'EADDRINUSE') return false;
     const claims = [...(this.#claims.get(port)?.values() ?? [])].flat();
-    if (!claims.some(({ isPatient }) => isPatient?.())) return false;
+    if (!claims.some(({ delaysTakeover }) => delaysTakeover?.())) return false;
     const nowMs = performance.now();
     listening.freeSinceMs = listenersOn(port).length > 0 ? undefined : (listening.freeSinceMs ?? nowMs);
-    return nowMs - (listening.freeSinceMs ?? nowMs) < proxyLimits.returnMs;
+    return nowMs - (listening.freeSinceMs ?? nowMs) < proxyLimits.takeoverDelayMs;
   }
 
   #open(key: string, listening: Listening<Listener>, inherited?: Listener): void {

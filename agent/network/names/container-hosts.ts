@@ -19,7 +19,7 @@ import { sharedHosts } from './shared-hosts.ts';
 interface Written {
   readonly hosts: Hosts;
   readonly shared: SharedNetworks | undefined;
-  /** Its names on shared networks. */
+  /** The names of other apps that the container got from shared networks. */
   readonly seen: Hosts;
 }
 
@@ -47,7 +47,7 @@ export class ContainerHosts {
           written.set(Id, before);
           continue;
         }
-        // A hook keeps the names that it was created with, and a restore test has none.
+        // A hook keeps the shared names that it was created with.
         const service = labelNames.command in Labels ? '' : (Labels[labelNames.service] ?? '');
         const seen = sharedHosts(shared, service);
         const member = shared && memberOf(shared, service);

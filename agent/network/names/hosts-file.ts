@@ -19,7 +19,7 @@ const noName = (_name: string): boolean => false;
 
 /**
  * `text` with exactly `hosts` as its own lines. These end with the comment `mark`. Without a mark, every name of a service counts:
- * engines copy them without comments. `isShared` says which other names are its own.
+ * engines copy them without comments. So does a name for which `isShared` holds.
  */
 export function withHosts(text: string, hosts: Hosts, mark?: string, isShared = noName): string {
   const missing = new Map(hosts);

@@ -1,7 +1,7 @@
 // The engine's side of the networks that apps share (src/model/network/shared-networks.ts).
 //
 // E1. A container with `engine` also joins the engine's network of that name, where it meets containers that orion does not run. It joins
-//     before it starts, or while it runs if the network or the wish comes later. A failure to join never stops it.
+//     before it starts, or while it runs if the network or the setting appears later. A failure to join never stops it.
 // E2. The network of its app keeps the default route and answers names first. Only Docker 28 and later have such an order.
 // E3. Only a bridge is joined: another driver would put all its ports on the LAN.
 // E4. The proxy reaches the ports that only an image exposes at the container's address, so sharing them needs no new container.
@@ -40,19 +40,20 @@ interface Inspected {
   };
 }
 
-type Wish = NonNullable<SharedNetworks['members'][string]['engine']>[number];
+/** An engine network that a service asks to join. */
+type Membership = NonNullable<SharedNetworks['members'][string]['engine']>[number];
 
 const bridgeOption = 'com.docker.network.bridge.name';
-const isOfApp = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
+const isAppNetwork = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
 
 export class EngineNetworks {
   readonly #engine: Engine;
   readonly #options: Pick<RuntimeOptions, 'agentId' | 'onReport'>;
   readonly #updater = new Updater(() => this.#update().catch(() => {})); // The next scan retries.
   #shared: SharedNetworks | undefined;
-  /** Whether the rows have arrived, so that a missing wish means that there is none. */
-  #isInformed = false;
-  /** A container may be on a network that it has to leave. */
+  /** Until the network rows have arrived, no container leaves a network. */
+  #hasRows = false;
+  /** Networks are shared, or were until the last scan, so a container may have to join or leave one. */
   #hadMembers = false;
   #networks: readonly Network[] = [];
   /** By assignment. */
@@ -74,7 +75,7 @@ export class EngineNetworks {
   /** The interfaces of the networks that containers join. Docker before 28 may route them through these, despite E2. */
   get bridges(): readonly string[] {
     return this.#networks
-      .filter(({ Name }) => this.#wishes.some(({ name }) => name === Name))
+      .filter(({ Name }) => this.#memberships.some(({ name }) => name === Name))
       .map(({ Id }) => `br-${Id.slice(0, 12)}`)
       .filter((name) => /^br-[\da-f]+$/.test(name));
   }
@@ -92,7 +93,7 @@ export class EngineNetworks {
   }
 
   follow(shared: SharedNetworks | undefined): void {
-    this.#isInformed = true;
+    this.#hasRows = true;
     if (isDeepStrictEqual(shared, this.#shared)) return;
     this.#shared = shared;
     this.#hadMembers = true;
@@ -108,7 +109,7 @@ export class EngineNetworks {
   /** Call for a container that was created, before it starts (E1). */
   async prepare(service: string, assignmentId: string): Promise<void> {
     this.forget(assignmentId); // Another container may get the address of the previous one.
-    if (this.#wishesOf(service).length > 0) await this.scan();
+    if (this.#membershipsOf(service).length > 0) await this.scan();
   }
 
   forget(assignmentId: string): void {
@@ -116,11 +117,11 @@ export class EngineNetworks {
     this.#warnings.delete(assignmentId);
   }
 
-  get #wishes(): readonly Wish[] {
+  get #memberships(): readonly Membership[] {
     return Object.values(this.#shared?.members ?? {}).flatMap(({ engine = [] }) => engine);
   }
 
-  #wishesOf(service: string): readonly Wish[] {
+  #membershipsOf(service: string): readonly Membership[] {
     return (this.#shared && memberOf(this.#shared, service)?.engine) ?? [];
   }
 
@@ -128,7 +129,7 @@ export class EngineNetworks {
     const { agentId } = this.#options;
     await this.#list();
     const own = this.#networks.filter(({ Labels }) => Labels?.[labelNames.agent] === agentId);
-    if (!this.#isInformed || (!this.#hadMembers && own.length === 0)) return;
+    if (!this.#hasRows || (!this.#hadMembers && own.length === 0)) return;
     const shared = this.#shared;
     const replicas = (await listContainers(this.#engine, agentId))
       .filter(({ Labels }) => Labels[labelNames.app] !== undefined && !(labelNames.command in Labels))
@@ -139,13 +140,13 @@ export class EngineNetworks {
         assignmentId: Labels[labelNames.assignment] ?? '',
       }));
     const failures = new Map<string, string>();
-    for (const { name, creates } of replicas.flatMap(({ service }) => this.#wishesOf(service))) {
+    for (const { name, creates } of replicas.flatMap(({ service }) => this.#membershipsOf(service))) {
       if (!creates || this.#networks.some(({ Name }) => Name === name)) continue;
       await this.#create(name).catch((error: unknown) => failures.set(name, messageOf(error)));
     }
     for (const replica of replicas) await this.#attach(replica, failures).catch(ignoreMissing);
     for (const network of own) {
-      const isWanted = this.#wishes.some(({ name }) => name === network.Name);
+      const isWanted = this.#memberships.some(({ name }) => name === network.Name);
       await (isWanted ? closeBridges([this.#bridgeOf(network.Name)]) : this.#remove(network.Name));
     }
     this.#hadMembers = (shared ?? this.#shared) !== undefined;
@@ -155,7 +156,7 @@ export class EngineNetworks {
     const all = await this.#engine.ask<readonly Network[]>({ path: '/networks' });
     this.#networks = all
       .filter(({ Driver, Name }) => Driver === 'bridge' && networkNameSchema.safeParse(Name).success) // E3
-      .filter(({ Name }) => Name !== 'bridge' && Name !== 'podman' && !isOfApp(Name))
+      .filter(({ Name }) => Name !== 'bridge' && Name !== 'podman' && !isAppNetwork(Name))
       .toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
     this.onChange?.();
   }
@@ -168,20 +169,20 @@ export class EngineNetworks {
     const { container, service, assignmentId } = replica;
     const inspected = await this.#engine.ask<Inspected>({ path: `/containers/${container}/json` });
     const joined = inspected.NetworkSettings?.Networks ?? {};
-    const home = Object.keys(joined).find(isOfApp);
-    if (home === undefined) return;
-    const wishes = this.#wishesOf(service);
+    const appNetwork = Object.keys(joined).find(isAppNetwork);
+    if (appNetwork === undefined) return;
+    const memberships = this.#membershipsOf(service);
     const warnings: string[] = [];
     for (const name of new Set([...this.#networks.map(({ Name }) => Name), ...failures.keys()])) {
-      const wish = wishes.find((one) => one.name === name);
-      const now = Object.hasOwn(joined, name) ? joined[name] : undefined;
+      const wanted = memberships.find((one) => one.name === name);
+      const endpoint = Object.hasOwn(joined, name) ? joined[name] : undefined;
       // A network that the user has connected by hand lacks the name of the service, and stays.
-      const isOwn = now?.Aliases?.includes(service) === true;
-      const isCurrent = wish?.aliases.every((alias) => now?.Aliases?.includes(alias)) === true;
+      const isOwn = endpoint?.Aliases?.includes(service) === true;
+      const isCurrent = wanted?.aliases.every((alias) => endpoint?.Aliases?.includes(alias)) === true;
       try {
         if (isOwn && !isCurrent) await this.#change(name, 'disconnect', { Container: container });
-        if (wish === undefined || isCurrent || (now !== undefined && !isOwn)) continue;
-        const EndpointConfig = { Aliases: wish.aliases, GwPriority: -1 }; // E2
+        if (wanted === undefined || isCurrent || (endpoint !== undefined && !isOwn)) continue;
+        const EndpointConfig = { Aliases: wanted.aliases, GwPriority: -1 }; // E2
         await this.#change(name, 'connect', { Container: container, EndpointConfig });
       } catch (error) {
         warnings.push(
@@ -190,7 +191,7 @@ export class EngineNetworks {
       }
     }
     const before = [this.#endpoints.get(assignmentId), this.warningsOf(assignmentId)];
-    const address = joined[home]?.IPAddress ?? '';
+    const address = joined[appNetwork]?.IPAddress ?? '';
     if (this.has(service) && address !== '' && this.#endpoints.get(assignmentId)?.container !== container)
       this.#endpoints.set(assignmentId, { container, address, exposed: await this.#exposedBy(inspected) }); // E4
     this.#warnings.set(assignmentId, warnings);
@@ -234,7 +235,8 @@ export class EngineNetworks {
     try {
       await this.#engine.ask({ method: 'DELETE', path: `/networks/${name}` });
     } catch {
-      return void (await closeBridges([this.#bridgeOf(name)]));
+      await closeBridges([this.#bridgeOf(name)]);
+      return;
     }
     await forgetBridge(this.#bridgeOf(name));
     await this.#list();

@@ -1,7 +1,7 @@
 // Keeps a copy of a directory whose writers cannot be paused, and continues it after any interruption, a power cut included.
 //
 //   data/      the copy
-//   key        of its hashes
+//   key        the key of the block hashes
 //   index      the entries that the copy had when this file was written, with the stamps of their originals
 //   journal    only after an interrupted pass: the entries that this pass has made durable
 //
@@ -202,9 +202,9 @@ async function recover(directory: string, work: Work): Promise<void> {
   const { data, index, journal, next } = filesIn(directory);
   cutTornEnd(journal);
   const indexedNs = fs.statSync(index, { bigint: true }).mtimeNs;
-  const [earlier, journalled] = [new IndexReader(index), new IndexReader(journal)];
+  const [earlier, interrupted] = [new IndexReader(index), new IndexReader(journal)];
   const knownAs = (found: Entry): Entry | undefined => {
-    const [old, recent] = [earlier.take(found.path), journalled.take(found.path)];
+    const [old, recent] = [earlier.take(found.path), interrupted.take(found.path)];
     const isWhole = (known: Entry | undefined): boolean =>
       known !== undefined && hasSameMetadata({ ...known, attributes: '' }, found);
     if (isWhole(old) && found.ctimeNs < indexedNs && found.kind !== 'link') return old;
@@ -223,7 +223,7 @@ async function recover(directory: string, work: Work): Promise<void> {
     );
   } finally {
     earlier.close();
-    journalled.close();
+    interrupted.close();
   }
   // Data that the interrupted pass left in the page cache must be durable before the index vouches for it.
   await syncFileSystem(directory, work.signal);

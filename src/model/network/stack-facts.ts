@@ -1,6 +1,7 @@
 // The facts that an import needs about the other apps of a cluster: the ports that they use, and the networks of the nodes' engines.
 
 import { z } from 'zod';
+import { appNameOf } from '../apps.ts';
 import type { Node, Route, Service } from '../objects.ts';
 import { servicePorts } from './published-ports.ts';
 
@@ -52,7 +53,7 @@ export function stackFactsOf(
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,
-      app: appOf(one),
+      app: appNameOf(one),
       hasTls: one.spec.tls !== 'off',
     })),
     peerPorts: [
@@ -68,12 +69,10 @@ export function stackFactsOf(
   };
 }
 
-const appOf = ({ metadata }: Service | Route): string => metadata.owner ?? metadata.name;
-
 function portsOf(service: Service): StackFacts['ports'] {
   const ports: StackFacts['ports'] = [];
   for (const { publish, port, protocol, address } of servicePorts(service.spec)) {
-    const user = { protocol, service: service.metadata.name, app: appOf(service) };
+    const user = { protocol, service: service.metadata.name, app: appNameOf(service) };
     if (publish !== undefined) ports.push({ ...user, port: publish, ...(address && { address }) });
     if (port !== undefined) ports.push({ ...user, port });
   }

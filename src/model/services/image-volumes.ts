@@ -10,7 +10,7 @@ import { keptVolumesOf, normalPath } from './binding.ts';
 import type { VolumeMount } from './volume-schema.ts';
 
 /** The VOLUMEs for which one replica may ask. Others become volumes of the engine. */
-export const askedLimits = { pathsMax: 64, pathCharsMax: 1_024 } as const;
+export const imageVolumeLimits = { pathsMax: 64, pathCharsMax: 1_024 } as const;
 
 /** Leaves space in a name for the hash. */
 const readableCharsMax = 56;

@@ -7,7 +7,7 @@
 // O4. An agent reports the result of a task or step until its orders no longer have it. Doing one twice is harmless.
 
 import { z } from 'zod';
-import { askedLimits } from '../../model/services/image-volumes.ts';
+import { imageVolumeLimits } from '../../model/services/image-volumes.ts';
 import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { placeSchema, placesMax } from '../../model/volumes/place-schema.ts';
 import {
@@ -165,7 +165,7 @@ export const volumeReports = [
         .array(
           z.strictObject({
             assignmentId: z.string(),
-            paths: z.array(z.string().max(askedLimits.pathCharsMax)).max(askedLimits.pathsMax),
+            paths: z.array(z.string().max(imageVolumeLimits.pathCharsMax)).max(imageVolumeLimits.pathsMax),
           }),
         )
         .optional(),

@@ -124,7 +124,7 @@ export class HttpFront {
         host,
         port,
         owner: 'routes',
-        isPatient: () => this.#options.table.get('networks', 'all') !== undefined,
+        delaysTakeover: () => this.#options.table.get('networks', 'all') !== undefined,
         take: (socket) => this.#accept(socket, take),
       });
     this.#claims = [];

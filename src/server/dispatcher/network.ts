@@ -180,7 +180,7 @@ export function networkRow(
 }
 
 /** Adds the URLs of the services that a replica depends on, and whether it is on a shared network. */
-export function withUrls(plain: Assigned, view: View): Assigned {
+export function withNetworking(plain: Assigned, view: View): Assigned {
   const { services } = view;
   const shared = plain.workload.app === undefined ? undefined : sharingIn(view)?.row;
   const assigned: Assigned = shared && memberOf(shared, plain.service) ? { ...plain, isShared: true } : plain;

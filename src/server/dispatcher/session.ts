@@ -43,7 +43,7 @@ import { assignedSet, type AssignedChange } from './assigned.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
 import { LogStreams } from './log-streams.ts';
-import { withUrls } from './network.ts';
+import { withNetworking } from './network.ts';
 import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
@@ -532,7 +532,7 @@ export class Session implements AgentSession {
   #forAgent(agent: AgentIdentity, assigned: Assigned): Assigned[] {
     if (!mayReceive(this.capabilities, assigned)) return [];
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
-    return [this.capabilities.has('level2') ? withUrls(report, this.#host.controlPlane.view) : report];
+    return [this.capabilities.has('level2') ? withNetworking(report, this.#host.controlPlane.view) : report];
   }
 
   #sendAssignments(

@@ -89,8 +89,8 @@ function messageFor(one: Claim, other: Claim): string {
   return `the service "${other.service}" ${verb} ${port}: ${hint}`;
 }
 
-/** The spec `earlier`, which `service` returns to, with the ports that are currently published, and its current networks. */
-export function withPublished(overlay: Overlay, service: Service, target: ServiceSpec): ServiceSpec {
+/** The spec `target`, to which `service` returns, with the published ports and the networks that the service has now. */
+export function withCurrentNetworking(overlay: Overlay, service: Service, target: ServiceSpec): ServiceSpec {
   const { networks: _networks, ...fields } = target;
   const { networks } = service.spec;
   const earlier = networks !== undefined && canShare(target) ? { ...fields, networks } : fields;

@@ -22,7 +22,7 @@ import { settleRevision } from './hooks.ts';
 import { pinFor } from './image-pin.ts';
 import { keepImageVolumes, runsWorkload } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
-import { withPublished } from './ports.ts';
+import { withCurrentNetworking } from './ports.ts';
 import { beginRevision, currentOf, currentWorkload } from './revision.ts';
 import { keepStopped } from './stopping.ts';
 import { storedImageFor } from './stored-images.ts';
@@ -135,7 +135,7 @@ function revert(
   const reverts = service.status.revision;
   const revision = reverts + 1;
   const earlier = keepImageVolumes(overlay, service, {
-    ...withPublished(overlay, service, target.spec),
+    ...withCurrentNetworking(overlay, service, target.spec),
     replicas: service.spec.replicas,
   });
   const before: Service = {

@@ -12,7 +12,7 @@ import { leaveData } from './binding.ts';
 import { keepImageVolumes } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';
-import { portIssues, withPublished } from './ports.ts';
+import { portIssues, withCurrentNetworking } from './ports.ts';
 import {
   beginRevision,
   dropRevisions,
@@ -56,7 +56,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   if (target === undefined) return noSuchRevision(overlay, command);
   const { revision } = service.status;
   if (target.revision === revision) return refused('CONFLICT', ['revision-current', command.name, revision]);
-  const { everyNode: _everyNode, ...earlier } = withPublished(overlay, service, target.spec);
+  const { everyNode: _everyNode, ...earlier } = withCurrentNetworking(overlay, service, target.spec);
   const { everyNode, scale } = service.spec;
   // Nothing would wake a sleeping service that returns to a revision without `scale`.
   const replicas = Math.max(
