@@ -1,4 +1,4 @@
-// Serves the leader's question which images this node has.
+// Reports to the leader which of the given images this node has.
 
 import { findImages } from '../../src/protocol/agent/images.ts';
 import type { AgentModule } from '../module.ts';

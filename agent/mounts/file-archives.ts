@@ -1,5 +1,5 @@
-// The archives of a replica's mounted files (src/model/services/mounted-files.ts). Each replica keeps them as the peers do, next to
-// its run file, so that it starts again without a peer. The container runtime unpacks and removes them.
+// The archives of a replica's mounted files (src/model/services/mounted-files.ts). Each replica keeps them next to its run file,
+// still encrypted, so that it can restart without a peer. The container runtime unpacks and removes them.
 
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -36,7 +36,7 @@ async function download(peers: Peers, archive: ArchiveName, signal?: AbortSignal
   return content;
 }
 
-/** A restore test has kept none. */
+/** Downloads an archive that is not on disk, as in a restore test. */
 export const readArchive = async (directory: string, archive: ArchiveName, peers: Peers): Promise<Buffer> =>
   (await readKept(directory, archive)) ?? download(peers, archive);
 

@@ -1,4 +1,4 @@
-// Reports which of the paths that containers mount this node has. It is stateless: the leader asks again and again.
+// Reports which of the paths that containers mount this node has. It is stateless: the leader polls it.
 //
 // A developer can plant a symbolic link in a directory that developers may mount, and so ask for any path. Such a link is not followed
 // out of these directories. Its path counts as present, and mounts/guard.ts refuses it at the start.

@@ -9,7 +9,7 @@ import { joinedServiceOf, namespaceOptions } from '../../src/model/services/cont
 import type { ContainerOptions } from '../../src/model/services/container-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
-/** The app of isolated containers. A node runs one at a time, so the next agent knows its names. No app or assignment has a dot. */
+/** The app of isolated containers. The name is fixed, so the next agent can clean up. No real app or assignment has a dot in its name. */
 export const isolatedApp = 'restore.test';
 
 export const isIsolatedId = (assignmentId: string): boolean => assignmentId.startsWith(isolatedApp);
@@ -45,7 +45,7 @@ function inApp(container: ContainerOptions): ContainerOptions {
   );
   return {
     ...pick(container, [...keptOptions, 'aliases', 'extraHosts', 'sysctls', ...shared]),
-    // A shell as the main program ends without either.
+    // A shell as the main program would exit without an open input.
     ...((container.tty === true || container.stdin === true) && { stdin: true }),
   };
 }

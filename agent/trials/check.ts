@@ -56,9 +56,8 @@ export async function checkService(
     const exit = await isolated.endOf();
     if (exit !== undefined) return describeEnd(`the service ${assigned.service}`, exit);
     if (attempt === undefined || end?.hasSucceeded !== false) return undefined;
-    if (hasStarted || performance.now() > endMs)
-      // K2
-      return withOutput(describeEnd(`${attempt.subject} of ${assigned.service}`, end), assigned, isolated);
+    const problem = describeEnd(`${attempt.subject} of ${assigned.service}`, end);
+    if (hasStarted || performance.now() > endMs) return withOutput(problem, assigned, isolated); // K2
     await sleep(retryMs, undefined, { signal });
   }
 }

@@ -1,4 +1,4 @@
-// Probes a port once, from within the network of an isolated service (test-check.ts). Exits with status 0 if the probe passes.
+// Probes a port once, from within the network of an isolated service (../trials/check.ts). Exits with status 0 if the probe passes.
 
 import { httpProbe, tcpProbe } from '../checks/loopback-probes.ts';
 import type { PortCheck } from '../trials/check.ts';

@@ -10,7 +10,7 @@ import { hasOneReplica } from './services/image-volumes.ts';
 import { volumeNamesOf } from './services/volumes.ts';
 import { protectLabel } from './volumes/conversion.ts';
 
-/** With which `orion start` of 0.3.0 kept an app on the node that has its files. The value is the name of that node. */
+/** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
 export const nodeLabel = 'orion/node';
 
 /** The feature level of {@link DataFacts}. Below it, an import translates as release 0.3.0 does. */
@@ -59,7 +59,7 @@ const volumeFactsSchema = z.object({
 });
 
 export const dataFactsSchema = z.object({
-  /** The cluster can decide after the loss of any one machine. */
+  /** The cluster keeps its quorum after the loss of any one machine. */
   keepsQuorum: z.boolean(),
   services: z.array(serviceFactsSchema),
   volumes: z.array(volumeFactsSchema),

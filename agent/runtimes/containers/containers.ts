@@ -375,7 +375,7 @@ export class Containers {
     extra: Readonly<Record<string, string>>,
   ): Promise<{ readonly container: string; readonly mark: number; readonly remove: () => Promise<void> }> {
     const { agentId, nodeId, secrets, machine } = this.#options;
-    // A volume of the engine would keep the replica from getting one of the cluster, so a hook before that gets anonymous ones.
+    // A hook that runs before the replica has its cluster volumes gets anonymous ones. A named engine volume would take their place.
     const isEarly = assigned.asksForVolumes === true && (await this.newImagePathsOf(assigned)).length > 0;
     const base = isEarly
       ? { facts: await this.#factsOf(assigned, undefined), volumes: {} }
@@ -466,7 +466,7 @@ export class Containers {
     readonly place: string;
     /** See `labelNames`. */
     readonly command?: string;
-    /** It may reach the apps on the shared networks of its service, unlike a test. */
+    /** It gets the names on the shared networks of its service. An isolated container does not. */
     readonly isLive?: true;
     /** Of an isolated container: those whose namespaces it shares, by their services. */
     readonly joined?: Readonly<Record<string, string>>;

@@ -113,8 +113,8 @@ function setAccess(
     return fs.chmodSync(path, mode & 0o777);
   }
   if (isRoot) fs.chownSync(path, engineUser.uid, engineUser.gid);
-  const isRoots = (mode & ownerMark) === 0 ? stamp.uid + stamp.gid === 0 : user === undefined;
-  const forOthers = isRoots ? 0 : ((mode >> 6) & 0o5) * 0o11; // U3
+  const belongsToRoot = (mode & ownerMark) === 0 ? stamp.uid + stamp.gid === 0 : user === undefined;
+  const forOthers = belongsToRoot ? 0 : ((mode >> 6) & 0o5) * 0o11; // U3
   const forRemoval = kind === 'folder' ? 0o700 : 0;
   fs.chmodSync(path, (mode & 0o777) | forOthers | forRemoval);
 }
@@ -133,7 +133,7 @@ function createMountPoint(outer: Mounted, inner: Container['others'][number]): v
     const needsFile = isFile && at === names.length - 1;
     const found = fs.statSync(path, { throwIfNoEntry: false });
     if (found !== undefined && !(needsFile && found.isDirectory())) continue;
-    if (found !== undefined) fs.rmdirSync(path); // It stands for an excluded file that was missing.
+    if (found !== undefined) fs.rmdirSync(path); // The placeholder of an excluded path that did not exist.
     if (needsFile) fs.writeFileSync(path, '');
     else fs.mkdirSync(path);
     fs.chmodSync(path, needsFile ? 0o644 : 0o755);

@@ -98,7 +98,7 @@ export class Ownership {
     const missing = this.owned
       .flatMap(({ volumes }) => volumes)
       .filter((volume) => !this.has(volume) && !this.isComing(volume))
-      .filter(({ operation }) => (operation?.source ?? operation?.conversion) === undefined); // A restore or an import brings its data.
+      .filter(({ operation }) => (operation?.source ?? operation?.conversion) === undefined); // The operation brings the data.
     return {
       missing: missing.map(({ name, uid, epoch }) => ({ name, uid, epoch })),
       warnings: [...this.#errors].map(([uid, message]) => ({ uid, message })),

@@ -93,7 +93,6 @@ function straysIn(source: string): readonly Placed[] {
 
 const isQuote = (character: string): boolean => character === '"' || character === "'";
 
-/** A line that opens or closes a code block of Markdown. */
 function* fencesIn(text: string): Generator<Suspect> {
   for (const { 0: line, index } of text.matchAll(new RegExp(fenceLine, 'gm'))) {
     yield { index, length: line.length, meant: '', message: fenceMessage };

@@ -99,7 +99,7 @@ export function isWithin(path: string, directories: readonly string[]): boolean 
   return directories.some((directory) => partsOf(directory).every((part, at) => part === parts[at]));
 }
 
-/** A directory within another one could itself be a planted link. */
+/** The directories that are not within another one. An inner one could itself be a planted link. */
 export const outermostOf = (directories: readonly string[]): readonly string[] =>
   directories.filter(
     (one) => !directories.some((other) => isWithin(one, [other]) && !isWithin(other, [one])),

@@ -41,7 +41,7 @@ interface Mounting<Files> {
 export const mountedArchivesOf = <Files>({ mountedFiles = [] }: Mounting<Files>): readonly Files[] =>
   mountedFiles.map(({ files }) => files);
 
-/** With that of its `source`. */
+/** The archives of its `source` and of its mounted files. */
 export const archivesOf = (
   spec: Mounting<Archive> & { readonly source?: Archive | undefined },
 ): readonly Archive[] => [...(spec.source === undefined ? [] : [spec.source]), ...mountedArchivesOf(spec)];

@@ -1,4 +1,4 @@
-// The leader's question about images that no registry serves.
+// The call with which the leader finds the nodes that have an image that no registry serves.
 
 import { z } from 'zod';
 import { agentCall } from './declare.ts';

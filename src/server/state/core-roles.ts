@@ -15,7 +15,7 @@ const service: Rule<Named> = ({ name }, privileges) => privileges.protectionOfNa
 
 const app: Rule<Named> = ({ name }, privileges) => privileges.protectionOfPlace(name);
 
-/** As `orion unbind --to`, for those that it may bind. */
+/** `bindTo` needs the same role as `orion unbind --to`, for each service or job that has no binding yet. */
 const bindsApp: Rule<{ readonly manifests: readonly Manifest[] }> = ({ manifests }, privileges) =>
   firstOf(namesWithData(manifests), (name) =>
     privileges.ownerNamed(name)?.status.bindings === undefined

@@ -21,7 +21,7 @@ export function reasonForFiles(
   return fileKeysOf(after.spec).some(isProtected) ? ['admin-files', after.metadata.name] : undefined;
 }
 
-/** One command can change many programs (P5 of privileged.ts). */
+/** A cache, since one command can change many programs (P5 of privileged.ts). */
 const known = new WeakMap<Privileges, ReadonlySet<string>>();
 
 function readableKeys(privileges: Privileges): ReadonlySet<string> {

@@ -18,7 +18,7 @@ interface Sharing {
   readonly offered: ReadonlySet<string>;
 }
 
-/** Each assignment and each row of a service asks. */
+/** A cache: the dispatcher needs the result for each assignment and each service row. */
 const known = new WeakMap<View, { readonly index: number; readonly sharing: Sharing | undefined }>();
 
 /** Undefined if no network is shared. */

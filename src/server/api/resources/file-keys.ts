@@ -26,7 +26,10 @@ interface KeyHost {
   readonly isDeveloper: boolean;
 }
 
-/** Ends a stored secret that came from an admin, and so needs no check. It names the archive, because a developer can pair a stored key with another one. */
+/**
+ * The suffix of a stored secret that came from an admin, and so needs no check. It names the archive, because a developer can pair a
+ * stored key with another archive.
+ */
 const adminMark = ({ digest, bytes }: MountedArchive): string => `.${digest}.${bytes}`;
 
 /** The manifests with `key` in place of each `secret`, and the new keys. Throws CONFLICT in an insecure cluster, or BUSY. */

@@ -53,10 +53,8 @@ export function* planLoss(
   let evaluated = 0;
   const turns = new Map([...failovers.keys()].map((name, at) => [name, at]));
   const turnOf = ({ spec }: Assignment): number => turns.get(spec.service) ?? -1;
-  let queue = displacedOf(
-    [...gone].sort((a, b) => turnOf(a) - turnOf(b)),
-    left,
-  ); // L5
+  const inFailoverOrder = [...gone].sort((a, b) => turnOf(a) - turnOf(b)); // L5
+  let queue = displacedOf(inFailoverOrder, left);
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     if (planned.length >= controlLimits.dryRunReplicasMax) break; // L2
     evaluated += live.size;

@@ -5,8 +5,8 @@
 // K2. A revert, an undo and a restart run a known program, and keep nothing. A restart that pulls the image does.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
 //     rolled out, and the agent spares the first generation after that.
-// K4. Neither do the first replicas of an app that `orion start --protect` has just taken over. They run the program that wrote the data,
-//     and a library would take its space a third time.
+// K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
+//     data, and a kept generation would be a third copy of it, after the original and the volume.
 
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
