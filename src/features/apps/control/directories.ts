@@ -7,7 +7,7 @@ import { protectHint } from '../../../views/apps/survival.ts';
 import { isProtectable, isProtected } from './hints.ts';
 import { replicasOf, type Unit } from './units.ts';
 
-/** It has mounts that will bind it, and has not started yet. */
+/** Whether its first start will bind it to a node, because it mounts a directory for its data. */
 export const willBind = (member: Service, unit: Unit): boolean =>
   member.spec.everyNode !== true &&
   member.status.bindings === undefined &&

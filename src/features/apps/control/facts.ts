@@ -11,7 +11,7 @@ export interface SurvivalFacts extends VolumeFacts {
   readonly spareBytesOf: SpareBytesOf;
   /** By node that has responded: its images among those that no registry serves (local-images.ts). */
   readonly images: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Such images beyond the limit of one request. */
+  /** The local images that did not fit into the request to the nodes. */
   readonly unaskedImages?: ReadonlySet<string>;
   /** The scheduler's plan for the replicas of a node. `failovers` has the new node of the volumes, by service. */
   readonly planLoss: (

@@ -1,4 +1,4 @@
-// Parts that several obstacles share, and the origin of a service, on which their hints depend.
+// Helpers for obstacles and their hints, which depend on whether `orion start --protect` applies to a service.
 
 import { nodeLabel } from '../../../model/data-facts.ts';
 import { importLabel } from '../../../model/metadata.ts';
@@ -12,7 +12,7 @@ export const addMachineHint = 'add a machine, with the line that `orion cluster 
 
 export const isProtected = ({ metadata }: Service): boolean => protectLabel in metadata.labels;
 
-/** Of the imported files, only Compose files make apps with `together`. */
+/** Whether it comes from a Compose file, and is not protected yet. No other import makes an app with `together`. */
 export const isProtectable = (member: Service): boolean =>
   !isProtected(member) &&
   (nodeLabel in member.spec.placement.labels ||

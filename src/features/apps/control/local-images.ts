@@ -1,7 +1,6 @@
 // Images that neither a registry nor the cluster serves. The scheduler does not know of them: a replica fails on a node that lacks one.
 
 import { agentSupports } from '../../../model/capabilities.ts';
-import { asService } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { soughtImagesMax } from '../../../protocol/agent/images.ts';
@@ -9,14 +8,14 @@ import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { pending } from './hints.ts';
-import { appOfMember, unitOf } from './units.ts';
+import { appOfMember, membersIn, unitOf } from './units.ts';
 
 const pinOf = ({ metadata, status }: Service, view: View): RevisionPin | undefined =>
   view
     .revisionsOf(metadata.name)
     .find((row) => row.serviceUid === metadata.uid && row.revision === status.revision)?.image;
 
-/** For most names, that is known only once a replica has started. */
+/** The image of `member` if no registry serves it. For most names, that is known only once a replica has started. */
 function localImageOf(member: Service, view: View): string | undefined {
   const { image, dockerfile, container } = member.spec;
   if (image === undefined || (dockerfile ?? member.status.pushedImage) !== undefined) return undefined;
@@ -27,9 +26,9 @@ function localImageOf(member: Service, view: View): string | undefined {
   return isLocal ? image : undefined;
 }
 
-/** Those of all apps, or of `app` and what leaves a node together with it. */
+/** The local images of all apps, or of the units of `app`. */
 function localImagesIn(view: View, app: string | undefined): readonly string[] {
-  const all = [...view.services.values(), ...[...view.table('job').values()].map(asService)];
+  const all = membersIn(view);
   const members =
     app === undefined
       ? all
@@ -39,7 +38,7 @@ function localImagesIn(view: View, app: string | undefined): readonly string[] {
 
 export type ImageFinder = (app?: string) => Promise<Pick<SurvivalFacts, 'images' | 'unaskedImages'>>;
 
-/** Asks the nodes for the local images of one app, or of all. Equal questions share the requests in flight. */
+/** Asks the nodes for the local images of one app, or of all. Concurrent calls for the same images share their requests. */
 export function imageFinder(
   view: View,
   askNode: (node: string, images: string[]) => Promise<{ readonly images: readonly string[] } | undefined>,

@@ -1,4 +1,4 @@
-// Why a unit would not run on other nodes. The check of a failover decides, and the scheduler's filters name every cause.
+// Why a unit would not run on other nodes. `misfitAfterFailover` decides whether it fits, and the scheduler's filters name the causes.
 
 import { nodeLabel } from '../../../model/data-facts.ts';
 import type { Node, Service } from '../../../model/objects.ts';
@@ -28,8 +28,8 @@ export const openNodes = ({ view }: SurvivalFacts): readonly string[] =>
     .map(({ metadata }) => metadata.name);
 
 /**
- * The unit as `node` would have to take it. Replicas that nothing ties together are placed one by one, so one stands for all. A path
- * that the node has yet to report counts as present.
+ * The unit to check against `node`. Independent replicas are placed one by one, so only one of them must fit. A path that the node
+ * has not reported yet counts as present.
  */
 function asPlacedOn(unit: Unit, node: Node): Unit {
   const isLoose = unit.name === '' && unit.volumes.length === 0;
@@ -52,7 +52,7 @@ export function fitsOn(unit: Unit, name: string, { view }: SurvivalFacts): boole
   return node !== undefined && misfitAfterFailover(asPlacedOn(unit, node), name, rowsOf(view)) === undefined;
 }
 
-/** The scheduler waits for such a report. */
+/** A temporary obstacle if the node has not yet reported a path that the unit mounts. */
 export function awaitedPath({ members }: Unit, name: string, { view }: SurvivalFacts): Obstacle | undefined {
   const node = view.nodes.get(name);
   const path = node && members.flatMap(({ spec }) => unmetPaths(spec, node)).find(isUnreported);
@@ -70,12 +70,12 @@ export function misfitsOn(unit: Unit, sites: readonly string[], facts: SurvivalF
       awaitedPath(unit, site, facts) ?? [],
     ].flat();
     if (obstacles.length === 0) return [];
-    if (fewest === undefined || weightOf(obstacles) < weightOf(fewest)) fewest = obstacles;
+    if (fewest === undefined || countLasting(obstacles) < countLasting(fewest)) fewest = obstacles;
   }
   return fewest ?? [noOtherNode(facts)];
 }
 
-const weightOf = (obstacles: readonly Obstacle[]): number =>
+const countLasting = (obstacles: readonly Obstacle[]): number =>
   obstacles.filter(({ isPassing }) => isPassing !== true).length;
 
 function noOtherNode({ view }: SurvivalFacts): Obstacle {
@@ -101,7 +101,7 @@ function obstaclesOn(unit: Unit, node: Node, facts: SurvivalFacts): readonly Obs
     checkFit(asking, open, free).filter(
       ({ filter, passed }) => !passed && capacityFilterNames.has(filter) === isCapacity,
     );
-  // Members often share a requirement, such as a label, and the first one stands for all.
+  // Members often share a requirement, such as a label, which is reported only for the first.
   const causes = new Map<string, Obstacle>();
   const add = (subject: string, member: Service, verdict: FitVerdict): void => {
     const cause = `${verdict.filter}: ${verdict.detail}`;

@@ -1,6 +1,6 @@
 // The effect of one node's loss on units.
 // L1. Each unit is checked alone first. The scheduler then plans all of them together, since they compete for capacity.
-// L2. A unit that needs a user, or a copy that is still to come, gets the capacity that the others leave.
+// L2. A unit that waits for a manual failover or for its first copy gets the capacity that the others leave.
 // L3. A service that keeps a replica on another node continues, even if the lost replica fits nowhere.
 
 import type { Service } from '../../../model/objects.ts';
@@ -13,15 +13,15 @@ import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
 import { isDown } from '../../volumes/control/copies.ts';
 import type { HolderPass } from '../../volumes/control/holders.ts';
 import { unreportedNodes } from '../../volumes/control/survivors.ts';
-import { type Move, planMove } from './copies.ts';
 import { directoryObstacles } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
+import { type Forecast, forecastFailover } from './failover.ts';
 import { pending } from './hints.ts';
 import { awaitedPath, misfitsOn, openNodes } from './misfits.ts';
 import { isRunning, isWanted, replicasOf, type Unit } from './units.ts';
 
 export interface Outcome {
-  /** The nodes on which it continues. */
+  /** The nodes on which the unit continues. */
   readonly to: readonly string[];
   readonly obstacles: readonly Obstacle[];
 }
@@ -33,52 +33,54 @@ export function* planNodeLoss(
   holders: HolderPass,
   facts: SurvivalFacts,
 ): Generator<void, ReadonlyMap<Unit, Outcome>> {
-  const moves = new Map<Unit, Move>();
+  const forecasts = new Map<Unit, Forecast>();
   for (const unit of units) {
-    moves.set(unit, planAlone(unit, node, holders, facts)); // L1
+    forecasts.set(unit, forecastAlone(unit, node, holders, facts)); // L1
     yield;
   }
-  const failing = [...moves].filter(
+  const failingOver = [...forecasts].filter(
     ([, { to, obstacles }]) => to !== undefined && outlookOf(obstacles) !== 'no',
   );
-  const first = failing.filter(([, move]) => isAutomatic(move));
-  const later = failing.filter(([, move]) => !isAutomatic(move));
+  const first = failingOver.filter(([, forecast]) => isAutomatic(forecast));
+  const later = failingOver.filter(([, forecast]) => !isAutomatic(forecast));
   const automatic = yield* facts.planLoss(node, failoversOf(first));
   const complete =
     later.length === 0 ? automatic : yield* facts.planLoss(node, failoversOf([...first, ...later])); // L2
   for (const { service } of automatic) {
     const preempted = all.get(service);
-    if (preempted !== undefined && !moves.has(preempted))
-      moves.set(preempted, { to: undefined, obstacles: [] });
+    if (preempted !== undefined && !forecasts.has(preempted))
+      forecasts.set(preempted, { to: undefined, obstacles: [] });
   }
   const outcomes = new Map<Unit, Outcome>();
-  for (const [unit, move] of moves) {
-    const placement = move.to === undefined || isAutomatic(move) ? automatic : complete;
+  for (const [unit, forecast] of forecasts) {
+    const placement = forecast.to === undefined || isAutomatic(forecast) ? automatic : complete;
     const own = placement.filter(({ service }) => all.get(service) === unit);
-    outcomes.set(unit, outcomeOf(unit, { node, move, placement: own }, facts));
+    outcomes.set(unit, outcomeOf(unit, { node, forecast, placement: own }, facts));
   }
   return outcomes;
 }
 
-const isAutomatic = ({ obstacles }: Move): boolean => obstacles.length === 0;
+const isAutomatic = ({ obstacles }: Forecast): boolean => obstacles.length === 0;
 
-const failoversOf = (moves: readonly (readonly [Unit, Move])[]): ReadonlyMap<string, string> =>
-  new Map(moves.flatMap(([{ members }, { to = '' }]) => members.map(({ metadata }) => [metadata.name, to])));
+const failoversOf = (forecasts: readonly (readonly [Unit, Forecast])[]): ReadonlyMap<string, string> =>
+  new Map(
+    forecasts.flatMap(([{ members }, { to = '' }]) => members.map(({ metadata }) => [metadata.name, to])),
+  );
 
-function planAlone(unit: Unit, node: string, holders: HolderPass, facts: SurvivalFacts): Move {
-  const move: Move = planMove(unit, node, holders, facts) ?? {
+function forecastAlone(unit: Unit, node: string, holders: HolderPass, facts: SurvivalFacts): Forecast {
+  const forecast: Forecast = forecastFailover(unit, node, holders, facts) ?? {
     to: undefined,
     obstacles: misfitsOf(unit, node, facts),
   };
   const obstacles = [
     ...directoryObstacles(unit, node),
-    ...move.obstacles,
+    ...forecast.obstacles,
     ...unit.members.flatMap((member) => replicaObstacle(member, unit, node, facts) ?? []),
   ];
-  const isUnexplained = move.refusal !== undefined && survivalWith(obstacles) !== 'no';
+  const isUnexplained = forecast.refusal !== undefined && survivalWith(obstacles) !== 'no';
   return {
-    to: move.to,
-    obstacles: isUnexplained ? [{ kind: 'no-node', message: move.refusal }, ...obstacles] : obstacles,
+    to: forecast.to,
+    obstacles: isUnexplained ? [{ kind: 'no-node', message: forecast.refusal }, ...obstacles] : obstacles,
   };
 }
 
@@ -126,17 +128,17 @@ function outcomeOf(
   unit: Unit,
   {
     node,
-    move,
+    forecast,
     placement,
-  }: { readonly node: string; readonly move: Move; readonly placement: readonly PlannedReplica[] },
+  }: { readonly node: string; readonly forecast: Forecast; readonly placement: readonly PlannedReplica[] },
   facts: SurvivalFacts,
 ): Outcome {
-  const { obstacles } = move;
+  const { obstacles } = forecast;
   if (outlookOf(obstacles) === 'no') return { to: [], obstacles };
   // The scheduler has not planned a failover that has no target yet.
-  if (move.to === undefined && unit.volumes.some(({ status }) => status.node === node))
+  if (forecast.to === undefined && unit.volumes.some(({ status }) => status.node === node))
     return { to: [], obstacles };
-  const to = new Set(move.to === undefined ? [] : [move.to]);
+  const to = new Set(forecast.to === undefined ? [] : [forecast.to]);
   for (const member of unit.members) {
     const planned = placement.filter(({ service }) => service === member.metadata.name);
     const isPlanned = (index: number): boolean => planned.some((one) => one.index === index);
@@ -161,7 +163,7 @@ function unplaced(
   if (silent !== undefined) return pending(`${silent} has not reported yet`);
   const [awaited] = openNodes(facts).flatMap((one) => awaitedPath(unit, one, facts) ?? []);
   if (awaited !== undefined) return awaited;
-  // For a unit with data, the scheduler's reason has hints for the state after the loss.
+  // The scheduler's reason is left out if it may suggest a command, which would only apply after the loss.
   const detail = unit.volumes.length === 0 && reason?.includes('`') === false ? ` (${reason})` : '';
   return {
     kind: 'no-node',

@@ -1,11 +1,11 @@
 // Whether apps survive the loss of a machine. `orion get apps`, `orion plan --lose`, the end of a start and both UIs show this result.
 // Owns: the nodes that count for an app, the quorum, and the verdict. Does not own: any rule of placement or failover. It asks the
 // functions that the controllers use (node-loss.ts), and test/control/survival.test.ts compares it with what they then do.
-// S1. Every lasting obstacle is reported, also while others are passing: a caller may turn on automatic failover if none is lasting.
-// S2. It works in steps, between which rows may change.
+// S1. Every lasting obstacle is reported, also next to temporary ones: a caller may turn on automatic failover if none is lasting.
+// S2. The generators yield between steps, and rows may change meanwhile.
 
 import { groupBy } from '../../../lib/group-by.ts';
-import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
+import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import { needsOf } from '../../../model/scheduling/app.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
@@ -21,7 +21,16 @@ import type { SurvivalFacts } from './facts.ts';
 import { addMachineHint } from './hints.ts';
 import { fitsOn, misfitsOn, openNodes } from './misfits.ts';
 import { type Outcome, planNodeLoss } from './node-loss.ts';
-import { appOfMember, asStarted, isRunning, isWanted, nodesOf, type Unit, unitOf } from './units.ts';
+import {
+  appOfMember,
+  asStarted,
+  isRunning,
+  isWanted,
+  membersIn,
+  nodesOf,
+  type Unit,
+  unitOf,
+} from './units.ts';
 
 interface SurveyedApp {
   readonly name: string;
@@ -46,9 +55,9 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
   const survey = yield* surveyOf(facts);
   const apps = survey.apps.filter(({ name }) => name === (only ?? name));
   const homesOf = ({ units }: SurveyedApp): readonly string[] =>
-    sorted(units.flatMap((unit) => survey.homes.get(unit) ?? []));
+    sortedUnique(units.flatMap((unit) => survey.homes.get(unit) ?? []));
   const outcomes = new Map<string, ReadonlyMap<Unit, Outcome>>();
-  for (const node of sorted(apps.flatMap(homesOf)))
+  for (const node of sortedUnique(apps.flatMap(homesOf)))
     outcomes.set(node, yield* outcomesWithout(node, survey, facts));
   const quorums = new Map([...outcomes.keys()].map((node) => [node, quorumObstacles(node, facts)]));
   return apps.map((app) => {
@@ -68,9 +77,9 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
         survives: survivalWith(obstacles),
         obstacles,
         nodes,
-        services: sorted(names.filter((name) => jobNameOf(name) === undefined)),
-        jobs: sorted(names.flatMap((name) => jobNameOf(name) ?? [])),
-        volumes: sorted(app.members.flatMap(({ spec }) => volumeNamesOf(spec))),
+        services: sortedUnique(names.filter((name) => jobNameOf(name) === undefined)),
+        jobs: sortedUnique(names.flatMap((name) => jobNameOf(name) ?? [])),
+        volumes: sortedUnique(app.members.flatMap(({ spec }) => volumeNamesOf(spec))),
         losses,
       },
     };
@@ -91,7 +100,7 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
 
 function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
   const { view, states, spareBytesOf } = facts;
-  const members = [...view.services.values(), ...[...view.table('job').values()].map(asService)];
+  const members = membersIn(view);
   const units = new Map<string, Unit>();
   for (const member of members) {
     if (units.has(member.metadata.name)) continue;
@@ -166,7 +175,7 @@ function lossOf(
   return {
     node,
     survives: survivalWith(obstacles),
-    to: isStuck ? [] : sorted(own.flatMap(({ to }) => to)),
+    to: isStuck ? [] : sortedUnique(own.flatMap(({ to }) => to)),
     obstacles,
   };
 }
@@ -222,8 +231,8 @@ const kindOrder: readonly Obstacle['kind'][] = [
 const rankOf = ({ kind, isPassing }: Obstacle): number =>
   kindOrder.indexOf(kind) + (isPassing === true ? kindOrder.length : 0);
 
-/** Each once, and the lasting ones first. */
+/** Removes duplicates, and puts the lasting obstacles first. */
 const ordered = (obstacles: readonly Obstacle[]): readonly Obstacle[] =>
   [...new Map(obstacles.map((one) => [one.message, one])).values()].sort((a, b) => rankOf(a) - rankOf(b));
 
-const sorted = (names: readonly string[]): readonly string[] => [...new Set(names)].sort();
+const sortedUnique = (names: readonly string[]): readonly string[] => [...new Set(names)].sort();

@@ -2,7 +2,7 @@
 // share a volume share a unit.
 
 import { appNameOf } from '../../../model/apps.ts';
-import { jobNameOf } from '../../../model/jobs/jobs.ts';
+import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { type App, isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { isEnded, isLive, isUnknown } from '../../../model/services/replica.ts';
@@ -15,6 +15,12 @@ export interface Unit extends App {
   /** Also those that have not been created yet. */
   readonly volumes: readonly Volume[];
 }
+
+/** All services, and all jobs in the form of services. */
+export const membersIn = (view: View): readonly Service[] => [
+  ...view.services.values(),
+  ...Array.from(view.table('job').values(), asService),
+];
 
 export function unitOf(first: Service, view: View): Unit {
   const members = new Map<string, Service>();
@@ -39,7 +45,7 @@ export function unitOf(first: Service, view: View): Unit {
   };
 }
 
-/** The app of a service, or of a job that stands in for one. */
+/** The app of a service, or of a job in the form of one. */
 export const appOfMember = ({ metadata }: Service): string =>
   appNameOf({ metadata: { ...metadata, name: jobNameOf(metadata.name) ?? metadata.name } });
 
@@ -62,11 +68,14 @@ export function nodesOf(unit: Unit): readonly string[] {
   return [...new Set([...pinsOf(unit).map(({ node }) => node), ...running.map(({ spec }) => spec.node)])];
 }
 
-const start = ({ spec: { stopped: _stopped, ...spec }, ...rest }: Service): Service => ({ ...rest, spec });
+const withoutStop = ({ spec: { stopped: _stopped, ...spec }, ...rest }: Service): Service => ({
+  ...rest,
+  spec,
+});
 
-/** A unit that is stopped as a whole counts as it will run. A single stopped member is left out, as the scheduler does. */
+/** Treats a unit that is stopped as a whole as if it ran. A single stopped member stays stopped, so the scheduler ignores it. */
 export function asStarted(unit: Unit): Unit {
   const services = unit.members.filter((member) => !isJobMember(member));
   if (services.some(({ spec }) => spec.stopped !== true)) return unit;
-  return { ...unit, members: unit.members.map(start) };
+  return { ...unit, members: unit.members.map(withoutStop) };
 }

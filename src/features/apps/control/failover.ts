@@ -1,5 +1,5 @@
-// Whether the volumes of a unit fail over, and to which node. The choices of the controller and of `orion volume failover` decide
-// what holds now. The choice of holders adds where the copies will be.
+// Forecasts whether the volumes of a unit fail over, and to which node. For existing copies, it calls the same functions as the
+// controller and `orion volume failover`. For copies that are still to come, it uses the controller's choice of holders.
 
 import { present } from '../../../lib/assert.ts';
 import type { Volume } from '../../../model/objects.ts';
@@ -22,8 +22,8 @@ import { addMachineHint, isProtectable, pending } from './hints.ts';
 import { awaitedPath, fitsOn, misfitsOn, openNodes } from './misfits.ts';
 import { appOfMember, isWanted, type Unit } from './units.ts';
 
-export interface Move {
-  /** The node to which its volumes fail over, now or once the passing obstacles have passed. */
+export interface Forecast {
+  /** The node to which the volumes fail over, now or once the temporary obstacles are gone. */
   readonly to: string | undefined;
   readonly obstacles: readonly Obstacle[];
   /** Why `orion volume failover` would be refused now. */
@@ -35,38 +35,38 @@ const isReady = ({ status }: Volume): boolean => status.phase === 'ready';
 const volumesText = (volumes: readonly Volume[]): string =>
   `the ${volumes.length === 1 ? 'volume' : 'volumes'} ${namesText(volumes.map(({ metadata }) => metadata.name))}`;
 
-const have = (volumes: readonly Volume[]): string =>
+const volumesHave = (volumes: readonly Volume[]): string =>
   `${volumesText(volumes)} ${volumes.length === 1 ? 'has' : 'have'}`;
 
 /** Undefined if the unit has no volume on `node`, and will get none there. */
-export function planMove(
+export function forecastFailover(
   unit: Unit,
   node: string,
   holders: HolderPass,
   facts: SurvivalFacts,
-): Move | undefined {
+): Forecast | undefined {
   const own = unit.volumes.filter(({ status }) => (status.node ?? node) === node);
   const ready = own.find(isReady);
-  // A volume that nothing is about to create follows the others.
+  // A volume without data counts only if a service is about to create it, or if the unit has no other.
   const isDue = ({ metadata }: Volume): boolean =>
     ready === undefined || unit.members.some((one) => isWanted(one) && mountsVolume(one.spec, metadata.name));
   const due = own.filter((one) => !isReady(one) && isDue(one));
   const current = ready && groupIn(facts.view, ready);
   const group = { node, volumes: [...(current?.volumes ?? []), ...due], users: unit.members };
   if (group.volumes.length === 0) return undefined;
-  const now = current && planNow(current, facts);
+  const now = current && forecastNow(current, facts);
   // A failover does not check images, nor the requirements of a stopped unit.
   const { to, obstacles } =
     now?.to === undefined
-      ? planLater(unit, group, holders, facts)
+      ? forecastLater(unit, group, holders, facts)
       : { to: now.to, obstacles: misfitsOn(unit, [now.to], facts) };
-  const waiting = due.length > 0 ? [pending(`${have(due)} not been created yet`)] : [];
+  const waiting = due.length > 0 ? [pending(`${volumesHave(due)} not been created yet`)] : [];
   const all = [...settingObstacles(group, facts), ...waiting, ...(now?.obstacles ?? []), ...obstacles];
   return { to, obstacles: all, refusal: now?.refusal };
 }
 
 /** `to` is undefined if no failover would be accepted now. */
-function planNow(group: VolumeGroup, facts: SurvivalFacts): Move {
+function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
   const waiting = unreported(group, facts);
   if (waiting !== undefined) return { to: undefined, obstacles: [pending(waiting.reason)] };
   const lastWriteMs = lastWriteOf(group, facts);
@@ -99,22 +99,22 @@ function nodeDown({ node, users }: VolumeGroup, reason: string): Obstacle {
   };
 }
 
-/** What the specs of the volumes rule out. */
+/** The obstacles that follow from `copies` and `failover` of the volumes. */
 function settingObstacles(group: VolumeGroup, { view }: SurvivalFacts): readonly Obstacle[] {
   const { node, volumes, users } = group;
   const isDisposable = (one: Volume): boolean => view.level >= 4 && isCache(one);
   const hint = 'set `copies: 1` and `failover: auto`';
   if (volumes.every(isDisposable))
-    return [{ kind: 'cache', message: `${have(volumes)} \`copies: 0\`, and would start empty`, hint }];
+    return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];
   const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));
   const manual = decidingVolumes(volumes, view.level).filter(
     (one) => isCopied(one) && typeof one.spec.failover !== 'object',
   );
   const obstacles: Obstacle[] = [];
   if (uncopied.length > 0)
-    obstacles.push({ kind: 'no-copy', message: `${have(uncopied)} \`copies: 0\``, hint });
+    obstacles.push({ kind: 'no-copy', message: `${volumesHave(uncopied)} \`copies: 0\``, hint });
   if (manual.length === 0) return obstacles;
-  const message = `${have(manual)} \`failover: manual\``;
+  const message = `${volumesHave(manual)} \`failover: manual\``;
   if (isDown(node, view)) return [...obstacles, nodeDown(group, message)];
   const setting = users.some(isProtectable)
     ? protectHint
@@ -122,23 +122,23 @@ function settingObstacles(group: VolumeGroup, { view }: SurvivalFacts): readonly
   return [...obstacles, { kind: 'manual-failover', message, hint: setting }];
 }
 
-/** No failover would be accepted now. Says why, and whether the copies to come change that. */
-function planLater(unit: Unit, group: VolumeGroup, holders: HolderPass, facts: SurvivalFacts): Move {
+/** For a group that cannot fail over now: the reasons, and whether future copies will remove them. */
+function forecastLater(unit: Unit, group: VolumeGroup, holders: HolderPass, facts: SurvivalFacts): Forecast {
   const { node, volumes } = group;
   const isUsable = (name: string): boolean =>
     name !== node && obstacleOnNode(name, rowsOf(facts.view)) === undefined;
   const others = openNodes(facts).filter(isUsable);
   const copied = volumes.filter(isCopied);
   if (copied.length === 0) return { to: undefined, obstacles: misfitsOn(unit, others, facts) };
-  const whole = copied.every(isReady)
+  const withCopy = copied.every(isReady)
     ? planFailover({ ...group, volumes: copied }, nameOf(group), facts, true).targets.map((one) => one.node)
     : [];
-  const coming = holders.eventualHolders(group).filter((one) => isUsable(one) && !whole.includes(one));
-  const sites = [...whole, ...coming];
+  const coming = holders.eventualHolders(group).filter((one) => isUsable(one) && !withCopy.includes(one));
+  const sites = [...withCopy, ...coming];
   if (sites.length === 0)
     return { to: undefined, obstacles: [noCopy(group, copied, facts), ...misfitsOn(unit, others, facts)] };
   const to = sites.find((one) => fitsOn(unit, one, facts));
-  const lacksCopy = to === undefined ? whole.length === 0 : !whole.includes(to);
+  const lacksCopy = to === undefined ? withCopy.length === 0 : !withCopy.includes(to);
   const first = lacksCopy && copied.every(isReady) ? [firstCopy(group, to ?? sites[0], facts)] : [];
   if (to !== undefined) return { to, obstacles: [...first, ...misfitsOn(unit, [to], facts)] };
   const spare = others.find((one) => !sites.includes(one) && fitsOn(unit, one, facts));
@@ -155,16 +155,20 @@ function noCopy({ node }: VolumeGroup, copied: readonly Volume[], { view }: Surv
   const kind = 'no-copy';
   if (isDown(node, view)) {
     const hint = `bring ${node} back, or see \`orion describe volume ${copied[0]?.metadata.name}\` for a restore`;
-    return { kind, message: `${node} is down, and ${have(copied)} no copy on a node that is up`, hint };
+    return {
+      kind,
+      message: `${node} is down, and ${volumesHave(copied)} no copy on a node that is up`,
+      hint,
+    };
   }
   const hint = view.nodes.size > 1 ? 'bring another node back, or free space on its disk' : addMachineHint;
   return { kind, message: `no other node can keep a copy of ${volumesText(copied)}`, hint };
 }
 
-/** It passes, unless the owner reports why it cannot copy. */
+/** A temporary obstacle, unless the owner reports that it cannot copy. */
 function firstCopy(group: VolumeGroup, to: string | undefined, { states }: SurvivalFacts): Obstacle {
   const copied = group.volumes.filter(isCopied);
-  const message = `${have(copied)} no copy on ${to} yet`;
+  const message = `${volumesHave(copied)} no copy on ${to} yet`;
   const warnings = states.current.get(group.node)?.warnings ?? [];
   const failing = copied.find(({ metadata }) => warnings.some(({ uid }) => uid === metadata.uid));
   if (failing === undefined) return { kind: 'no-copy', message, isPassing: true };
