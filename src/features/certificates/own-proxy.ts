@@ -17,12 +17,13 @@ export function isBehindOwnProxy({ spec }: Certificate, view: Pick<View, 'settin
   return [...view.table('node').values()]
     .filter(({ status }) => status.state !== 'down')
     .some(
-      (node) => lacksPorts(node) && networks.some(({ name }) => node.status.engineNetworks?.includes(name)),
+      (node) =>
+        lacksRoutePorts(node) && networks.some(({ name }) => node.status.engineNetworks?.includes(name)),
     );
 }
 
-/** A proxy that is still starting may lack them, too. */
-function lacksPorts(node: Node): boolean {
+/** Also true while orion's proxy is still starting. */
+function lacksRoutePorts(node: Node): boolean {
   const ports = node.status.proxy?.routePorts;
   return (
     ports === undefined || heldPortsOf(node).some(({ port }) => port === ports.http || port === ports.https)
@@ -33,6 +34,6 @@ function usesDns({ settings }: Pick<View, 'settings'>): boolean {
   try {
     return parseAcmeOptions(settings.get(acmeSetting)?.spec.data ?? '').challenge === 'dns-01';
   } catch {
-    return false; // The order reports that, once the ports are free.
+    return false; // The order reports the invalid setting once the ports are free.
   }
 }

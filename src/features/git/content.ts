@@ -61,9 +61,9 @@ export async function contentOf(
   const preview =
     target.preview &&
     previewOf(asked, { repository: planned.name, owner: target.owner, view: host.peer.view });
-  const { values, manifests: withSecrets } = preview ?? asked;
+  const { values, manifests: unsealed } = preview ?? asked;
   const { role } = repository.spec;
-  const { manifests, ...fileKeys } = await sealFileKeys(withSecrets, {
+  const { manifests, ...fileKeys } = await sealFileKeys(unsealed, {
     ...host,
     view: host.peer.view,
     archives: host.archives(),

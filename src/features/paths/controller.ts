@@ -1,4 +1,4 @@
-// Asks the agents which of the paths that services and jobs mount their nodes have. Only a change enters the log.
+// Asks each agent whether its node has the paths that services and jobs mount. Only a change enters the log.
 //
 // Q1. The first reports about a new path go into one command, so that the fastest node does not get every replica.
 // Q2. A node is asked at once when its agent connects, and when a spec with such a path changes. One that lacks a path is also asked when
@@ -39,7 +39,7 @@ interface Survey {
   /** By node. One without an entry is due. */
   readonly dueMs: Map<string, number>;
   readonly pending: Set<string>;
-  /** The last states by node, and until when the present ones hold (Q3). */
+  /** The last states by node, and until when present paths need no check (Q3). */
   readonly known: Map<string, { readonly states: readonly PathState[]; readonly untilMs: number }>;
   /** The responses that the rows may not have yet, by node. */
   readonly reports: Map<string, readonly PathState[]>;
@@ -134,9 +134,9 @@ export class PathController extends LeaderLoop {
       : [];
     dueMs.set(node, nowMs() + pollLimits.pollMs);
     const last = known.get(node);
-    const held = last !== undefined && nowMs() < last.untilMs ? last : undefined;
-    const asked = paths.filter((_, at) => held?.states[at] !== 'present'); // Q3
-    if (held !== undefined && asked.length === 0) return;
+    const cached = last !== undefined && nowMs() < last.untilMs ? last : undefined;
+    const asked = paths.filter((_, at) => cached?.states[at] !== 'present'); // Q3
+    if (cached !== undefined && asked.length === 0) return;
     pending.add(node);
     const found = await ask(node, { paths: asked, directories });
     pending.delete(node);
@@ -144,7 +144,7 @@ export class PathController extends LeaderLoop {
       const states = paths.map((one) => found[asked.indexOf(one)] ?? 'present');
       reports.set(node, states);
       if (known.get(node) === last)
-        known.set(node, { states, untilMs: held?.untilMs ?? nowMs() + pollLimits.recheckMs });
+        known.set(node, { states, untilMs: cached?.untilMs ?? nowMs() + pollLimits.recheckMs });
     } else dueMs.set(node, nowMs() + pollLimits.retryMs);
     this.tick();
   }

@@ -5,9 +5,9 @@
 //     holder, or if the copy fails, the owner backs up a local generation.
 // C2. The backups of a group that are requested together are placed together, and so show one point in time.
 // C3. A scheduled test waits for a backup that is due or in progress. It then tests that one, and does not hold back its retention.
-// C4. A backup goes to the first of the holders and the owner that sees its target, or fails. A node that sees the targets of all
-//     that are placed together comes first.
-// C5. A scheduled backup, also a retry, takes along the volumes of its group whose schedules have the same tick. So their set is whole.
+// C4. A backup goes to the first of the holders and the owner that sees its target, or fails. For backups that are placed
+//     together, a node that sees all their targets is preferred.
+// C5. A scheduled backup or its retry includes the volumes of its group whose schedules have the same tick, so their set is complete.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
@@ -43,8 +43,8 @@ export interface BackupControllerOptions extends BackupFacts {
 }
 
 type Step = () => Promise<unknown>;
-/** The nodes that may make some backups, and the targets of those. */
-type Scope = Readonly<Record<'nodes' | 'targets', readonly string[]>>;
+/** The candidate nodes and the targets of backups that are placed together. */
+type SearchScope = Readonly<Record<'nodes' | 'targets', readonly string[]>>;
 type Search = 'running' | { readonly node: string } | { readonly error: string };
 type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
 
@@ -54,7 +54,7 @@ const hasTask = ({ status }: Volume, kind: ScheduledKind): boolean =>
 export class BackupController extends LeaderLoop {
   readonly #options: BackupControllerOptions;
   /** The searches for a node that sees the target, by the id of the waiting task (C4). */
-  readonly #searches = new Map<string, { readonly scope: Scope; readonly search: Search }>();
+  readonly #searches = new Map<string, { readonly scope: SearchScope; readonly search: Search }>();
   #lookedMs = 0;
 
   constructor(options: BackupControllerOptions) {
@@ -160,10 +160,10 @@ export class BackupController extends LeaderLoop {
     const usable = hasFailed ? [] : holders;
     if (usable.length > 0 && copies.includes(undefined)) return [];
     const nodes = [...usable, group.node];
-    const all = [...new Set(waiting.flatMap(({ volume }) => volume.spec.backup?.to ?? []))];
+    const targets = [...new Set(waiting.flatMap(({ volume }) => volume.spec.backup?.to ?? []))];
     const found = waiting.map(({ volume, task }) => ({
       id: task.id,
-      search: this.#search(task, volume, { nodes, targets: all }),
+      search: this.#search(task, volume, { nodes, targets }),
     }));
     if (found.some(({ search }) => search === 'running')) return [];
     return nodes.flatMap((node) => {
@@ -175,13 +175,13 @@ export class BackupController extends LeaderLoop {
   }
 
   /** C4. Starts the search if there is none for this scope. */
-  #search({ id }: VolumeTask, { spec }: Volume, scope: Scope): Search {
+  #search({ id }: VolumeTask, { spec }: Volume, scope: SearchScope): Search {
     const { view } = this.#options;
     const [first = ''] = scope.nodes;
     if (spec.backup === undefined || view.level < targetLevel) return { node: first };
     const known = this.#searches.get(id);
     if (known !== undefined && (known.search === 'running' || same(known.scope, scope))) return known.search;
-    const entry: { scope: Scope; search: Search } = { scope, search: 'running' };
+    const entry: { scope: SearchScope; search: Search } = { scope, search: 'running' };
     this.#searches.set(id, entry);
     this.#reach(spec.backup.to, scope).then(
       (node) => (entry.search = { node }),
@@ -190,7 +190,8 @@ export class BackupController extends LeaderLoop {
     return entry.search;
   }
 
-  async #reach(own: string, { nodes, targets: names }: Scope): Promise<string> {
+  /** C4. The first node that sees all targets, or else the first that sees `own`. */
+  async #reach(own: string, { nodes, targets: names }: SearchScope): Promise<string> {
     const { targets } = this.#options;
     for (const node of names.length > 1 ? nodes : []) {
       const reached = await Promise.allSettled(names.map((name) => targets.reach(name, [node])));

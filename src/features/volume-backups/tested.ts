@@ -25,7 +25,7 @@ import { verifiesTargets } from './repositories.ts';
 
 const skipLabel = 'orion/skip-restore-test';
 
-/** E1. Each follows those that it depends on. Empty if no service mounts the volume. */
+/** E1. In start order, dependencies first. Empty if no service mounts the volume. */
 export function testedServices(view: View, volume: Volume, node: string): readonly Service[] {
   const users = volume.status.usedBy.flatMap((name) => view.services.get(name) ?? []);
   if (!verifiesTargets(view, node)) return [userOf(volume, users) ?? []].flat();
@@ -35,10 +35,10 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
     .filter((one) => one === own || !isOff(one) || isOff(own)); // E2
-  const left = new Set(members.filter((one) => one !== own && needsOutside(one))); // E4
-  for (const one of left)
-    for (const other of members) if (other !== own && dependsOn(other, one)) left.add(other);
-  const candidates = members.filter((one) => !left.has(one));
+  const excluded = new Set(members.filter((one) => one !== own && needsOutside(one))); // E4
+  for (const one of excluded)
+    for (const other of members) if (other !== own && dependsOn(other, one)) excluded.add(other);
+  const candidates = members.filter((one) => !excluded.has(one));
   const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
   if (dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name))) return [own];
   const tested = new Set([own]);
@@ -117,7 +117,7 @@ export function obstacleInTrust(view: View, services: readonly Service[], node: 
   );
 }
 
-/** Without their secrets. Each `test.command` runs in a service that mounts its volume. */
+/** Describes the services for the agent, without their secrets. Each `test.command` runs in a service that mounts its volume. */
 export function trialOf(view: View, services: readonly Service[], node: string): readonly TrialService[] {
   const lasting = services.filter(({ spec }) => !isStep(spec));
   const volumes = volumesOfServices(view, services);

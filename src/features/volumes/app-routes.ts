@@ -23,7 +23,7 @@ import {
   entriesOnNodes,
   listBackups,
   type Restorable,
-  silentNodes,
+  silentNodeWarnings,
   withoutSource,
 } from './history.ts';
 import { volumeLimits } from './limits.ts';
@@ -32,7 +32,7 @@ import { beginOperation } from './operation-routes.ts';
 type Groups = readonly (readonly Volume[])[];
 
 /** The history of one volume. */
-interface Listed extends Omit<Backups, 'entries'> {
+interface ListedHistory extends Omit<Backups, 'entries'> {
   readonly volume: Volume;
   readonly entries: readonly Restorable[];
 }
@@ -45,7 +45,10 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     return sendJson(reply, 200, {
       ...historyOf(listed),
       asOf: new Date(parts.clock.wallMs()).toISOString(),
-      warnings: [...listed.flat().flatMap(({ error }) => error ?? []), ...silentNodes(parts.states, view)],
+      warnings: [
+        ...listed.flat().flatMap(({ error }) => error ?? []),
+        ...silentNodeWarnings(parts.states, view),
+      ],
     } satisfies AppHistory);
   }),
 
@@ -84,9 +87,6 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
     for (const volume of groups.flat()) assertUnprotected(context.unredactedView, request.raw, volume);
     const { moment, listed } = await momentAt(parts, { app: params.name, groups, at: body.at });
-    const unsaved = listed.filter(
-      ({ volume }) => moment.lacks.includes(volume.metadata.name) && !isCache(volume),
-    );
     if (moment.isPartial && body.partial !== true)
       throw new OrionError(
         'CONFLICT',
@@ -108,14 +108,9 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const to = lead.kind === 'backup' ? site?.to : lead.node;
     if (to === undefined)
       throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
-    // If a complete moment is on another node, the caches that it lacks start empty there, as after the loss of their own.
+    // If a complete moment is on another node, the caches that it lacks start empty there, as they would after a failover.
     const leavesCaches = moment.isComplete && moment.lacks.length > 0 && to !== first.status.node;
-    const emptied = unsaved
-      .filter(
-        ({ volume, entries }) =>
-          volume.status.node !== to && !hasReachableCopy(entries, [...view.nodes.values()]),
-      )
-      .map(({ volume }) => volume.metadata.name);
+    const emptied = namesOf(volumesWithoutSource(moment, listed, to, view));
     const id = await beginOperation(call, {
       operation: 'restore',
       name: first.metadata.name,
@@ -147,7 +142,7 @@ function nothingToBackUp(app: string, volumes: readonly Volume[]): OrionError {
   return new OrionError('CONFLICT', `The app "${app}" ${problem}.`);
 }
 
-/** An id may be of any group. Anything else needs exactly one. */
+/** The groups in which to look for the moment. Unless `at` is an id, that must be exactly one. */
 function groupsToRestore(app: string, groups: Groups, { at, group }: AppRestoreBody): Groups {
   const named = groups.filter((one) => group === undefined || namesOf(one).includes(group));
   if (named.length === 0) throw new OrionError('NOT_FOUND', `The app "${app}" has no volume "${group}".`);
@@ -159,17 +154,35 @@ function groupsToRestore(app: string, groups: Groups, { at, group }: AppRestoreB
   );
 }
 
+/** The volumes that a partial moment lacks, and whose data is neither on `to` nor in a reachable copy. */
+const volumesWithoutSource = (
+  moment: Moment,
+  listed: readonly ListedHistory[],
+  to: string,
+  view: View,
+): Volume[] =>
+  listed
+    .filter(({ volume }) => moment.lacks.includes(volume.metadata.name) && !isCache(volume))
+    .filter(
+      ({ volume, entries }) =>
+        volume.status.node !== to && !hasReachableCopy(entries, [...view.nodes.values()]),
+    )
+    .map(({ volume }) => volume);
+
 const isId = (at: string | undefined): boolean => at !== undefined && lastMsOf(at) === undefined;
 
-function listAll({ states, backups }: HistoryParts, groups: Groups): Promise<readonly (readonly Listed[])[]> {
-  const list = async (volume: Volume): Promise<Listed> => {
+function listAll(
+  { states, backups }: HistoryParts,
+  groups: Groups,
+): Promise<readonly (readonly ListedHistory[])[]> {
+  const list = async (volume: Volume): Promise<ListedHistory> => {
     const { entries, ...problems } = await listBackups(backups, volume);
     return { volume, entries: inHistoryOrder([...entriesOnNodes(states, volume), ...entries]), ...problems };
   };
   return Promise.all(groups.map((group) => Promise.all(group.map(list))));
 }
 
-function historyOf(listed: readonly (readonly Listed[])[]): Pick<AppHistory, 'groups' | 'moments'> {
+function historyOf(listed: readonly (readonly ListedHistory[])[]): Pick<AppHistory, 'groups' | 'moments'> {
   const moments = listed.flatMap((group) =>
     momentsOf(group.map(({ volume, entries }) => ({ volume, entries: entries.map(withoutSource) }))),
   );
@@ -179,16 +192,16 @@ function historyOf(listed: readonly (readonly Listed[])[]): Pick<AppHistory, 'gr
   };
 }
 
-/** An id on a node needs no lists of backups, which are slow and may fail. Anything else might get the wrong moment without them. */
+/** Lists the backups, which is slow and may fail, unless `at` is the id of a complete moment on a node. */
 async function momentAt(
   parts: HistoryParts,
   { app, groups, at }: { readonly app: string; readonly groups: Groups; readonly at: string | undefined },
-): Promise<{ readonly moment: Moment; readonly listed: readonly Listed[] }> {
+): Promise<{ readonly moment: Moment; readonly listed: readonly ListedHistory[] }> {
   const onNodes = groups.map((group) =>
     group.map((volume) => ({ volume, entries: entriesOnNodes(parts.states, volume) })),
   );
   const isOnNode = historyOf(onNodes).moments.some(({ id, isComplete }) => id === at && isComplete);
-  const listed: readonly (readonly Listed[])[] = isOnNode ? onNodes : await listAll(parts, groups);
+  const listed: readonly (readonly ListedHistory[])[] = isOnNode ? onNodes : await listAll(parts, groups);
   for (const { error, doubt } of listed.flat()) {
     if (error !== undefined)
       throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);

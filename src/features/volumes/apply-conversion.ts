@@ -2,7 +2,7 @@
 
 import { present } from '../../lib/assert.ts';
 import { join, relative } from '../../lib/posix-path.ts';
-import type { ApplyResult, Manifest } from '../../model/command.ts';
+import type { Manifest, Refusal } from '../../model/command.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../model/objects.ts';
 import { isWithin } from '../../model/security/privileges.ts';
 import { dataMountsOf, keptVolumesOf, normalPath } from '../../model/services/binding.ts';
@@ -19,7 +19,7 @@ import { withField } from '../../server/state/with-field.ts';
 
 type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'image' | 'dockerfile' | 'container'>;
 
-/** What takes the place of the originals, for one member of the app. */
+/** The volumes that replace the originals of one member of the app. */
 interface Change {
   readonly paths: readonly Replacement[];
   /** For the volumes of its image. */
@@ -47,7 +47,7 @@ export function switchToVolumes(
     .filter(({ spec }) => spec.app === app)
     .map((member) => switchMember(overlay, member, changeFor(member, volumes)));
   for (const volume of volumes) {
-    // They have shared the directory, too.
+    // Replicas that shared the original must be allowed to share the volume.
     const isShared = members.some(
       (one) => writesVolume(one.spec, volume.metadata.name) && writersOf(one).limit > 1,
     );
@@ -113,7 +113,7 @@ function switched<Spec extends Storage>(spec: Spec, { paths, images }: Change): 
   };
 }
 
-/** A mount of a directory above an original has shown its files, and must now show those of the volume. */
+/** A mount of a parent directory would still show the original, so the volume is mounted over it. */
 function innerMountsOf(
   { mounts = [], volumes = [] }: Storage,
   paths: readonly Replacement[],
@@ -145,8 +145,8 @@ function withoutOriginals(binding: Binding, { paths, images }: Change): readonly
   return mounts.length + imageVolumes.length === 0 ? [] : [{ ...binding, mounts, imageVolumes }];
 }
 
-/** N4. */
-export function refusedOriginals(overlay: Overlay, manifests: readonly Manifest[]): ApplyResult | undefined {
+/** N4. Refuses a manifest that mounts an original again. */
+export function refusedOriginals(overlay: Overlay, manifests: readonly Manifest[]): Refusal | undefined {
   for (const volume of overlay.volumes()) {
     const [replacement] = replacementsOf(volume);
     if (replacement === undefined) continue;

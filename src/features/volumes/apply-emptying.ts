@@ -39,7 +39,10 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
   });
 }
 
-/** What a restore or an import leaves behind: the volumes that its user gave up, and caches if only these keep the users from starting. */
+/**
+ * The stranded volumes that start empty after a restore or an import: those that the request gave up, and caches unless another
+ * volume would keep the app from starting anyway.
+ */
 export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volume[] {
   if (overlay.level < 4 || intent.kind === 'move') return [];
   const left = volumesLeftBehind(intent, overlay);

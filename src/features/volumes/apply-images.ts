@@ -90,7 +90,7 @@ function mountFor(overlay: Overlay, { spec: replica }: Assignment, path: string)
 function addMount(overlay: Overlay, service: Service, mount: VolumeMount): void {
   const volumes = [...(service.spec.volumes ?? []), mount];
   const { metadata, spec, status } = service;
-  // The conditions also hold for the generation that this change begins.
+  // This change raises the generation, but conditions that were current stay current.
   const observedGeneration =
     status.observedGeneration + Number(status.observedGeneration === metadata.generation);
   overlay.put('service', {
@@ -154,14 +154,14 @@ function isElsewhere(overlay: Overlay, replica: Assignment, mounts: readonly Vol
   );
 }
 
-function inputsOf({ spec }: Service): unknown {
+function watchedMountsOf({ spec }: Service): unknown {
   const mounts = imageMountsOf(spec);
   return mounts.length === 0 ? undefined : mounts;
 }
 
 /** M5. A volume without settings of its own also gets those of `imageVolumes`. */
 export function recordImageOrigins(overlay: Overlay): void {
-  if (overlay.level < 4 || !overlay.changes('service', inputsOf)) return;
+  if (overlay.level < 4 || !overlay.changes('service', watchedMountsOf)) return;
   for (const { metadata, spec } of overlay.services()) {
     for (const { volume: name, target: path = '' } of imageMountsOf(spec)) {
       const volume = overlay.get('volume', name);

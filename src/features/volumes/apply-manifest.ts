@@ -32,8 +32,8 @@ interface Mention {
 
 export const createVolumes: SectionApplier = (overlay, command) => {
   const { manifests } = command;
-  const returning = refusedOriginals(overlay, manifests);
-  if (returning?.kind === 'refused') return returning;
+  const refusal = refusedOriginals(overlay, manifests);
+  if (refusal !== undefined) return refusal;
   const mentions = manifests.flatMap((one, number) => mentionsIn(overlay, one, rootOf(manifests, number)));
   const changes = new Map<string, ObjectChange>();
   let count = overlay.sizeBefore('volume');
@@ -87,7 +87,7 @@ function updateSpecs(overlay: Overlay, { manifests, prune }: CommandOf<'manifest
   for (const { owner, services } of manifests) {
     for (const { name, spec } of services) {
       const { imageVolumes: settings } = spec;
-      // Only a change, so that the edit of one service resets no volume that its manifest lists.
+      // Unchanged settings are skipped, so that editing one service does not reset a volume that its manifest lists.
       if (
         settings === undefined ||
         (!prune && same(overlay.get('service', name)?.spec.imageVolumes, settings))

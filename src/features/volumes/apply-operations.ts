@@ -68,13 +68,18 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
     putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
   }
-  const { isOwnerOutdated, emptied } = (overlay.level >= 4 && command.operation !== 'move' && command) || {};
-  const outage = { ...(isOwnerOutdated && { isOwnerOutdated }), ...(emptied && { emptied }) };
+  const outage = overlay.level >= 4 ? outageOf(command) : {};
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const obstacle = obstacleToBegin(intent, overlay);
   if (obstacle !== undefined)
     return refused('CONFLICT', ['operation-blocked', name, kind, ['detail', obstacle]]);
   return begin(overlay, intent, { id, ...outage }, sources);
+}
+
+function outageOf(command: CommandOf<'volume.begin'>): Pick<VolumeOperation, 'isOwnerOutdated' | 'emptied'> {
+  if (command.operation === 'move') return {};
+  const { isOwnerOutdated, emptied } = command;
+  return { ...(isOwnerOutdated && { isOwnerOutdated }), ...(emptied && { emptied }) };
 }
 
 function beginConversion(

@@ -20,7 +20,13 @@ import { assertOwnEntry, assertUnprotected } from './access.ts';
 import { restoreOf } from './control/failover-plan.ts';
 import type { VolumeStates } from './control/states.ts';
 import { historySpec } from './history-spec.ts';
-import { entriesOnNodes, listBackups, type Restorable, silentNodes, withoutSource } from './history.ts';
+import {
+  entriesOnNodes,
+  listBackups,
+  type Restorable,
+  silentNodeWarnings,
+  withoutSource,
+} from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
 
@@ -43,7 +49,10 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     return sendJson(reply, 200, {
       entries,
       ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
-      warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silentNodes(parts.states, view)],
+      warnings: [
+        ...(backups.error === undefined ? [] : [backups.error]),
+        ...silentNodeWarnings(parts.states, view),
+      ],
     });
   }),
 

@@ -67,7 +67,7 @@ export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Vo
 export const withoutSource = ({ source: _source, uid: _uid, ...entry }: Restorable): HistoryEntry => entry;
 
 /** A warning for each node whose entries may be missing. */
-export const silentNodes = (states: VolumeStates, view: View): readonly string[] =>
+export const silentNodeWarnings = (states: VolumeStates, view: View): readonly string[] =>
   [...view.nodes.values()]
     .filter(
       (node) =>

@@ -44,7 +44,7 @@ export const operationLimits = {
   /** How long the last copy of a move may take without progress, and in all. */
   finishingSilenceMs: 60_000,
   finishingMs: 300_000,
-  /** The same for a conversion, which has no other way to succeed, and walks directories that no cache has. */
+  /** The same for a conversion. Its last copy scans the originals without a cache, and a retry would take as long. */
   conversion: { finishingSilenceMs: 600_000, finishingMs: 3_600_000 },
   /** Before a drain tries a failed move again. */
   drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },

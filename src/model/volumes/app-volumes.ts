@@ -40,7 +40,7 @@ export function volumeGroupsOfApp(
   return groups.filter((group) => group.length > 0);
 }
 
-/** What a hint calls a group of volumes: `app/NAME` if these are several, and all that one app with `together` has. */
+/** The name of a group in hints: `app/NAME` if it has several volumes and only one app with `together` uses it, otherwise `volume`. */
 export function groupNameOf(
   {
     volumes,

@@ -2,8 +2,8 @@
 // of a node, and volumes of its engine. Apply and the Compose importer share these functions. Loads without zod.
 //
 // N1. The data is copied while the app runs. The app then stops, and the rest is copied, so no write is lost.
-// N2. One entry gives the volumes their data, and changes the mounts of the app in all its revisions. Before it, nothing but the app has
-//     changed an original. After it, no undo or revert returns to one.
+// N2. One entry gives the volumes their data, and changes the mounts of the app in all its revisions. Before that entry, only the app
+//     changes an original. After it, no undo or revert returns to one.
 // N3. Only a volume without data is filled.
 // N4. A manifest of the app cannot return to an original by accident, as an old file or an older CLI would.
 
@@ -24,7 +24,7 @@ export interface Replacement {
   readonly isFile?: boolean | undefined;
 }
 
-/** The part of a volume that stands for `source`. Undefined if `source` is not within its original. */
+/** The volume and sub-path that replace `source`. Undefined if `source` is not within the original. */
 export function replacedBy(
   { volume, path, isFile }: Replacement,
   source: string,
@@ -35,6 +35,6 @@ export function replacedBy(
   return { volume, ...(subPath !== '' && { subPath }) };
 }
 
-/** The order of the volume mounts of a service in which a volume has replaced a path, so that a conversion and the next start agree. */
+/** A conversion and the next start both sort volume mounts this way, so that the start changes nothing. */
 export const byTarget = (a: Pick<VolumeMount, 'target'>, b: Pick<VolumeMount, 'target'>): number =>
   (a.target ?? '') < (b.target ?? '') ? -1 : 1;

@@ -49,7 +49,7 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
   );
 }
 
-/** The last moment that the time `at` includes. Undefined if `at` is an id. */
+/** The last millisecond that the time `at` includes. Undefined if `at` is an id. */
 export function lastMsOf(at: string): number | undefined {
   const atMs = timePattern.test(at) ? Date.parse(at) : Number.NaN;
   if (Number.isNaN(atMs)) return undefined;

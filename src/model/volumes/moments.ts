@@ -1,7 +1,7 @@
 // The moments of an app: the entries in the histories of its volumes that show the same point in time. Loads without zod.
 //
-// M1. Backups, and data that was kept before a rollout or replaced, have one time to the millisecond if they are of one generation.
-//     So sets can be recognised from the repositories alone, also those of earlier releases.
+// M1. Backups of one generation have the same time, to the millisecond. So does data that was kept before a rollout or replaced.
+//     Sets can therefore be recognised from the repositories alone, also those of earlier releases.
 // M2. The copies of a group on one node change together.
 // M3. A node that returns after a failover sets each directory aside once its programs have stopped, so these times differ a little.
 
@@ -34,26 +34,33 @@ function keyOf({ status }: Volume, entry: HistoryEntry): string {
   return `${why} ${entry.node} ${why === 'failover' ? '' : entry.time}`; // M1, M3
 }
 
-/** The moments of one group, newest first. */
-export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
+/** For each moment, its entries by the name of their volume. */
+function entriesByMoment(group: readonly VolumeEntries[]): readonly Moment['entries'][] {
   const byKey = new Map<string, Record<string, HistoryEntry>[]>();
   const all: Record<string, HistoryEntry>[] = [];
   for (const { volume, entries } of group) {
     const { name } = volume.metadata;
     for (const entry of entries) {
-      const candidates = byKey.get(keyOf(volume, entry)) ?? [];
+      const key = keyOf(volume, entry);
+      const candidates = byKey.get(key) ?? [];
       const isNear = ({ time }: HistoryEntry): boolean =>
         entry.kind === 'copy' || Math.abs(Date.parse(time) - Date.parse(entry.time)) <= setAsideMs;
       const found = candidates.find((one) => !Object.hasOwn(one, name) && Object.values(one).every(isNear));
-      const moment = Object.assign(found ?? {}, { [name]: entry });
-      if (found !== undefined) continue;
-      byKey.set(keyOf(volume, entry), [...candidates, moment]);
-      all.push(moment);
+      if (found === undefined) {
+        const moment = { [name]: entry };
+        byKey.set(key, [...candidates, moment]);
+        all.push(moment);
+      } else found[name] = entry;
     }
   }
+  return all;
+}
+
+/** The moments of one group, newest first. */
+export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
   // A volume that has never had data misses nothing.
   const used = group.filter(({ volume, entries }) => volume.status.phase === 'ready' || entries.length > 0);
-  const unsaved = new Set(
+  const withoutBackups = new Set(
     used
       .filter(
         ({ volume, entries }) =>
@@ -61,7 +68,7 @@ export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
       )
       .map(({ volume }) => volume),
   );
-  const moments = all.map((entries): Moment => {
+  const moments = entriesByMoment(group).map((entries): Moment => {
     const lacking = used
       .map(({ volume }) => volume)
       .filter(({ metadata }) => !Object.hasOwn(entries, metadata.name));
@@ -76,7 +83,7 @@ export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
       entries,
       lacks: lacking.map(({ metadata }) => metadata.name),
       isComplete,
-      isPartial: !isComplete && isBackup && lacking.every((one) => unsaved.has(one)),
+      isPartial: !isComplete && isBackup && lacking.every((one) => withoutBackups.has(one)),
     };
   });
   return inOrder(moments, group);
@@ -91,7 +98,7 @@ export const hasReachableCopy = (entries: readonly HistoryEntry[], nodes: readon
       status.state !== 'down' && entries.some((one) => one.kind === 'copy' && one.node === metadata.name),
   );
 
-/** Whole sets keep the order of their creation, which the history of any of their volumes has. */
+/** Newest first. Restorable backups keep their order of creation, since a wrong clock may have dated some. */
 function inOrder(moments: readonly Moment[], group: readonly VolumeEntries[]): Moment[] {
   const sets = moments.filter((one) => isRestorable(one) && leadOf(one).kind === 'backup');
   const isSet = new Set(sets);
@@ -100,16 +107,18 @@ function inOrder(moments: readonly Moment[], group: readonly VolumeEntries[]): M
   return moments.toSorted(newestFirst).map((one) => (isSet.has(one) ? (sets.shift() ?? one) : one));
 }
 
-/** The id of its first entry. That of copies changes with each of their generations. */
+/** The id of the first entry. For copies, a hash that changes with each generation. */
 function idOf(entries: Moment['entries']): string {
   const lead = leadOf({ entries });
   if (lead.kind !== 'copy') return lead.id;
-  return `copy-${lead.node}-${hash128(JSON.stringify(Object.entries(entries).map(([name, { id }]) => [name, id]))).slice(0, 8)}`;
+  const ids = Object.entries(entries).map(([name, { id }]) => [name, id]);
+  return `copy-${lead.node}-${hash128(JSON.stringify(ids)).slice(0, 8)}`;
 }
 
 /**
- * What a restore of the app `app` takes: the moment with the id `at`, or for each group the newest complete moment at or before the
- * time `at`, or its newest complete backup. Partial ones count, too, and need consent. Throws NOT_FOUND, or CONFLICT for any other.
+ * The moments to restore. If `at` is an id, that moment. Otherwise, for each group, the newest restorable moment at or before the time
+ * `at`, or without `at` the newest restorable backup. A partial moment is restorable, but the caller must ask for consent.
+ * Throws NOT_FOUND if no moment matches, and CONFLICT if none of the matches is restorable.
  */
 export function chooseMoments(
   app: string,
@@ -120,7 +129,7 @@ export function chooseMoments(
   const lastMs = at === undefined ? undefined : lastMsOf(at);
   const ofGroup = (names: readonly string[]): readonly Moment[] =>
     moments.filter(({ entries }) => names.some((name) => Object.hasOwn(entries, name)));
-  const complete = (candidates: readonly Moment[], missing: string): Moment => {
+  const firstRestorable = (candidates: readonly Moment[], missing: string): Moment => {
     const [newest] = candidates;
     if (newest === undefined)
       throw new OrionError('NOT_FOUND', `The app "${app}" has ${missing}: ${listed}.`);
@@ -133,14 +142,14 @@ export function chooseMoments(
       ({ id, entries }) =>
         id === at || Object.values(entries).some((one) => one.kind !== 'copy' && one.id === at),
     );
-    return [complete(named, `no moment with the id "${at}"`)];
+    return [firstRestorable(named, `no moment with the id "${at}"`)];
   }
   const isWanted = (one: Moment): boolean =>
     lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs;
   return groups.map((names) => {
     const subject = groups.length === 1 ? '' : ` of ${names.join(', ')}`;
     const missing = at === undefined ? `no backup${subject}` : `no data${subject} from ${at} or earlier`;
-    return complete(ofGroup(names).filter(isWanted), missing);
+    return firstRestorable(ofGroup(names).filter(isWanted), missing);
   });
 }
 

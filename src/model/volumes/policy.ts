@@ -23,17 +23,20 @@ export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
   spec.copies === 0 && spec.backup === undefined;
 
-interface Member {
+interface GroupVolume {
   readonly spec: VolumeSpec;
   readonly status?: { readonly fromImage?: object | undefined };
 }
 
-/** A volume for the VOLUME of an image may join a group at any time. Unless it has `failover`, that must not change the group's. */
-export const followsGroup = ({ spec, status }: Member): boolean =>
+/** A volume for an image's VOLUME may join a group at any time. Without its own `failover`, it uses that of the group. */
+export const followsGroup = ({ spec, status }: GroupVolume): boolean =>
   status?.fromImage !== undefined && spec.failover === undefined;
 
 /** The volumes of a group whose `failover` counts. From level 4 on, caches follow the others. */
-export function decidingVolumes<One extends Member>(volumes: readonly One[], level: number): readonly One[] {
+export function decidingVolumes<One extends GroupVolume>(
+  volumes: readonly One[],
+  level: number,
+): readonly One[] {
   if (level < 4 || volumes.every(isCache)) return volumes;
   const kept = volumes.filter((one) => !isCache(one));
   return kept.every(followsGroup) ? kept : kept.filter((one) => !followsGroup(one));
@@ -41,7 +44,7 @@ export function decidingVolumes<One extends Member>(volumes: readonly One[], lev
 
 /** Volumes fail over together, so each must allow it, and the most cautious values apply. */
 export function automaticFailoverOf(
-  group: readonly Member[],
+  group: readonly GroupVolume[],
   level: number,
 ): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
   const volumes = decidingVolumes(group, level);

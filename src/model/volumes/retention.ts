@@ -4,7 +4,8 @@
 // N2. Backups are ordered by their numbers, not by their dates, which a wrong clock may have written.
 // N3. An age is the sum of the plausible intervals between the later backups. So a jump of the clock makes nothing old.
 // N4. A backup with a date in the future stays. One with a doubtful date takes the place of no other.
-// N5. The rules also apply to the whole sets alone. So volumes with the same `keep` keep the same sets, whatever other backups they have.
+// N5. The rules are applied again to complete sets only. So volumes with the same `keep` keep the same sets, whatever other backups
+//     they have.
 
 const dayMs = 86_400_000;
 
@@ -134,9 +135,9 @@ export type SetTimes = ReadonlyMap<string, ReadonlySet<string>>;
 interface SetRules {
   readonly keep: KeepCounts;
   readonly nowMs: number;
-  /** The volumes with which it is backed up now. Sets need no others to be whole. */
+  /** The volumes with which it is backed up now. Only these count for whether a set is complete. */
   readonly groupedWith: readonly string[];
-  /** A set with a volume that is absent here stays, until a later backup can tell whether it is whole. */
+  /** A set with a volume that is absent here stays, until a later backup shows whether it is complete. */
   readonly timesOf: SetTimes;
 }
 
@@ -148,9 +149,9 @@ export function surplusOfSets<Backup extends Dated & { readonly others: readonly
   const partnersOf = ({ others }: Backup): string[] => others.filter((name) => groupedWith.includes(name));
   const needed = new Set(backups.filter((one) => partnersOf(one).some((name) => !timesOf.has(name))));
   for (const partners of new Map(backups.map(partnersOf).map((names) => [names.join(), names])).values()) {
-    const whole = backups.filter(({ time }) => partners.every((name) => timesOf.get(name)?.has(time)));
-    const surplus = new Set(surplusOfBackups(whole, keep, nowMs));
-    for (const backup of whole) if (!surplus.has(backup)) needed.add(backup);
+    const complete = backups.filter(({ time }) => partners.every((name) => timesOf.get(name)?.has(time)));
+    const surplus = new Set(surplusOfBackups(complete, keep, nowMs));
+    for (const backup of complete) if (!surplus.has(backup)) needed.add(backup);
   }
   return surplusOfBackups(backups, keep, nowMs).filter((one) => !needed.has(one));
 }

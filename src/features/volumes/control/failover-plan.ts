@@ -108,7 +108,7 @@ function optionsOf(
 }
 
 export interface Plan extends FailoverPlan {
-  /** What hints call the group. */
+  /** The argument of `orion volume failover` in hints: a volume, or `app/NAME`. */
   readonly subject: string;
   readonly scope: Scope;
   readonly options: readonly Option[];

@@ -97,7 +97,7 @@ export function chooseAutomatically(
   return obstacle === undefined ? chooseCopy(group, lastSignMs, facts) : refusal(obstacle);
 }
 
-/** The part of that choice that depends on the copies. */
+/** The part of {@link chooseAutomatically} that depends on the copies. */
 export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: VolumeFacts): AutomaticChoice {
   const waiting = unreported(group, facts);
   if (waiting !== undefined) return waiting;
