@@ -69,7 +69,6 @@ export function buildTestApi(options: TestApiOptions): Api {
   const appParts = {
     view: controlPlane.view,
     states,
-    agents: noAgents,
     findImages: imageFinder(controlPlane.view, async () => undefined),
     spareBytesOf: () => undefined,
   };

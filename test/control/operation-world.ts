@@ -9,6 +9,7 @@ import type { Volume } from '../../src/model/objects.ts';
 import type { OperationRequest } from '../../src/model/volumes/operation-commands.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { applyingApp, type Members } from './app-world.ts';
+import { mounting } from './copy-world.ts';
 import { DataWorld, nodes } from './data-world.ts';
 import { drained } from './world.ts';
 
@@ -22,10 +23,6 @@ const empty: VolumeState = {
   warnings: [],
   results: [],
 };
-
-export const mounting = (...names: readonly string[]): object => ({
-  mounts: names.map((volume) => ({ volume, target: `/${volume}` })),
-});
 
 export class OperationWorld extends DataWorld {
   readonly states = new VolumeStates({ monotonicMs: () => this.now, wallMs: () => this.lab.time });

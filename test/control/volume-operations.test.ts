@@ -3,8 +3,9 @@
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandResult } from '../../src/model/command.ts';
+import { mounting } from './copy-world.ts';
 import { mount, nodes } from './data-world.ts';
-import { mounting, OperationWorld } from './operation-world.ts';
+import { OperationWorld } from './operation-world.ts';
 
 const source = { kind: 'path', path: '/srv/old' } as const;
 

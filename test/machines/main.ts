@@ -59,10 +59,11 @@ async function writeJournals(): Promise<void> {
 }
 
 await control('build');
+const isOnlyProtect = positionals.length > 0 && positionals.every((one) => one.startsWith('protect'));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
-else await prepareSupplies(positionals.length === 0 || positionals.some((one) => !one.startsWith('protect')));
+else await prepareSupplies({ needsReleaseAndApp: !isOnlyProtect });
 // `npm ci` asks a registry only for the tarballs in its lock file.
 const registry = spawnInNetwork(
   join(directory, 'base/bin/busybox'),

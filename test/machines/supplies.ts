@@ -32,8 +32,12 @@ export function postgresPrograms(): string {
   return `/usr/lib/postgresql/${present(newest, 'PostgreSQL is installed')}/bin`;
 }
 
-/** `hasAll`: also the earlier release and the Express app, which take longest. */
-export async function prepareSupplies(hasAll: boolean): Promise<void> {
+/** The earlier release and the Express app take longest to prepare. */
+export async function prepareSupplies({
+  needsReleaseAndApp,
+}: {
+  needsReleaseAndApp: boolean;
+}): Promise<void> {
   rmSync(share, { recursive: true, force: true });
   mkdirSync(registryDirectory, { recursive: true });
   supplyGuestbook();
@@ -41,7 +45,7 @@ export async function prepareSupplies(hasAll: boolean): Promise<void> {
     supplyNode(),
     supplyOrion(projectRoot, 'current'),
     supplyImage(),
-    ...(hasAll ? [supplyRelease(), supplyApp()] : []),
+    ...(needsReleaseAndApp ? [supplyRelease(), supplyApp()] : []),
   ]);
 }
 
