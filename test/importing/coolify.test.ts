@@ -67,6 +67,13 @@ test('a template is read as Coolify reads it', () => {
   });
 });
 
+test('a service with a config keeps its mounts with content', () => {
+  const text = `${template}    configs: [motd]\nconfigs: { motd: { content: hello } }`;
+  expect(appOf(text).service('setup')).toMatchObject({
+    secrets: { files: [{ path: '/motd' }, { path: '/board.ini' }] },
+  });
+});
+
 test('a template may merge a list', () => {
   const text = template.replace('      DB_NAME:', '      <<: *variables\n      DB_NAME:');
   expect(appOf(text).service('db').env).toMatchObject({ ZONE: 'UTC', DB_NAME: 'board' });

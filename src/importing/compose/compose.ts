@@ -123,12 +123,12 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
     setLifecycle(member, app, steps);
     setHealth(member, app);
     readEnvironment(member, app);
-    addContentFiles(member, app);
     unset.checkCommands(member);
   }
   checkPortConflicts(app);
   checkFixedAddresses(app);
   setMounts(app);
+  for (const member of members) addContentFiles(member, app);
   // Routes depend on the ports of all members, and add to them.
   const labels = new Map(members.map((member) => [member, labelsOf(member.service, app)]));
   markKnownFailures(app, labels);
