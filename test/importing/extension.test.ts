@@ -124,6 +124,18 @@ test.each([
   expect(asDeveloper(lab, applying(await read(changed)))).toBe('FORBIDDEN');
 });
 
+test("the form's host keeps the access list that the file has for it", async () => {
+  const labels = {
+    'traefik.http.routers.shop.rule': 'Host(`shop.home.arpa`)',
+    'traefik.http.routers.shop.middlewares': 'lan',
+    'traefik.http.middlewares.lan.ipallowlist.sourcerange': '10.0.0.0/8',
+  };
+  const [manifest] = await pasted(
+    JSON.stringify({ services: { web: { image: 'web', expose: ['80'], labels } } }),
+  );
+  expect(manifest?.routes).toMatchObject([{ spec: { allow: ['10.0.0.0/8'], tls: 'auto' } }]);
+});
+
 test('a preview has neither the host nor the backups of production', async () => {
   const { manifests } = previewOf(
     { manifests: await committed(), values: [] },

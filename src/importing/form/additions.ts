@@ -119,11 +119,11 @@ export function addRoute(
   }
   if (host === undefined) return;
   const { spec, service, port } = chosen;
-  spec.routes = [
-    // The file may have this route already.
-    ...(spec.routes ?? []).filter(
-      (route) => route['host'] !== host || route['service'] !== service || 'path' in route,
-    ),
-    { host, service, port: port.name, ...(isSecure && { tls: 'auto' }) },
-  ];
+  const { routes = [] } = spec;
+  const added = { host, service, port: port.name, ...(isSecure && { tls: 'auto' }) };
+  // If the file has this route, its options stay: they may restrict access.
+  const written = routes.find(
+    (one) => one['host'] === host && one['service'] === service && !('path' in one),
+  );
+  spec.routes = [...routes.filter((one) => one !== written), { ...added, ...written, port: port.name }];
 }
