@@ -1,6 +1,9 @@
 // Joins the notes of a summary that differ only in their service, or in names and values. The first note of a group stays
 // complete, so that its commands work, and the others add what distinguishes them.
 
+import { present } from '../lib/assert.ts';
+import { groupBy } from '../lib/group-by.ts';
+
 export interface Note {
   /** Its service or job. */
   readonly subject: string | undefined;
@@ -39,32 +42,20 @@ function parsed(note: Note): Parsed {
 /** In the order of their first notes. */
 export function groupedLines(notes: readonly Note[], { isUrgent }: { readonly isUrgent: boolean }): string[] {
   const most = isUrgent ? listedMax.urgent : listedMax.usual;
-  return groupsOf(notes.map(parsed), ({ form }) => form).flatMap((similar) => {
-    const equal = groupsOf(similar, ({ text }) => text);
+  return [...groupBy(notes.map(parsed), ({ form }) => form).values()].flatMap((similar) => {
+    const equal = [...groupBy(similar, ({ text }) => text).values()];
     const groups = isUrgent && equal.length <= separateMax ? equal : [similar];
     return groups.map((group) => lineOf(group, most));
   });
 }
 
-type Group = [Parsed, ...Parsed[]];
-
-function groupsOf(notes: readonly Parsed[], keyOf: (note: Parsed) => string): Group[] {
-  const groups = new Map<string, Group>();
-  for (const note of notes) {
-    const group = groups.get(keyOf(note));
-    if (group === undefined) groups.set(keyOf(note), [note]);
-    else group.push(note);
-  }
-  return [...groups.values()];
-}
-
-function lineOf(group: Group, most: number): string {
-  const [first] = group;
+function lineOf(group: readonly Parsed[], most: number): string {
+  const first = present(group[0], 'a group has a note');
   const subjects = subjectsOf(group.filter(({ text }) => text === first.text));
   const line = subjects.length === 0 ? first.text : `${listOf(subjects, most)}: ${first.text}`;
   const others = group.filter(({ text }) => text !== first.text);
   if (others.length === 0) return line;
-  // The value that varies most tells the notes apart.
+  // List the value that varies most among the notes.
   const [values = []] = first.values
     .map((own, at) => {
       const known = new Set(own.split(', '));

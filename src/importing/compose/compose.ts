@@ -66,6 +66,7 @@ export function convertCompose(
     volumes.map(([key]) => key),
   );
   const app: App = {
+    name: validName(project.name),
     project,
     cluster,
     unset,
@@ -81,7 +82,7 @@ export function convertCompose(
   const { listed, ofImages } = translate(app, unset);
   // C3.
   return validated({
-    name: validName(project.name),
+    name: app.name,
     directory: project.directory,
     together: true as const,
     services: [...app.members.values()].map((member) => member.draft),

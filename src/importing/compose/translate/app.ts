@@ -5,6 +5,7 @@ import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
 import type { DataFacts } from '../../../model/data-facts.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
+import { shortNameOf } from '../../image-ports.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { Scope } from '../load/interpolation.ts';
@@ -21,7 +22,7 @@ export interface Cluster {
   readonly volumes: ReadonlySet<string>;
   /** The paths that its services mount. */
   readonly mountSources: ReadonlySet<string>;
-  /** Undefined if it cannot share networks. */
+  /** Absent below feature level 4, which has no shared networks. */
   readonly stacks?: StackFacts | undefined;
   /** The program that listens on a TCP port of this machine, if that is a node. */
   readonly listenerOn?: ((port: number) => string | undefined) | undefined;
@@ -86,6 +87,8 @@ export interface Unset {
 }
 
 export interface App {
+  /** In the cluster. */
+  readonly name: string;
   readonly project: Project;
   readonly cluster: Cluster | undefined;
   readonly unset: Unset;
@@ -112,6 +115,9 @@ export function definitionOf({ model }: Project, section: string, reference: Fie
   if (definition !== undefined) return definition;
   throw reference.error(`"${name}" is not defined: add it to "${section}" at the top level of the file`);
 }
+
+/** Such as `web` for `ghcr.io/me/web:3`. Empty if it names no image. */
+export const imageNameOf = ({ service }: Member): string => shortNameOf(service.get('image')?.text() ?? '');
 
 /** Adds to an option of the container that is a list. */
 export function addToOption({ container }: Member, option: string, values: readonly string[]): void {

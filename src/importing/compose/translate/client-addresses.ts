@@ -1,7 +1,6 @@
-// Programs that decide by the address of their clients. Docker keeps that address for a published port, and orion's proxy does not.
+// Warns about programs that depend on the client's address. Docker keeps that address for a published port, and orion's proxy does not.
 
-import { shortNameOf } from '../../image-ports.ts';
-import type { Member } from './app.ts';
+import { imageNameOf, type Member } from './app.ts';
 
 interface Kind {
   /** What the program needs the address for. */
@@ -52,18 +51,16 @@ const kinds: readonly Kind[] = [
   },
 ];
 
-const imageOf = ({ service }: Member): string => shortNameOf(service.get('image')?.text() ?? '');
-
 const isOfKind = (member: Member, { images, ports }: Kind): boolean =>
-  images.test(imageOf(member)) ||
+  images.test(imageNameOf(member)) ||
   member.ports.some(({ target, protocol = 'tcp' }) => ports.includes(`${target}/${protocol}`));
 
 export const isDnsOrVpn = (member: Member): boolean =>
-  isOfKind(member, dns) || /wireguard|wg-easy|openvpn|dnscrypt|cloudflared/.test(imageOf(member));
+  isOfKind(member, dns) || /wireguard|wg-easy|openvpn|dnscrypt|cloudflared/.test(imageNameOf(member));
 
 export function checkClientAddresses(member: Member): void {
   const { draft, ports } = member;
-  if (/^(?:fail2ban|crowdsec)$/.test(imageOf(member))) {
+  if (/^(?:fail2ban|crowdsec)$/.test(imageNameOf(member))) {
     draft.say(
       'It bans by the client\'s address, but behind a published port, logs have that of orion\'s proxy. Read X-Forwarded-For behind a route, or give the watched service "network_mode: host".',
     );

@@ -4,7 +4,6 @@ import { routedAddressOf } from '../../../model/network/service-address.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
 import { isDnsOrVpn } from './client-addresses.ts';
-import { validName } from './names.ts';
 import { networksOf } from './shared-networks.ts';
 
 interface Reference {
@@ -34,7 +33,7 @@ export function checkFixedAddresses(app: App): void {
     if (hints.length > 0) member.draft.todo([lost, ...hints].join(' '));
     else if (isDnsOrVpn(member)) {
       // Whether it has such clients is not known, so an app that already runs needs no confirmation.
-      const runs = app.cluster?.stacks?.ports.some((one) => one.app === validName(app.project.name));
+      const runs = app.cluster?.stacks?.ports.some((one) => one.app === app.name);
       member.draft.add(
         runs === true ? 'check' : 'todo',
         `${lost} Give its clients the address of a node with a published port, or, in containers, ${routedAddressOf(member.draft.name)} with its ports in expose.`,

@@ -51,14 +51,13 @@ const engineSocket = /\/(?:docker|podman)\.sock$/;
 export const isCommitPath = (field: Field): boolean =>
   field.place.origin.disk.kind !== 'directory' && !field.text().startsWith('/');
 
-export function bindOf(member: Member, { project }: App, field: Field, place: Place, isSecret = false): Bind {
+export function bindOf(member: Member, { storage }: App, field: Field, place: Place, isSecret = false): Bind {
   const hostPath = field.filePath();
-  const isInProject =
-    !field.text().startsWith('/') || (project.directory !== '/' && isWithin(hostPath, [project.directory]));
+  const isInProject = !field.text().startsWith('/') || storage.isInProject(hostPath);
   return { member, hostPath, isInProject, place, isSecret };
 }
 
-/** `written`: the paths to which services of the app write. */
+/** The mount that `bind` becomes, followed by those that it implies. `written`: the paths to which services of the app write. */
 export function mountsOfBind(bind: Bind, written: readonly string[], app: App): readonly (Mount | File)[] {
   if (isSystemPath(bind.hostPath)) return [systemMount(bind, app)];
   const inner = written.filter((path) => path !== bind.hostPath && isWithin(path, [bind.hostPath]));
@@ -85,12 +84,18 @@ const mountedAs = (
   return known && { ...(known.shared && { shared: true }), ...(known.remote && { remote: true }) };
 };
 
-/** S1 of storage.ts. */
+/** Whether the service in the cluster has this file as a secret or setting. */
+const isStoredFile = ({ member, place }: Bind, { storage }: App): boolean =>
+  storage.serviceNamed(member.draft.name)?.filePaths.includes(place.target) === true;
+
+/** Whether the mount is translated as in release 0.3.0 (S1 of storage.ts). */
 function keepsForm(bind: Bind, app: App): boolean {
   const { storage } = app;
-  const hasFile =
-    storage.serviceNamed(bind.member.draft.name)?.filePaths.includes(bind.place.target) === true;
-  return !storage.isCurrent || hasFile || (!storage.reviewsAll && mountedAs(bind, app) !== undefined);
+  return (
+    !storage.isCurrent ||
+    isStoredFile(bind, app) ||
+    (!storage.reviewsAll && mountedAs(bind, app) !== undefined)
+  );
 }
 
 function systemMount(bind: Bind, app: App): Mount {
@@ -129,9 +134,9 @@ function volumeMount(bind: Bind, app: App): Mount | undefined {
       );
     return undefined;
   }
-  const isOfOther = (storage.volumeNamed(part.volume)?.owner ?? storage.app) !== storage.app;
   // It has been writing to the original since the other app left that.
-  if (isOfOther && !isUsed && !storage.reviewsAll && mountedAs(bind, app) !== undefined) return undefined;
+  if (storage.isForeign(part.volume) && !isUsed && !storage.reviewsAll && mountedAs(bind, app) !== undefined)
+    return undefined;
   if (!isUsed) reportSwitch(bind, replacement, app);
   storage.keys.set(hostPath, part.volume);
   return { ...part, ...place };
@@ -209,10 +214,13 @@ function nodeMount(bind: Bind, app: App): Mount | File {
 /** The form in which release 0.3.0 sent a text file that no node has. */
 function smallFile(bind: Bind, app: App): File | undefined {
   const { member, hostPath: source, place, isSecret } = bind;
-  const { project, cluster, storage } = app;
+  const { project, cluster } = app;
   const { title, draft } = member;
-  const hasFile = storage.serviceNamed(draft.name)?.filePaths.includes(place.target) === true;
-  if (isSecret || place.readOnly !== true || !(hasFile || cluster?.localNodes.kind === 'none'))
+  if (
+    isSecret ||
+    place.readOnly !== true ||
+    !(isStoredFile(bind, app) || cluster?.localNodes.kind === 'none')
+  )
     return undefined;
   const data = project.disk.smallTextAt(source, limits.settingBytesMax);
   if (data === undefined) return undefined;

@@ -1,8 +1,7 @@
 // Marks services that are known to fail although every key was translated. Most of them use the engine's socket, where they
 // expect the containers of Compose. orion's have other names, lack Compose's labels, and are replaced only by their agent.
 
-import { shortNameOf } from '../../image-ports.ts';
-import type { App, Member } from './app.ts';
+import { type App, imageNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
 
 const replaces =
@@ -29,7 +28,7 @@ const clients: readonly (readonly [image: RegExp, problem: string])[] = [
   ],
 ];
 
-/** Variables without which the official image creates no database, and those that allow it. */
+/** The password without which an official image creates no database, and the variables that can replace it. */
 const databases: readonly (readonly [image: RegExp, password: RegExp, instead: RegExp])[] = [
   [
     /^(?:postgres|postgis|pgvector|timescaledb)$/,
@@ -46,7 +45,7 @@ export function markKnownFailures(app: App, labels: ReadonlyMap<Member, Readonly
   const names = new Set(members.map(({ title }) => containerNameOf(app.project, title)));
   for (const member of members) {
     const image = (member.service.get('image')?.text() ?? '').replace(/@.*/, '').replace(/:[^/]*$/, '');
-    checkPassword(member, image);
+    checkPassword(member);
     const proxy = /^tcp:\/\/([\w.-]+)/.exec(member.env.get('DOCKER_HOST') ?? '')?.[1] ?? '';
     const isClient =
       withSocket.has(member.title) || withSocket.has(proxy) || (withSocket.size > 0 && names.has(proxy));
@@ -90,8 +89,9 @@ function lookupOf(
   );
 }
 
-function checkPassword({ draft, env }: Member, image: string): void {
-  const [, password, instead] = databases.find(([pattern]) => pattern.test(shortNameOf(image))) ?? [];
+function checkPassword(member: Member): void {
+  const { draft, env } = member;
+  const [, password, instead] = databases.find(([pattern]) => pattern.test(imageNameOf(member))) ?? [];
   const empty = [...env].find(([name, value]) => value === '' && password?.test(name))?.[0];
   if (empty === undefined || [...env].some(([name, value]) => value !== '' && instead?.test(name))) return;
   draft.todo(`${empty} is empty, and its image creates no database without it: set a password.`, 'env');

@@ -34,7 +34,7 @@ export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App)
       path,
       title: storage.titleOf(path),
       isWritable: written.includes(path),
-      isInProject: project.directory !== '/' && isWithin(path, [project.directory]),
+      isInProject: storage.isInProject(path),
       inner: all.filter((other) => isBelow(other, [path])),
       volume: storage.volumeFor(path),
       isMounted: mounted.some((source) => isWithin(source, [path])),

@@ -8,7 +8,6 @@ import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member, Port } from './app.ts';
-import { validName } from './names.ts';
 import { itemOfPort } from './ports.ts';
 
 interface Conflict {
@@ -29,10 +28,9 @@ const routesShownMax = 10;
 export function rivalOfRoutes(app: App, hasTls = true): StackFacts['ports'][number] | undefined {
   const ports = app.cluster?.stacks?.ports ?? [];
   app.project.model.spend(costOfSearch(ports.length));
-  const own = validName(app.project.name);
   return ports.find(
     ({ port, protocol, app: owner }) =>
-      owner !== own && protocol === 'tcp' && (port === 80 || (hasTls && port === 443)),
+      owner !== app.name && protocol === 'tcp' && (port === 80 || (hasTls && port === 443)),
   );
 }
 
@@ -80,25 +78,24 @@ function byItem({ ports }: Member): ReadonlyMap<Field, readonly Published[]> {
   return items;
 }
 
-const isServed = ({ publish }: Published, { project }: App, { ports }: StackFacts): boolean =>
-  ports.some(({ port, app }) => port === publish && app === validName(project.name));
+const isServed = ({ publish }: Published, { name }: App, { ports }: StackFacts): boolean =>
+  ports.some(({ port, app }) => port === publish && app === name);
 
 function conflictOf(
   { publish, address, protocol }: Published,
   app: App,
   facts: StackFacts,
 ): Conflict | undefined {
-  const own = validName(app.project.name);
   const isTcp = protocol === undefined;
   const users = facts.ports.filter((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
-  const rival = users.find((one) => one.app !== own && addressesOverlap(one.address, address));
+  const rival = users.find((one) => one.app !== app.name && addressesOverlap(one.address, address));
   if (rival !== undefined) {
     const cause = `the service ${rival.service} of the app ${rival.app} uses it`;
     return { cause, release: `free it with: orion delete service ${rival.service}`, isRefused: true };
   }
   const isOfRoutes = isTcp && (publish === 80 || publish === 443);
   const routes = facts.routes.filter(
-    (one) => isOfRoutes && one.app !== own && (publish === 80 || one.hasTls),
+    (one) => isOfRoutes && one.app !== app.name && (publish === 80 || one.hasTls),
   );
   if (routes.length > 0) {
     const apps = [...new Set(routes.map((one) => one.app))].slice(0, routesShownMax).join(', ');

@@ -1,8 +1,7 @@
 // The networks on which a project meets others: `networks` of its services (src/model/network/shared-networks.ts).
 
-import { shortNameOf } from '../../image-ports.ts';
 import type { Field } from '../load/field.ts';
-import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import { type App, definitionOf, externalNameOf, imageNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
 
 export interface Joined {
@@ -71,11 +70,11 @@ export const isBehindProxy = (member: Member, app: App): boolean =>
   sharedBy(member, app).some((one) => nodesWith(app, one).length > 0);
 
 export function setNetworks(member: Member, app: App): void {
-  const { title, service, draft } = member;
+  const { title, draft } = member;
   reportExternalLinks(member, app);
   if (!canShare(app)) return;
   const mayJoin = app.cluster?.stacks?.isAdmin !== false;
-  const isProxy = engineProxies.test(shortNameOf(service.get('image')?.text() ?? ''));
+  const isProxy = engineProxies.test(imageNameOf(member));
   const joined = new Map(joinedBy(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])));
   const networks = [...joined.values()].map(({ key, name, kind, options }) => {
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];

@@ -126,6 +126,11 @@ export class Storage {
     return this.#volumes.get(name);
   }
 
+  /** Whether another app owns the volume. */
+  isForeign(volume: string): boolean {
+    return (this.#volumes.get(volume)?.owner ?? this.app) !== this.app;
+  }
+
   /** The volume that `--protect` has filled from this volume of the engine. */
   filledFrom(engineName: string): VolumeFacts | undefined {
     return this.#convertedHere().find(({ original }) => original?.engineVolume === engineName);
@@ -148,9 +153,14 @@ export class Storage {
       .some(({ source }) => isWithin(source, [path]) || isWithin(path, [source]));
   }
 
-  titleOf(path: string): string {
+  isInProject(path: string): boolean {
     const { directory } = this.#surroundings.project;
-    return directory !== '/' && isWithin(path, [directory]) ? `./${relative(directory, path)}` : path;
+    return directory !== '/' && isWithin(path, [directory]);
+  }
+
+  /** `path` as the user would write it. */
+  titleOf(path: string): string {
+    return this.isInProject(path) ? `./${relative(this.#surroundings.project.directory, path)}` : path;
   }
 
   /** Stays the same if the project moves to another directory. */

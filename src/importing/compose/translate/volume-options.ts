@@ -27,7 +27,7 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const own = ownSettingsOf(app);
   const names = new Set([...members.values()].flatMap(mountsOf).flatMap(({ volume }) => volume ?? []));
   const entryOf = (name: string): VolumeOptions['listed'] => {
-    if ((storage.volumeNamed(name)?.owner ?? storage.app) !== storage.app) return [{ name, external: true }];
+    if (storage.isForeign(name)) return [{ name, external: true }];
     const settings = {
       ...(wasShared(app, name) && { manyWriters: true }),
       ...settingsOf(own.get(name) ?? {}),
