@@ -125,7 +125,7 @@ export class ManifestFiles {
     return new ManifestFiles(sources, this.#files, async () => (await this.again()).map(change));
   }
 
-  /** Those of sources. */
+  /** The archives of sources. `outgoing` has those of mounted files. */
   get archives(): readonly PackedSource[] {
     return this.#files.archives;
   }
@@ -134,7 +134,7 @@ export class ManifestFiles {
     return !this.#files.mounted.isEmpty;
   }
 
-  /** The manifests to send, since `manifests` has the plain digests of mounted files. */
+  /** The manifests and mounted files to send. `manifests` cannot be sent as it is: it has the digests from before encryption. */
   outgoing(cluster: { readonly isSecure: boolean }): Outgoing {
     return this.#files.mounted.outgoing(this.manifests, cluster);
   }

@@ -45,7 +45,7 @@ export class MountedArchives {
     if (known !== undefined) return known.archive;
     try {
       const tar = tarOf(listMounted(root, exclude));
-      const archive = nameOf(tar);
+      const archive = archiveOf(tar);
       this.#packed.set(place, { root, exclude, archive });
       this.#plain.set(archive.digest, tar);
       return archive;
@@ -61,7 +61,7 @@ export class MountedArchives {
     for (const [digest, tar] of this.#plain) {
       const encrypted = isSecure ? encryptArchive(tar) : undefined;
       const content = encrypted?.content ?? tar;
-      const source = nameOf(content);
+      const source = archiveOf(content);
       archives.push({ source, read: (offset) => Readable.from([content.subarray(offset)]) });
       sent.set(digest, { ...source, ...(encrypted && { secret: encrypted.secret }) });
     }
@@ -81,7 +81,7 @@ export class MountedArchives {
   }
 }
 
-const nameOf = (content: Buffer): MountedArchive => ({
+const archiveOf = (content: Buffer): MountedArchive => ({
   digest: `sha256:${createHash('sha256').update(content).digest('hex')}`,
   bytes: content.length,
 });

@@ -15,7 +15,7 @@ import { type DirectoryEntry, versionOf } from '../platform/tar/directory-entrie
 import { linkFault } from '../platform/tar/link-target.ts';
 import { checkoutRoot, leavesCheckout } from './checkout.ts';
 
-/** `path` is empty for the mounted file or directory itself. `file` is empty for what stands for an excluded path. */
+/** `path` is empty for the mounted file or directory itself. `file` is empty for the placeholder of an excluded path. */
 export interface MountedEntry extends DirectoryEntry {
   readonly uid: number;
   readonly gid: number;

@@ -21,7 +21,7 @@ import { UnsetVariables } from './translate/coolify.ts';
 import { labelsOf, readEnvironment } from './translate/environment.ts';
 import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
-import { addHostRoutes } from './translate/hosts.ts';
+import { addHostRoutes } from './translate/host-routes.ts';
 import { markKnownFailures } from './translate/known-failures.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
@@ -102,9 +102,9 @@ const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataRe
   isNew: storage.services.length === 0,
   isProtected: storage.isProtected,
   reviewsAll: storage.reviewsAll,
-  isOpen: storage.isCurrent && !storage.isProtected && storage.extension.protect === undefined,
+  isOpen: storage.hasLevel4 && !storage.isProtected && storage.extension.protect === undefined,
   paths: storage.paths,
-  volumes: new Set([...storage.keys.values()].filter((volume) => volume !== undefined)),
+  volumes: new Set([...storage.volumeByKey.values()].filter((volume) => volume !== undefined)),
   engineVolumes: storage.engineVolumes,
   sent: [...storage.sent],
   hasCopies: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).copies !== 0,

@@ -24,7 +24,7 @@ function schemaOf(schema: z.ZodType, description: string): FileSchema {
   return widened({ ...embeddable(json), description });
 }
 
-/** Compose has only texts, so a scalar may be quoted or come from a variable. A key may lack its value. */
+/** Also accepts a string for any scalar, since it may be quoted or come from a variable, and null for any key. */
 function widened({ format: _format, description, ...schema }: FileSchema): FileSchema {
   const { type, properties, additionalProperties: values, items, anyOf } = schema;
   const text = { type: 'string', pattern: textPatterns[String(type)] ?? String.raw`\$` };

@@ -64,7 +64,7 @@ function otherHint(
   typed: string,
 ): string {
   const hasAssets = assets.script('build') !== undefined;
-  // A Go program embeds its assets, while those of others may import installed packages.
+  // Go embeds the assets, so they are built first. In other languages, they may import installed packages.
   const steps = [build, hasAssets ? assets.installing({ build: 'build' }).command : undefined].filter(
     Boolean,
   );

@@ -20,7 +20,7 @@ function originOf({ fields: { source } }: Program): string | undefined {
   return typeof source === 'string' ? digestOf(source) : undefined;
 }
 
-/** Unlike a single program, what a file lists keeps no changes when it is started again. */
+/** Records the directory of the imported file. Unlike a single program, its services keep no changes when it is started again. */
 export function labelAsImported(draft: ManifestDraft): void {
   const digest = digestOf(draft.directory);
   for (const program of programsOf(draft)) program.label(importLabel, digest);

@@ -54,7 +54,8 @@ interface Running extends Pick<Program, 'fields' | 'description' | 'port'> {
 export function packageProgram(directory: string, file?: string): Program | undefined {
   const project = new NodePackage(directory);
   const running = file === undefined ? detected(project) : ofEntry(project, nodeRunning(file));
-  if (running === undefined || (file === undefined && servesOtherProject(project, running))) return undefined;
+  if (running === undefined || (file === undefined && belongsToOtherProject(project, running)))
+    return undefined;
   const { fields, description, port, isBuilt, line = '' } = running;
   const { command, notes } = project.installing({ build: isBuilt ? 'build' : undefined, line });
   return {
@@ -71,7 +72,7 @@ const assetTool =
   /^(?:npx )?(?:webpack|encore|mix|gulp|grunt|rollup|esbuild|tailwindcss|postcss|sass|wp-scripts|(?:npm run|yarn|pnpm) (?:dev|watch))\b/;
 
 /** Whether `running` is no Node program, but the assets or the Deno code of a project in another language. */
-function servesOtherProject(project: NodePackage, { fields, isBuilt }: Running): boolean {
+function belongsToOtherProject(project: NodePackage, { fields, isBuilt }: Running): boolean {
   const { directory } = project;
   const start = project.script('start');
   if (start !== undefined && !isDevelopmentServer(start) && !assetTool.test(start)) return false;

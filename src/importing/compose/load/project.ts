@@ -42,7 +42,7 @@ export interface Project {
   readonly inactive: ReadonlyMap<string, readonly string[]>;
   /** Invisible characters in values, each with file and line. */
   readonly oddities: readonly string[];
-  /** If it is one of Coolify. */
+  /** Undefined unless the file is a Coolify template. */
   readonly template: Template | undefined;
 }
 

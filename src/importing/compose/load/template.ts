@@ -8,7 +8,7 @@ import { holdsPassword } from '../../variable-values.ts';
 import { type Field, withPart, withParts } from './field.ts';
 import { interpolate, type Scope, type Variables } from './interpolation.ts';
 
-/** The key of a service that gets its mounts with `content`. */
+/** The key of a service to which its mounts with `content` are moved. */
 export const contentKey = 'x-content';
 
 const magicName = String.raw`SERVICE_(?:URL|FQDN|PASSWORD(?:WITHSYMBOLS)?|(?:LOWERCASE)?USER|(?:REAL)?BASE64|HEX|NAME|SUPABASE[A-Z]+)_\w+`;

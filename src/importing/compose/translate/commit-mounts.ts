@@ -56,9 +56,9 @@ export const committedFile = (member: Member, app: App, field: Field, path: stri
     ? sentFiles(app, field, path)
     : storedText(member, app, field, path);
 
-/** A service that has these files as secrets or settings keeps them so (S1 of storage.ts). */
+/** A service that has these files as secrets or settings keeps that form (S1 of storage.ts). */
 const travels = ({ draft }: Member, { project, storage }: App, target: string): boolean =>
-  storage.isCurrent &&
+  storage.hasLevel4 &&
   project.disk.kind === 'commit' &&
   storage.serviceNamed(draft.name)?.filePaths.some((path) => isWithin(path, [target])) !== true;
 
@@ -98,14 +98,14 @@ function dataVolume({ draft }: Member, app: App, source: string, place: Place): 
   const replacement = app.storage.replacementOf(source);
   const converted = replacement && replacedBy(replacement, source);
   if (converted !== undefined) {
-    app.storage.keys.set(source, converted.volume);
+    app.storage.volumeByKey.set(source, converted.volume);
     return { ...converted, ...place };
   }
   const [, top = '', subPath] =
     /^((?:\.\.\/)*[^/]*)(?:\/(.+))?$/s.exec(relative(app.project.directory, source)) ?? [];
   const volume = app.volumeNames.of(`./${top}`, { hasDigest: true });
   const { cluster, storage } = app;
-  storage.keys.set(source, volume);
+  storage.volumeByKey.set(source, volume);
   if (cluster?.volumes.has(volume) !== true) {
     const earlier = [...(cluster?.mountSources ?? [])].find((path) =>
       path.endsWith(join('/', top, subPath ?? '')),

@@ -3,7 +3,7 @@
 //
 // A random value is unknown until the manifest is applied, so it stays the text `${NAME}`. In `env`, that becomes a
 // reference to its secret. In a script, the shell replaces it, and in any other command the agent. The secrets in given
-// variables are unknown, too, and take the first two ways.
+// variables are unknown, too, and work only in `env` and in scripts.
 
 import { type RandomRecipe, randomSecret } from '../../../lib/random-secret.ts';
 import type { Scope } from '../load/interpolation.ts';

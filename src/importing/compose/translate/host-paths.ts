@@ -65,7 +65,7 @@ export function mountsOfBind(bind: Bind, written: readonly string[], app: App): 
   return [own, ...('target' in own ? innerMounts(bind, own, inner, app) : [])];
 }
 
-/** A directory also shows what is written below it. That takes another mount if the two are no longer in one place. */
+/** A mounted directory must show the written paths below it. One that is now stored elsewhere needs a mount of its own. */
 function innerMounts(bind: Bind, outer: Mount, inner: readonly string[], app: App): readonly Mount[] {
   const placeOf = ({ volume, files }: Mount): string | undefined => volume ?? files;
   return inner.flatMap((hostPath) => {
@@ -75,8 +75,8 @@ function innerMounts(bind: Bind, outer: Mount, inner: readonly string[], app: Ap
   });
 }
 
-/** The mount that its service has in the cluster. */
-const mountedAs = (
+/** The flags with which the service in the cluster mounts this path. Undefined if it does not mount it. */
+const existingMountOf = (
   { member, hostPath }: Bind,
   { storage }: App,
 ): Pick<Mount, 'shared' | 'remote'> | undefined => {
@@ -92,16 +92,16 @@ const isStoredFile = ({ member, place }: Bind, { storage }: App): boolean =>
 function keepsForm(bind: Bind, app: App): boolean {
   const { storage } = app;
   return (
-    !storage.isCurrent ||
+    !storage.hasLevel4 ||
     isStoredFile(bind, app) ||
-    (!storage.reviewsAll && mountedAs(bind, app) !== undefined)
+    (!storage.reviewsAll && existingMountOf(bind, app) !== undefined)
   );
 }
 
 function systemMount(bind: Bind, app: App): Mount {
   const { member, hostPath: source, place } = bind;
   if (engineSocket.test(source)) {
-    const which = app.storage.isCurrent
+    const which = app.storage.hasLevel4
       ? "It gets the socket of its node's engine."
       : "Podman's socket is /run/podman/podman.sock.";
     member.draft.say(
@@ -109,7 +109,7 @@ function systemMount(bind: Bind, app: App): Mount {
       'mounts',
     );
   }
-  if (keepsForm(bind, app)) return { source, ...place, ...mountedAs(bind, app) };
+  if (keepsForm(bind, app)) return { source, ...place, ...existingMountOf(bind, app) };
   const isBinding = isDataMount({
     source,
     target: place.target,
@@ -134,11 +134,16 @@ function volumeMount(bind: Bind, app: App): Mount | undefined {
       );
     return undefined;
   }
-  // It has been writing to the original since the other app left that.
-  if (storage.isForeign(part.volume) && !isUsed && !storage.reviewsAll && mountedAs(bind, app) !== undefined)
+  // This service kept using the original after another app converted it, so the volume lacks its writes.
+  if (
+    storage.isForeign(part.volume) &&
+    !isUsed &&
+    !storage.reviewsAll &&
+    existingMountOf(bind, app) !== undefined
+  )
     return undefined;
   if (!isUsed) reportSwitch(bind, replacement, app);
-  storage.keys.set(hostPath, part.volume);
+  storage.volumeByKey.set(hostPath, part.volume);
   return { ...part, ...place };
 }
 
@@ -150,7 +155,7 @@ function reportSwitch(bind: Bind, { volume, path }: Replacement, app: App): void
   const title = storage.titleOf(path);
   const isOtherProject =
     storage.services.length === 0 && original?.path !== path && project.disk.contentAt(path) === 'files';
-  if (hasData && (mountedAs(bind, app) !== undefined || isOtherProject)) {
+  if (hasData && (existingMountOf(bind, app) !== undefined || isOtherProject)) {
     draft.todo(
       `It would mount the existing volume ${volume} in place of ${title}, and no longer see the files there. To keep them, list the path in x-orion.local.`,
       'mounts',
@@ -191,9 +196,10 @@ function sentMount(
 function nodeMount(bind: Bind, app: App): Mount | File {
   const { member, hostPath: source, isInProject, place } = bind;
   const { storage } = app;
-  if (!storage.keys.has(source)) storage.keys.set(source, undefined);
+  if (!storage.volumeByKey.has(source)) storage.volumeByKey.set(source, undefined);
   const fate = storage.fateOf(source);
-  const form = fate?.kind === 'remote' ? ({ shared: true, remote: true } as const) : mountedAs(bind, app);
+  const form =
+    fate?.kind === 'remote' ? ({ shared: true, remote: true } as const) : existingMountOf(bind, app);
   if (form?.shared === true) return { source, ...place, ...form };
   const replaced =
     form === undefined && !storage.isLocal(source) ? storage.replacedSomewhere(source) : undefined;
@@ -250,7 +256,7 @@ function localMount(bind: Bind, app: App): Mount {
   const localNodes = cluster?.localNodes;
   const isOnNode = localNodes !== undefined && localNodes.kind !== 'none';
   const labelled = storage.isProtected ? undefined : storage.serviceNamed(draft.name)?.labelledNode;
-  const node = storage.isCurrent || localNodes?.kind !== 'some' ? labelled : localNodes.name;
+  const node = storage.hasLevel4 || localNodes?.kind !== 'some' ? labelled : localNodes.name;
   if (node !== undefined) placement['labels'] = { [nodeLabel]: node };
   const isKnown = cluster?.mountSources.has(source) === true;
   if (content === 'nothing' && isReadOnly) {

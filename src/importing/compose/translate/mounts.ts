@@ -47,7 +47,7 @@ export function setMounts(app: App): void {
   reportNodeData(app);
 }
 
-/** Each list has the mount that the file names, and then those that it implies, which yield to any other at or above their target. */
+/** Each list has a mount of the file, followed by those that it implies. Drops an implied one that another mount of the file covers. */
 function withoutCovered(
   lists: readonly (readonly (Mount | File)[])[],
   draft: Member['draft'],

@@ -34,7 +34,7 @@ export function namedMount(
     const readOnly = place.readOnly === true || /(?:^|,)ro(?:,|$)/.test(flags);
     member.draft.note(`The volume ${key} is the directory ${device}.`, 'mounts');
     const path = definition.part(join(device, subPath ?? ''));
-    storage.keys.set(key, storage.replacementOf(path.filePath())?.volume);
+    storage.volumeByKey.set(key, storage.replacementOf(path.filePath())?.volume);
     return { path, place: { ...place, ...(readOnly && { readOnly }) } };
   }
   if (driver !== 'local' || options.size > 0) {
@@ -51,21 +51,21 @@ export function namedMount(
     return { source: join(path, subPath ?? ''), ...place, shared: true };
   }
   const engineName = globalName ?? `${project.name}_${key}`;
-  const volume = storage.keys.get(key) ?? nameOf(app, key, globalName);
-  storage.keys.set(key, volume);
+  const volume = storage.volumeByKey.get(key) ?? nameOf(app, key, globalName);
+  storage.volumeByKey.set(key, volume);
   storage.engineVolumes.set(volume, engineName);
   report(app, { key, volume, engineName, isExternal: external !== undefined });
   return { volume, ...place, ...(subPath !== undefined && { subPath }) };
 }
 
-/** In Compose, `name` and `external` mean the same volume in every project. One that exists keeps the name of its project. */
+/** In Compose, `name` and `external` mean the same volume in every project. A volume that already exists as PROJECT-KEY keeps that name. */
 function nameOf(
   { project, cluster, volumeNames, storage }: App,
   key: string,
   globalName: string | undefined,
 ): string {
   const own = volumeNames.of(key);
-  if (globalName === undefined || !storage.isCurrent || cluster?.volumes.has(own) === true) return own;
+  if (globalName === undefined || !storage.hasLevel4 || cluster?.volumes.has(own) === true) return own;
   const name = storage.filledFrom(globalName)?.name ?? validName(globalName);
   const isOfOtherKey = (project.model.get('volumes')?.entries() ?? []).some(
     ([other]) => other !== key && volumeNames.of(other) === name && globalName !== `${project.name}_${other}`,
@@ -101,18 +101,18 @@ function report(app: App, { key, volume, engineName, isExternal }: NamedVolume):
   if (hasData || storage.protection?.filled?.has(volume) === true) return;
   // Once the app has started, the volume has data, and `--protect` leaves it alone.
   const isEarly = cluster === undefined || isExternal;
-  const command = isEarly && storage.isCurrent && !storage.isProtected ? protectCommandOf(app) : undefined;
-  const way = command ?? `orion volume import ${volume} --from NODE:docker:${engineName}`;
+  const command = isEarly && storage.hasLevel4 && !storage.isProtected ? protectCommandOf(app) : undefined;
+  const hint = command ?? `orion volume import ${volume} --from NODE:docker:${engineName}`;
   if (isExternal) {
     findings.todo(
-      `The external volume ${engineName} belongs to Docker, and its data is not in the new volume ${volume}. To copy that data, stop its containers and run: ${way}`,
+      `The external volume ${engineName} belongs to Docker, and its data is not in the new volume ${volume}. To copy that data, stop its containers and run: ${hint}`,
     );
   } else if (
     cluster?.volumes.has(volume) !== true &&
     !(storage.isProtected && storage.protection !== undefined)
   ) {
     findings.say(
-      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import. \`${way}\` copies such data.`,
+      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import. \`${hint}\` copies such data.`,
     );
   }
 }

@@ -4,7 +4,7 @@ import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { containerNameOf } from './members.ts';
-import { canShare, isBridge, joinedBy, networksOf } from './shared-networks.ts';
+import { canShareNetworks, isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
 
 /** The words that the services of a project contain. */
 const wordsByProject = new WeakMap<App['project'], Set<string>>();
@@ -70,12 +70,12 @@ export function checkNetworks(app: App): void {
   const { project, members, findings } = app;
   const attached = [...members.values()].filter(({ container }) => container['network'] === undefined);
   const used = new Set<string>();
-  for (const joined of attached.flatMap((member) => joinedBy(member, app))) {
+  for (const joined of attached.flatMap((member) => joinedNetworksOf(member, app))) {
     const { key, name, kind, driver, isInternal } = joined;
     if (used.has(key) || (key === 'default' && project.model.get('networks')?.get(key) === undefined))
       continue;
     used.add(key);
-    if (kind === 'external' && !canShare(app)) {
+    if (kind === 'external' && !canShareNetworks(app)) {
       findings.say(
         `Left out: the external network ${name}. Here, services of different apps reach each other as NAME.orion, on declared ports.`,
       );

@@ -17,7 +17,7 @@ const sourcesOf = (some: readonly Mount[]): readonly string[] => [
 const isBelow = (path: string, others: readonly string[]): boolean =>
   others.some((other) => other !== path && isWithin(path, [other]));
 
-/** Each writable path counts with all that is mounted below it, because they share files. */
+/** Paths below a writable path share its files, so they are listed only as its `inner`. */
 export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App): readonly HostPath[] {
   const own = mounts.filter(({ shared }) => shared !== true);
   const all = sourcesOf(own);
@@ -62,9 +62,9 @@ export function reportNodeData(app: App): void {
   }
   const titles = written.slice(0, namedMax).map(({ title }) => title);
   const more = written.length > namedMax ? ` and ${written.length - namedMax} more` : '';
-  const way =
+  const hint =
     command === undefined ? 'A named volume has both.' : `\`${command}\` turns such data into volumes.`;
   findings.say(
-    `The data in ${titles.join(', ')}${more} has no copy and no backup, and ties the app to one node.${convertible.length > 0 && storage.isCurrent ? ` ${way}` : ''}`,
+    `The data in ${titles.join(', ')}${more} has no copy and no backup, and ties the app to one node.${convertible.length > 0 && storage.hasLevel4 ? ` ${hint}` : ''}`,
   );
 }

@@ -1,4 +1,4 @@
-// Published ports that something else in the cluster has. Every node serves them, so two stacks that Compose ran on two machines collide.
+// Finds published ports that are already in use in the cluster. Every node serves them, so two stacks that Compose ran on two machines collide.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -21,11 +21,11 @@ interface Conflict {
 
 type Published = Port & { readonly publish: number };
 
-/** The routes that one hint deletes. */
-const routesShownMax = 10;
+/** The apps that one message names. */
+const appsShownMax = 10;
 
-/** The service of another app that has a port of routes. `hasTls`: whether 443 counts. */
-export function rivalOfRoutes(app: App, hasTls = true): StackFacts['ports'][number] | undefined {
+/** A service of another app that uses port 80, or port 443 if `hasTls`. */
+export function serviceOnRoutePorts(app: App, hasTls = true): StackFacts['ports'][number] | undefined {
   const ports = app.cluster?.stacks?.ports ?? [];
   app.project.model.spend(costOfSearch(ports.length));
   return ports.find(
@@ -88,17 +88,17 @@ function conflictOf(
 ): Conflict | undefined {
   const isTcp = protocol === undefined;
   const users = facts.ports.filter((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
-  const rival = users.find((one) => one.app !== app.name && addressesOverlap(one.address, address));
-  if (rival !== undefined) {
-    const cause = `the service ${rival.service} of the app ${rival.app} uses it`;
-    return { cause, release: `free it with: orion delete service ${rival.service}`, isRefused: true };
+  const occupant = users.find((one) => one.app !== app.name && addressesOverlap(one.address, address));
+  if (occupant !== undefined) {
+    const cause = `the service ${occupant.service} of the app ${occupant.app} uses it`;
+    return { cause, release: `free it with: orion delete service ${occupant.service}`, isRefused: true };
   }
   const isOfRoutes = isTcp && (publish === 80 || publish === 443);
   const routes = facts.routes.filter(
     (one) => isOfRoutes && one.app !== app.name && (publish === 80 || one.hasTls),
   );
   if (routes.length > 0) {
-    const apps = [...new Set(routes.map((one) => one.app))].slice(0, routesShownMax).join(', ');
+    const apps = [...new Set(routes.map((one) => one.app))].slice(0, appsShownMax).join(', ');
     const names = routes.map(({ name }) => name).join(' ');
     const release = `free it with: for route in ${names}; do orion delete route $route; done`;
     return {
@@ -137,11 +137,11 @@ function replacementOf(ports: readonly Published[], taken: Set<number>, { cluste
   return `${host}${written(first)}:${written(target)}${protocol === undefined ? '' : '/udp'}`;
 }
 
-/** A route is open on all addresses, so it replaces no port that has one. */
+/** A route listens on all addresses, so it cannot replace a port that is bound to one. */
 function routeHint({ draft, ports }: Member, port: Published, app: App): string | undefined {
   const isHttp = schemeOf({ protocol: 'tcp', ...port }) === 'http';
   const isProxy = ports.some(({ publish }) => publish === 443);
   if (!isHttp || isProxy || port.address !== undefined) return undefined;
-  if (app.cluster?.isSecure !== true || rivalOfRoutes(app) !== undefined) return undefined;
+  if (app.cluster?.isSecure !== true || serviceOnRoutePorts(app) !== undefined) return undefined;
   return `replace it by a route: x-orion: { host: ${draft.name}.home.arpa, port: ${port.target} }`;
 }

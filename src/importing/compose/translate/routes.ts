@@ -1,7 +1,7 @@
 // Adds the routes that labels and variables ask for.
 
 import { type App, type Member, payForPortSearch } from './app.ts';
-import { rivalOfRoutes } from './port-conflicts.ts';
+import { serviceOnRoutePorts } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
 import { isBehindProxy } from './shared-networks.ts';
 
@@ -44,10 +44,10 @@ export function addRoute(
       : [...members.values()].find(({ draft }) => network === `service:${draft.name}`);
   const proxy = proxyOf(app);
   if (proxy !== undefined) return leaveOut(`${proxy.title} publishes port 80 or 443`);
-  const rival = rivalOfRoutes(app, options.tls !== undefined);
-  if (rival !== undefined) {
+  const occupant = serviceOnRoutePorts(app, options.tls !== undefined);
+  if (occupant !== undefined) {
     return leaveOut(
-      `the service ${rival.service} of the app ${rival.app} uses port ${rival.port}. Let that proxy forward to ${member.draft.name}.orion:${target}, with expose: ["${target}"], or free the port with: orion delete service ${rival.service}`,
+      `the service ${occupant.service} of the app ${occupant.app} uses port ${occupant.port}. Let that proxy forward to ${member.draft.name}.orion:${target}, with expose: ["${target}"], or free the port with: orion delete service ${occupant.service}`,
     );
   }
   if (owner === undefined || owner.container['network'] !== undefined)

@@ -1,10 +1,10 @@
-// The networks on which a project meets others: `networks` of its services (src/model/network/shared-networks.ts).
+// Translates `networks` of a service, which connect it to other projects (src/model/network/shared-networks.ts).
 
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, imageNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
 
-export interface Joined {
+export interface JoinedNetwork {
   /** In the Compose file. */
   readonly key: string;
   /** In the engine, and in the cluster. */
@@ -19,20 +19,20 @@ export interface Joined {
 /** These find containers through the engine: by its socket, or by its DNS server instead of /etc/hosts. */
 const engineProxies = /^(?:traefik|caddy-docker-proxy|nginx-proxy|nginx-proxy-manager|npmplus|swag)$/;
 
-const joinedByMember = new WeakMap<Member, readonly Joined[]>();
+const joinedByMember = new WeakMap<Member, readonly JoinedNetwork[]>();
 
-/** With their options. */
+/** The keys of its networks, each with the service's options for it. */
 export function networksOf({ service }: Member): readonly (readonly [string, Field])[] {
   const listed = service.get('networks')?.entries() ?? [];
   return listed.length > 0 ? listed : [['default', service.part(null)]];
 }
 
 /** Empty for a container without a network of its own. Throws INVALID for a network that is not defined. */
-export function joinedBy(member: Member, { project }: App): readonly Joined[] {
+export function joinedNetworksOf(member: Member, { project }: App): readonly JoinedNetwork[] {
   if (member.container['network'] !== undefined) return [];
   const joined =
     joinedByMember.get(member) ??
-    networksOf(member).map(([key, options]): Joined => {
+    networksOf(member).map(([key, options]): JoinedNetwork => {
       const isImplied = key === 'default' && project.model.get('networks')?.get(key) === undefined;
       const definition = isImplied
         ? options.part(null)
@@ -51,31 +51,36 @@ export function joinedBy(member: Member, { project }: App): readonly Joined[] {
   return joined;
 }
 
-export const isBridge = ({ driver }: Joined): boolean => driver === 'bridge' || driver === 'overlay';
+export const isBridge = ({ driver }: JoinedNetwork): boolean => driver === 'bridge' || driver === 'overlay';
 
 /** A cluster below level 4 has no shared networks. */
-export const canShare = ({ cluster }: App): boolean => cluster === undefined || cluster.stacks !== undefined;
+export const canShareNetworks = ({ cluster }: App): boolean =>
+  cluster === undefined || cluster.stacks !== undefined;
 
-/** Those that the file names for other projects. */
-export const sharedBy = (member: Member, app: App): readonly Joined[] =>
-  canShare(app) ? joinedBy(member, app).filter((one) => one.kind !== 'own' && isBridge(one)) : [];
+/** The bridge networks that are external or have a `name`, which other projects can join. */
+export const sharedNetworksOf = (member: Member, app: App): readonly JoinedNetwork[] =>
+  canShareNetworks(app)
+    ? joinedNetworksOf(member, app).filter((one) => one.kind !== 'own' && isBridge(one))
+    : [];
 
 /** The nodes whose engine has the network. */
-const nodesWith = ({ cluster }: App, { name }: Joined): readonly string[] =>
+const nodesWith = ({ cluster }: App, { name }: JoinedNetwork): readonly string[] =>
   (cluster?.stacks?.networks ?? []).filter((one) => one.name === name).map(({ node }) => node);
 
 /** Whether a proxy outside the app may serve it already. */
 export const isBehindProxy = (member: Member, app: App): boolean =>
   app.cluster?.stacks?.isAdmin === true &&
-  sharedBy(member, app).some((one) => nodesWith(app, one).length > 0);
+  sharedNetworksOf(member, app).some((one) => nodesWith(app, one).length > 0);
 
 export function setNetworks(member: Member, app: App): void {
   const { title, draft } = member;
   reportExternalLinks(member, app);
-  if (!canShare(app)) return;
+  if (!canShareNetworks(app)) return;
   const mayJoin = app.cluster?.stacks?.isAdmin !== false;
   const isProxy = engineProxies.test(imageNameOf(member));
-  const joined = new Map(joinedBy(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])));
+  const joined = new Map(
+    joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])),
+  );
   const networks = [...joined.values()].map(({ key, name, kind, options }) => {
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
@@ -87,12 +92,12 @@ export function setNetworks(member: Member, app: App): void {
     (one) => one.name === `${app.project.name}_default` && one.engine === undefined,
   );
   if (!isImplied) draft.set('networks', networks);
-  for (const one of sharedBy(member, app)) reportShared(one, app);
-  if (isProxy && sharedBy(member, app).length > 0)
+  for (const one of sharedNetworksOf(member, app)) reportShared(one, app);
+  if (isProxy && sharedNetworksOf(member, app).length > 0)
     draft.say('It finds containers through the engine, so it sees only those on its own node.', 'networks');
 }
 
-function reportShared(joined: Joined, app: App): void {
+function reportShared(joined: JoinedNetwork, app: App): void {
   const { cluster, findings } = app;
   const network = `the ${joined.kind === 'external' ? 'external ' : ''}network ${joined.name}`;
   const nodes = nodesWith(app, joined).join(', ');
@@ -113,7 +118,7 @@ function reportExternalLinks(member: Member, app: App): void {
   const { service, draft } = member;
   for (const link of service.get('external_links')?.texts() ?? []) {
     const [name = '', alias = name] = link.split(':');
-    const [network] = sharedBy(member, app);
+    const [network] = sharedNetworksOf(member, app);
     if (network === undefined)
       draft.todo(`Left out: external_links: ${link}. Put both services on a network with the same "name".`);
     else if (alias !== name)

@@ -16,7 +16,7 @@ export type Fate =
   | { readonly kind: 'volume'; readonly isFile?: true | undefined }
   | { readonly kind: 'remote' };
 
-/** The part of `orion start` in an import. It imports once to learn the paths, and again with their fates. */
+/** The input from `orion start`, which imports twice: first to find the paths, then with its decision for each. */
 export interface Protection {
   /** `--protect` was given. */
   readonly isAsked: boolean;
@@ -46,7 +46,7 @@ export interface HostPath {
   readonly isMounted: boolean;
   /** Why it must stay. */
   readonly obstacle: string | undefined;
-  /** The app needs it at its place even after a conversion. */
+  /** `--move` must not rename it: it is the project's directory, or within another mounted path. */
   readonly isPinned: boolean;
 }
 
@@ -54,9 +54,9 @@ export interface HostPath {
 export interface DataReport {
   readonly isNew: boolean;
   readonly isProtected: boolean;
-  /** Protection applies to the paths that the app mounts already, too. */
+  /** Protection also applies to paths that the app already mounts: with `--protect`, or when it is first turned on. */
   readonly reviewsAll: boolean;
-  /** It could be protected, and its file does not decide that. */
+  /** `orion start` may offer protection: the app has none, and its file does not set `x-orion.protect`. */
   readonly isOpen: boolean;
   readonly paths: readonly HostPath[];
   /** The volumes that it mounts. */
@@ -68,7 +68,7 @@ export interface DataReport {
   readonly hasCopies: (volume: string) => boolean;
 }
 
-interface Surroundings {
+interface Inputs {
   /** Undefined for `orion import`. */
   readonly cluster: { readonly data?: DataFacts | undefined; readonly protection?: Protection } | undefined;
   readonly project: Project;
@@ -77,33 +77,35 @@ interface Surroundings {
 
 export class Storage {
   readonly extension: ProjectExtension;
-  /** The cluster knows the forms of mounts that came with feature level 4. */
-  readonly isCurrent: boolean;
+  /** The cluster has feature level 4. `orion import`, which has no cluster, assumes so. */
+  readonly hasLevel4: boolean;
   readonly isProtected: boolean;
   readonly reviewsAll: boolean;
   readonly app: string;
-  /** Those of the app in the cluster. */
+  /** The services that the app already has in the cluster. */
   readonly services: readonly ServiceFacts[];
+  /** The name in Compose of each named volume. */
   readonly engineVolumes = new Map<string, string>();
+  /** The titles of the paths that travel with the app. */
   readonly sent = new Set<string>();
   /** The paths that its services mount writable. */
   readonly written = new Set<string>();
-  /** The volumes by what `x-orion.volumes` may call them: a name in the file, or an absolute path. */
-  readonly keys = new Map<string, string | undefined>();
+  /** By the keys that `x-orion.volumes` accepts: a name in the file, or an absolute path. Undefined for a path that is no volume. */
+  readonly volumeByKey = new Map<string, string | undefined>();
   paths: readonly HostPath[] = [];
-  readonly #surroundings: Surroundings;
+  readonly #inputs: Inputs;
   readonly #volumes: ReadonlyMap<string, VolumeFacts>;
   readonly #local: readonly string[];
 
   /** Throws INVALID. */
-  constructor(surroundings: Surroundings) {
-    const { cluster, project } = surroundings;
+  constructor(inputs: Inputs) {
+    const { cluster, project } = inputs;
     const field = project.model.get('x-orion');
-    this.#surroundings = surroundings;
+    this.#inputs = inputs;
     this.extension = extensionOf(field, projectExtensionSchema) ?? {};
     this.#local = (field?.get('local')?.items() ?? []).map((item) => item.filePath());
     this.app = validName(project.name);
-    this.isCurrent = cluster === undefined || cluster.data !== undefined;
+    this.hasLevel4 = cluster === undefined || cluster.data !== undefined;
     this.services = cluster?.data?.services.filter(({ app }) => app === this.app) ?? [];
     this.#volumes = new Map(cluster?.data?.volumes.map((one) => [one.name, one]));
     const isAsked = cluster?.protection?.isAsked === true;
@@ -115,7 +117,7 @@ export class Storage {
   }
 
   get protection(): Protection | undefined {
-    return this.#surroundings.cluster?.protection;
+    return this.#inputs.cluster?.protection;
   }
 
   serviceNamed(name: string): ServiceFacts | undefined {
@@ -146,7 +148,7 @@ export class Storage {
 
   /** Whether a service of another app writes at, below or above `path`. */
   isWrittenByOthers(path: string): boolean {
-    const { cluster, project } = this.#surroundings;
+    const { cluster, project } = this.#inputs;
     return (cluster?.data?.services ?? [])
       .flatMap(({ app, mounts }) => (app === this.app ? [] : mounts))
       .filter(({ source, readOnly }) => readOnly !== true && !isWithin(project.directory, [source]))
@@ -154,18 +156,18 @@ export class Storage {
   }
 
   isInProject(path: string): boolean {
-    const { directory } = this.#surroundings.project;
+    const { directory } = this.#inputs.project;
     return directory !== '/' && isWithin(path, [directory]);
   }
 
   /** `path` as the user would write it. */
   titleOf(path: string): string {
-    return this.isInProject(path) ? `./${relative(this.#surroundings.project.directory, path)}` : path;
+    return this.isInProject(path) ? `./${relative(this.#inputs.project.directory, path)}` : path;
   }
 
   /** Stays the same if the project moves to another directory. */
   volumeFor(path: string): string {
-    return this.#surroundings.volumeNames.of(this.titleOf(path), { hasDigest: true });
+    return this.#inputs.volumeNames.of(this.titleOf(path), { hasDigest: true });
   }
 
   /** The fate of `path`, or of the directory that it is in. */
@@ -175,7 +177,7 @@ export class Storage {
 
   /** S2. The innermost one, if a directory was converted after a directory in it. */
   replacementOf(source: string): Replacement | undefined {
-    if (this.#surroundings.cluster?.data === undefined) return undefined;
+    if (this.#inputs.cluster?.data === undefined) return undefined;
     const converted = this.#convertedHere();
     for (let path = source; path !== '/'; path = dirname(path)) {
       const own = this.#volumes.get(this.volumeFor(path));
@@ -200,7 +202,7 @@ export class Storage {
     return this.services.find((one) => one.node !== undefined)?.node ?? this.protection?.localNode;
   }
 
-  /** The volumes whose originals are those that this app would find. */
+  /** The converted volumes that this app made or mounts, or whose originals are on its node. */
   #convertedHere(): readonly VolumeFacts[] {
     const mounted = new Set(this.services.flatMap(({ volumes }) => volumes));
     const node = this.#node;

@@ -1,4 +1,4 @@
-// Tells the paths of a node's system from data. Each node has its own, so they are never copied.
+// Distinguishes a node's system paths from data. Each node has its own, so they are never copied.
 
 import { isWithin } from '../../../model/security/privileges.ts';
 

@@ -3,17 +3,17 @@
 // T1. Only middlewares that are known to grant no access may be dropped. Any other one may be a login, so its router
 //     is left out, and with it every route of the service that could serve the same requests.
 // T2. If the app brings its own proxy, it gets no routes, and its containers keep their labels.
-// T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes, which take over once that
-//     has freed their ports, unless orion itself runs a proxy on these.
+// T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes, which take over
+//     once that Traefik frees ports 80 and 443. It gets none while a service of orion uses these ports.
 
 import { isLoopback } from '../../../lib/address.ts';
 import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
-import { rivalOfRoutes } from './port-conflicts.ts';
+import { serviceOnRoutePorts } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
 import { addRoute, proxyOf } from './routes.ts';
-import { isBehindProxy, sharedBy } from './shared-networks.ts';
+import { isBehindProxy, sharedNetworksOf } from './shared-networks.ts';
 import { type Match, matchesOf } from './traefik-rule.ts';
 
 /** By their names in lower case, which Traefik does not distinguish. */
@@ -69,10 +69,10 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     if (proxy === undefined) {
       const isKept = found.length > 0 && keepLabels(member, labels, app);
       if (!isKept) for (const [name] of found) labels.delete(name);
-      const rival = isKept ? rivalOfRoutes(app) : undefined;
-      if (rival !== undefined) {
+      const occupant = isKept ? serviceOnRoutePorts(app) : undefined;
+      if (occupant !== undefined) {
         app.findings.say(
-          `Traefik's labels become no routes, because ${rival.service} uses port ${rival.port}. For orion's routes instead, delete that service and start again.`,
+          `Traefik's labels become no routes, because ${occupant.service} uses port ${occupant.port}. For orion's routes instead, delete that service and start again.`,
         );
         continue;
       }
@@ -96,7 +96,7 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
 
 /** T3. False if it is on no shared network. */
 function keepLabels(member: Member, labels: Map<string, string>, app: App): boolean {
-  const [network] = sharedBy(member, app);
+  const [network] = sharedNetworksOf(member, app);
   if (network === undefined) return false;
   member.draft.note(`Traefik's labels stay on the container, for a Traefik on the network ${network.name}.`);
   // Traefik could pick the network of the app, which it cannot reach.

@@ -1,4 +1,4 @@
-// The settings of an app's volumes: those of `x-orion` for all of them, and over them those of `x-orion.volumes`.
+// The settings of an app's volumes: `x-orion` has the defaults, and `x-orion.volumes` overrides them for single volumes.
 
 import type { VolumeSettings } from '../extension.ts';
 import type { App, Member } from './app.ts';
@@ -20,7 +20,7 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const defaults: VolumeSettings = { ...(isAutomatic(app) && { failover: 'auto' }), ...written };
   const settingsOf = (own: VolumeSettings): VolumeSettings => {
     const { failover, ...others } = { ...defaults, ...own };
-    // A volume without copies follows the others.
+    // A volume without copies does not inherit `failover`.
     const isInherited = own.failover === undefined && others.copies === 0;
     return failover === undefined || isInherited ? others : { ...others, failover };
   };
@@ -38,23 +38,23 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const { services } = storage;
   const hasImageVolumes =
     services.length === 0 || storage.isProtected || services.some((one) => one.imageVolumes !== undefined);
-  return { listed, ofImages: storage.isCurrent && hasImageVolumes ? settingsOf({}) : undefined };
+  return { listed, ofImages: storage.hasLevel4 && hasImageVolumes ? settingsOf({}) : undefined };
 }
 
 /** By volume. */
 function ownSettingsOf({ project, storage, findings }: App): ReadonlyMap<string, VolumeSettings> {
   const settings = new Map<string, VolumeSettings>();
   for (const [key, field] of project.model.get('x-orion')?.get('volumes')?.entries() ?? []) {
-    const isNamed = project.model.get('volumes')?.get(key) !== undefined || storage.keys.has(key);
+    const isNamed = project.model.get('volumes')?.get(key) !== undefined || storage.volumeByKey.has(key);
     const found = isNamed ? key : field.part(key).filePath();
-    if (!isNamed && !storage.keys.has(found))
+    if (!isNamed && !storage.volumeByKey.has(found))
       throw field.error(
         `there is no volume "${key}": use a name from the top-level "volumes", or a mounted path`,
       );
-    const volume = storage.keys.get(found);
+    const volume = storage.volumeByKey.get(found);
     if (volume !== undefined)
       settings.set(volume, { ...settings.get(volume), ...storage.extension.volumes?.[key] });
-    else if (storage.keys.has(found))
+    else if (storage.volumeByKey.has(found))
       findings.say(`The settings for ${key} in x-orion have no effect, because it is not a volume.`);
   }
   return settings;
@@ -62,7 +62,7 @@ function ownSettingsOf({ project, storage, findings }: App): ReadonlyMap<string,
 
 /** Several replicas that have written to one directory may write to the volume that replaces it. */
 function wasShared({ members, storage }: App, volume: string): boolean {
-  const isConverted = [...storage.keys].some(
+  const isConverted = [...storage.volumeByKey].some(
     ([path, one]) => one === volume && path.startsWith('/') && storage.replacementOf(path) !== undefined,
   );
   const writes = (member: Member): boolean =>
@@ -77,7 +77,7 @@ function wasShared({ members, storage }: App, volume: string): boolean {
 const needsDevice = ({ draft, placement }: Member): boolean =>
   (draft.get('devices') ?? placement['gpus']) !== undefined;
 
-/** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so others decide by the file. */
+/** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so other callers decide by the file. */
 function isAutomatic({ cluster, members, storage }: App): boolean {
   if (!storage.isProtected) return false;
   const wasAutomatic = storage.services.some(({ imageVolumes }) => imageVolumes?.isAutomatic === true);
