@@ -170,21 +170,25 @@ export const commands: readonly CommandEntry[] = [
     path: 'volume copy',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeCopyCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume verify',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeVerifyCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume move',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeMoveCommand,
     words: ['volume', 'node'],
+    takesApps: true,
   },
   {
     path: 'volume failover',
     load: async () => (await import('./commands/volumes/failover.ts')).VolumeFailoverCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume accept',
@@ -195,21 +199,25 @@ export const commands: readonly CommandEntry[] = [
     path: 'volume backup',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeBackupCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume test',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeTestCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume history',
     load: async () => (await import('./commands/volumes/history.ts')).VolumeHistoryCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume restore',
-    load: async () => (await import('./commands/volumes/history.ts')).VolumeRestoreCommand,
+    load: async () => (await import('./commands/volumes/restore.ts')).VolumeRestoreCommand,
     words: ['volume'],
+    takesApps: true,
   },
   {
     path: 'volume recover',

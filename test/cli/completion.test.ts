@@ -38,6 +38,7 @@ test.each([
   ['a name of a kind with options between', ['get', '-o', 'json', 'no', ''], ['pi-1']],
   ['both at once', ['delete', 'service/he'], ['service/hello']],
   ['a service', ['logs', ''], ['hello', 'hi']],
+  ['an app for a volume command', ['volume', 'failover', 'app/he'], ['app/hello']],
   ['a peer', ['cluster', 'remove', ''], ['peer-1']],
   ['a form', ['get', 'svc', '-o', 'j'], ['json']],
   ['an option', ['get', 'svc', '--no'], ['--no-headers']],

@@ -8,6 +8,7 @@ import { activeBindings } from '../../../model/services/binding.ts';
 import { volumeGroupsOfApp } from '../../../model/volumes/app-volumes.ts';
 import { appNameIn, findApp } from '../../apps.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
+import { findObject } from '../inspect/observe.ts';
 
 export interface AppVolumes {
   readonly name: string;
@@ -15,14 +16,15 @@ export interface AppVolumes {
   readonly volumes: readonly Volume[];
 }
 
-/** Undefined if `word` is no app. Throws `NOT_FOUND` for an app without volumes. `verb`: that of the command. */
+/** Undefined if `word` is not an app. Throws `NOT_FOUND` for an app without volumes, with a hint for the command `verb`. */
 export async function findAppVolumes(
   client: OrionClient,
   word: string,
   verb: string,
 ): Promise<AppVolumes | undefined> {
   const name = appNameIn(word) ?? word;
-  if (name.includes('/') || (name === word && (await isVolume(client, name)))) return undefined;
+  if (name.includes('/')) return undefined;
+  if (name === word && (await findObject(client, 'volumes', name)) !== undefined) return undefined;
   const all = await listIfKnown(client, 'volumes');
   // An app may have no services yet, or none any more.
   const isOwner = all.some(({ metadata, status }) => metadata.owner === name && status.usedBy.length === 0);
@@ -36,16 +38,7 @@ export async function findAppVolumes(
   return volumes && { name, volumes };
 }
 
-const isVolume = (client: OrionClient, name: string): Promise<boolean> =>
-  client.get('volumes', name).then(
-    () => true,
-    (error: unknown) => {
-      if (isOrionError(error, 'NOT_FOUND')) return false;
-      throw error;
-    },
-  );
-
-/** What applies instead. */
+/** The hint for `orion volume VERB` on an app without volumes. */
 function withoutVolumes(app: string, members: readonly AppMember[], verb: string): string {
   const services = members.filter((one) => one.kind === 'Service');
   const [binding] = services.flatMap((one) => activeBindings(one));
@@ -61,8 +54,8 @@ function withoutVolumes(app: string, members: readonly AppMember[], verb: string
 const isUncopied = ({ spec }: Volume): number => Number(spec.copies === 0);
 
 /**
- * One volume for each group, since a command acts on the whole group of the volume that it names. It is one with copies, if the group
- * has such. Volumes without data are left out, unless the app has no others.
+ * One volume for each group, since a command acts on the whole group of the volume that it names. Volumes with copies are preferred.
+ * Volumes without data are left out, unless the app has no others.
  */
 export function leadsOf({ volumes }: AppVolumes): readonly Volume[] {
   const ready = volumes.filter(({ status }) => status.phase === 'ready' || status.outage !== undefined);

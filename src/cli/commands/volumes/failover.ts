@@ -48,13 +48,13 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     );
   }
 
-  /** Groups whose node works stay there. */
+  /** Groups on a healthy node stay there. */
   protected override async runOnApp(app: AppVolumes): Promise<void> {
     const all = leadsOf(app);
     const lost = all.filter(({ status }) => status.outage !== undefined);
     const leads = lost.length > 0 ? lost : all;
     await this.#failOver(leads, `the app ${app.name}`, `app/${app.name}`);
-    await this.reportApp(app, await this.membersOf(app, leads), ({ status }) =>
+    await this.reportApp(app, await this.readGroups(app, leads), ({ status }) =>
       status.phase === 'ready' && status.origin?.kind === 'copy'
         ? `failed over to ${status.node}`
         : 'starts empty',

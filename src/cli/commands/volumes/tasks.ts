@@ -11,7 +11,7 @@ import { objectName } from '../../kinds.ts';
 import { type AppVolumes, leadsOf } from './app-volumes.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
 
-/** Work on the whole group of a volume. The groups of an app take turns. */
+/** Work on the whole group of a volume. The groups of an app are handled one after another. */
 abstract class GroupCommand extends VolumeOrAppCommand {
   protected abstract perform(volume: VolumeClient, options: WaitOptions): Promise<Volume>;
   protected abstract outcomeOf(volume: Volume): string;
@@ -31,7 +31,7 @@ abstract class GroupCommand extends VolumeOrAppCommand {
     const leads = this.leadsOf(app);
     const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
       for (const { metadata } of leads) await this.perform(this.client().volume(metadata.name), options);
-      return this.membersOf(app, leads);
+      return this.readGroups(app, leads);
     };
     await this.followApp(app, work, (volume) => this.outcomeOf(volume));
   }
@@ -90,7 +90,7 @@ export class VolumeVerifyCommand extends GroupCommand {
   }
 }
 
-const whyOf = ({ spec, status }: Volume): string => {
+const skipReason = ({ spec, status }: Volume): string => {
   if (spec.backup === undefined) return 'it has no `backup`';
   return status.phase === 'ready' ? 'no service mounts it' : 'it has no data yet';
 };
@@ -99,7 +99,7 @@ const whyOf = ({ spec, status }: Volume): string => {
 function skippedLines({ volumes }: AppVolumes, { skipped }: AppWork, consequence: string): readonly string[] {
   return volumes
     .filter(({ metadata }) => skipped.includes(metadata.name))
-    .map((one) => `${objectName('volume', one.metadata.name)} ${consequence}: ${whyOf(one)}`);
+    .map((one) => `${objectName('volume', one.metadata.name)} ${consequence}: ${skipReason(one)}`);
 }
 
 const backedUp = ({ status: { backup } }: Volume): string =>
@@ -113,7 +113,7 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Back up a volume or an app now.',
     details:
-      'A volume needs `backup` in its manifest. The backups of an app show one moment, and its volumes without `backup` are named. Waits for the result.',
+      'A volume needs `backup` in its manifest. The backups of an app show one moment; its volumes without `backup` are skipped with a note. Waits for the result.',
     examples: [
       ['Before an upgrade', '$0 volume backup db'],
       ['All volumes of an app', '$0 volume backup app/photos'],

@@ -94,7 +94,7 @@ export abstract class VolumeOrAppCommand extends VolumeCommand {
   }
 
   /** The current state of the volumes of `app` that are in the groups of `leads`. */
-  protected async membersOf({ volumes }: AppVolumes, leads: readonly Volume[]): Promise<readonly Volume[]> {
+  protected async readGroups({ volumes }: AppVolumes, leads: readonly Volume[]): Promise<readonly Volume[]> {
     const names = new Set(
       leads.flatMap(({ metadata, status }) => [metadata.name, ...(status.groupedWith ?? [])]),
     );

@@ -1,0 +1,189 @@
+// `orion volume restore`: replaces the data of a volume or an app with an entry of its history.
+
+import { Option } from 'clipanion';
+import type { WaitOptions } from '../../../client/volume.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { parseMoment, withZone } from '../../../lib/moment.ts';
+import type { Volume } from '../../../model/objects.ts';
+import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
+import { chooseEntry } from '../../../model/volumes/history.ts';
+import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
+import { ageOf } from '../../../views/text.ts';
+import { timeText } from '../../../views/time.ts';
+import { confirm } from '../../confirm.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import type { AppVolumes } from './app-volumes.ts';
+import { asEntry, whatOf, whereOf } from './history.ts';
+import { VolumeOrAppCommand } from './volume-command.ts';
+
+const describe = (entry: HistoryEntry): string =>
+  `the data of ${timeText(entry.time)} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
+
+const namesIn = ({ entries }: Moment): string => Object.keys(entries).join(', ');
+
+const keptText =
+  'The replaced data stays in the history for at least 7 days, and until three later restores or imports.';
+
+export class VolumeRestoreCommand extends VolumeOrAppCommand {
+  static override paths = [['volume', 'restore']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Replace the data of a volume or an app with earlier data.',
+    details:
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. On a terminal it asks for confirmation, except with --as.',
+    examples: [
+      ['Restore the newest backup', '$0 volume restore db'],
+      ['Restore all volumes of an app', '$0 volume restore app/photos'],
+      ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
+    ] as [string, string][],
+  };
+
+  at = Option.String('--at', { description: 'An ID from the history, an age or a time' });
+  as = Option.String('--as', { description: 'Restore into a new volume with this name' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override async runOnVolume(): Promise<void> {
+    const { name, as } = this;
+    const wanted = this.at === undefined ? undefined : timeOrId(this.at);
+    const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
+    const at = asks ? await this.#confirmed(wanted) : wanted;
+    const onStart = (entry: HistoryEntry): void => this.say(`restoring ${describe(entry)}`);
+    await this.follow(
+      (options) =>
+        this.client()
+          .volume(name)
+          .restore({ at, as, onStart, ...options }),
+      ({ status }) => `restored on ${status.node}`,
+    );
+  }
+
+  /** Returns `at` for exactly the entry that the user has confirmed. */
+  async #confirmed(at: string | undefined): Promise<string | undefined> {
+    const { name } = this;
+    const { usedBy, node, failover } = (await this.client().get('volumes', name)).status;
+    const { entries, warnings } = await this.client().volume(name).history();
+    for (const warning of warnings) this.say(`warning: ${warning}`);
+    const entry = chooseEntry(name, entries, at);
+    const caches = failover?.emptied.filter((one) => one !== name) ?? [];
+    const effects = [
+      `this replaces the volume ${name} with ${describe(entry)}`,
+      ...(entry.kind === 'backup' || entry.node === node ? [] : [`moves it to ${entry.node}`]),
+      ...(usedBy.length === 0 ? [] : [`restarts ${usedBy.join(', ')}`]),
+      ...(caches.length === 0
+        ? []
+        : [`starts those of ${caches.join(', ')} empty that stay behind without a backup`]),
+    ];
+    this.say(keptText);
+    await confirm(this.context, effects.join(', and '));
+    return at === undefined ? undefined : entry.id; // The leader verifies that the newest backup is a safe default.
+  }
+
+  protected override async runOnApp(app: AppVolumes): Promise<void> {
+    if (this.as !== undefined)
+      throw new OrionError(
+        'USAGE',
+        `--as takes one volume, not an app: \`orion volume history ${app.volumes[0]?.metadata.name}\` lists the entries of one`,
+      );
+    const client = this.client().appVolumes(app.name);
+    const requests = await this.#requestsFor(app);
+    const onStart = ({ moment }: { readonly moment: Moment }): void =>
+      this.say(`restoring ${namesIn(moment)} to ${describe(asEntry(moment))}`);
+    const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
+      const restored: Volume[] = [];
+      for (const request of requests)
+        restored.push(...(await client.restore({ ...request, ...options, onStart })));
+      return restored;
+    };
+    await this.followApp(app, work, ({ status }) => `restored on ${status.node}`);
+  }
+
+  /** One request for each group, for exactly the moment that the user has confirmed. Throws before any if one has no moment. */
+  async #requestsFor({ name, volumes }: AppVolumes): Promise<readonly AppRestoreBody[]> {
+    const at = this.at === undefined ? undefined : timeOrId(this.at);
+    const history = await this.client().appVolumes(name).history();
+    for (const warning of history.warnings) this.say(`warning: ${warning}`);
+    const caches = new Set(volumes.filter(isCache).map(({ metadata }) => metadata.name));
+    const kept = history.groups.filter((group) => group.some((one) => !caches.has(one)));
+    const backedUp = new Set(
+      history.moments
+        .filter((one) => leadOf(one).kind === 'backup')
+        .flatMap(({ entries }) => Object.keys(entries))
+        .concat(volumes.flatMap(({ metadata, spec }) => (spec.backup === undefined ? [] : metadata.name))),
+    );
+    const needed = kept.filter((group) => at !== undefined || group.some((one) => backedUp.has(one)));
+    const skipped = kept.filter((group) => !needed.includes(group)).flat();
+    const moments = chooseMoments(
+      name,
+      { ...history, groups: needed.length > 0 ? needed : history.groups },
+      at,
+    );
+    if (needed.length > 1)
+      this.say(
+        `app/${name} lacks \`together: true\`, so only the volumes that a service ties together share a moment.`,
+      );
+    const asks = !this.yes && isTerminal(this.context.stdin);
+    const lacking = new Set([
+      ...skipped,
+      ...moments.flatMap(({ isPartial, lacks }) => (isPartial ? lacks : [])),
+    ]);
+    const unsaved = volumes.filter((one) => lacking.has(one.metadata.name) && !isCache(one));
+    const nodes = unsaved.length === 0 ? [] : (await this.client().listAll('nodes')).items;
+    for (const one of unsaved) {
+      const { name: volume } = one.metadata;
+      const own = history.moments.flatMap(({ entries }) => entries[volume] ?? []);
+      const fate = fateOf(one, hasReachableCopy(own, nodes), skipped.includes(volume));
+      this.say(`warning: ${volume} has no backup, and is not restored: ${fate}`);
+    }
+    if (asks || (!this.yes && unsaved.length > 0)) {
+      this.say(keptText);
+      await confirm(this.context, `this ${moments.flatMap((one) => effectsOf(one, volumes)).join(', and ')}`);
+    }
+    // The leader verifies that the newest backup is a safe default, and refuses a time while it cannot list the backups.
+    return moments.map(({ id, entries, isPartial }) => ({
+      partial: isPartial,
+      at: asks && at !== undefined ? id : at,
+      group: Object.keys(entries)[0],
+    }));
+  }
+}
+
+/** What a restore of its app means for a volume without backups. `isApart`: nothing of its group is restored. */
+function fateOf({ metadata: { name }, status }: Volume, hasCopy: boolean, isApart: boolean): string {
+  const keeps = 'it keeps its present data, which may not match the others';
+  if (isApart) return keeps;
+  if (status.outage === undefined)
+    return hasCopy ? keeps : `${keeps}; it starts empty if the restore has to leave ${status.node}`;
+  return hasCopy
+    ? `the app then waits for \`orion volume failover ${name}\`, which continues with its copy`
+    : `no working node has a copy, so it starts empty on another node; ${status.node} sets its directory aside`;
+}
+
+function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly string[] {
+  const lead = asEntry(moment);
+  const replaced = volumes.filter(({ metadata }) => Object.hasOwn(moment.entries, metadata.name));
+  const users = new Set(replaced.flatMap(({ status }) => status.usedBy));
+  const isMoved = lead.kind !== 'backup' && replaced.some(({ status }) => status.node !== lead.node);
+  const leavesNode = isMoved || replaced.some(({ status }) => status.outage !== undefined);
+  const emptied = volumes
+    .filter(isCache)
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => moment.lacks.includes(name));
+  return [
+    `replaces ${namesIn(moment)} with ${describe(lead)}`,
+    ...(isMoved ? [`moves them to ${whereOf(lead)}`] : []),
+    ...(users.size === 0 ? [] : [`restarts ${[...users].join(', ')}`]),
+    ...(leavesNode && emptied.length > 0 ? [`starts ${emptied.join(', ')} empty`] : []),
+  ];
+}
+
+/** Converts an age or a local time to RFC 3339. Any other text is an id. */
+function timeOrId(text: string): string {
+  const now = new Date();
+  try {
+    const time = new Date(parseMoment(withZone(text, now), '--at', now.getTime())).toISOString();
+    return text.includes('.') ? time : time.replace('.000Z', 'Z'); // It then includes its whole second.
+  } catch {
+    return text;
+  }
+}
