@@ -6,6 +6,7 @@ import { type AppMember, type AppMembers, appNamed, appNamesOf } from '../model/
 import { collectionOf, type ObjectKind } from '../model/kinds.ts';
 import { namePattern } from '../model/names.ts';
 import { nearest } from '../views/nearest.ts';
+import { findObject } from './commands/inspect/observe.ts';
 import { listIfKnown } from './connection/endpoints.ts';
 import { parseName } from './kinds.ts';
 
@@ -46,7 +47,8 @@ export async function findApp(
   const name = appNameIn(text);
   if (name !== undefined) return readApp(client, name);
   if (!namePattern.test(text)) return undefined;
-  for (const kind of kinds) if (await exists(client, kind, text)) return undefined;
+  for (const kind of kinds)
+    if ((await findObject(client, collectionOf(kind), text)) !== undefined) return undefined;
   const all = await readMembers(client);
   const app = appNamed(text, all);
   if (app !== undefined) return app;
@@ -58,7 +60,7 @@ export async function findApp(
   throw new OrionError('NOT_FOUND', `${missing}; did you mean app/${near}?`);
 }
 
-/** Runs `asObject`, unless `text` names an app as in {@link findApp}. A command for an existing object makes no further request. */
+/** Runs `asObject`, unless `text` names an app as in {@link findApp}. For an existing object, it makes no extra request. */
 export async function orApp<T>(
   client: OrionClient,
   { text, kinds = ['Service'] }: { readonly text: string; readonly kinds?: Kinds },
@@ -103,14 +105,4 @@ export function appNameOfTarget(kind: string, name: string | undefined): string 
   const given = inKind ?? name ?? '';
   if (given === '') throw new OrionError('USAGE', 'name the app, as in app/NAME: orion get apps lists them');
   return given;
-}
-
-async function exists(client: OrionClient, kind: ObjectKind, name: string): Promise<boolean> {
-  try {
-    await client.get(collectionOf(kind), name);
-    return true;
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND')) return false;
-    throw error;
-  }
 }

@@ -8,22 +8,22 @@ import type {
   AppWork,
 } from '../model/volumes/history-schema.ts';
 import type { Connection } from './connection.ts';
-import { jsonBody, keyOf } from './request-parts.ts';
+import { appPath, jsonBody, keyOf } from './request-parts.ts';
 import { historyMs, VolumeClient, type WaitOptions, type Work } from './volume.ts';
 
 interface AppOptions<Started> extends WaitOptions {
-  /** Gets the response, which names the volumes that take no part. */
+  /** Called with the response, which also names the skipped volumes. */
   readonly onStart?: ((started: Started) => void) | undefined;
 }
 
-/** Methods that wait return the volumes that took part. Once all work has ended, they throw its first failure like those of a volume. */
+/** Methods that wait return the volumes that took part. They wait for all work, and then throw the first failure, as in `VolumeClient`. */
 export class AppVolumesClient {
   readonly #connection: Connection;
   readonly #path: string;
 
   constructor(connection: Connection, name: string) {
     this.#connection = connection;
-    this.#path = `/api/apps/${encodeURIComponent(name)}/volumes`;
+    this.#path = `${appPath(name)}/volumes`;
   }
 
   /** The backups of a group show one moment. */

@@ -75,7 +75,7 @@ import type {
 } from './options.ts';
 import { QueueClient } from './queue.ts';
 import { RepositoryClient } from './repository.ts';
-import { conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
+import { appPath, conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
 import { VolumeClient } from './volume.ts';
 import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from './watch.ts';
 
@@ -88,8 +88,6 @@ const lockTriesMax = 5;
 /** Timeout of a join, during which the peer calls the hub. */
 const joinHubMs = 30_000;
 const surveyMs = 60_000;
-
-const appPath = (name: string): string => `/api/apps/${encodeURIComponent(name)}`;
 
 /**
  * Every method throws an `OrionError`: with the code that a peer returned (`src/protocol/api/error-meanings.ts`), with
@@ -291,7 +289,7 @@ export class OrionClient {
 
   /** Begins to turn data of a node into volumes of an app. `status.results` of each volume gets the returned id. */
   async convert(app: string, body: ConvertBody, options: WriteOptions = {}): Promise<{ id: string }> {
-    const path = `/api/apps/${encodeURIComponent(app)}/convert`;
+    const path = `${appPath(app)}/convert`;
     return this.#connection.json({ method: 'POST', path, ...jsonBody(body), ...keyOf(options) });
   }
 

@@ -6,6 +6,8 @@ import type { PutOptions, WriteOptions } from './options.ts';
 export const objectPath = (collection: Collection, name: string): string =>
   `/api/${collection}/${encodeURIComponent(name)}`;
 
+export const appPath = (name: string): string => `/api/apps/${encodeURIComponent(name)}`;
+
 /** `?a=1&b=x`, without what is undefined or false; empty when nothing is left. */
 export function queryText(values: Readonly<Record<string, string | boolean | number | undefined>>): string {
   const pairs = Object.entries(values).flatMap(([key, value]) =>

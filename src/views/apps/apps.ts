@@ -1,4 +1,4 @@
-// Apps as users see them: the services of one manifest, with one state, their URLs, their backups and the leader's word on their survival.
+// Apps as users see them: the services of one manifest, with one state, their URLs, their backups, and whether they survive their machine.
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';

@@ -1,4 +1,4 @@
-// Words for whether an app survives the loss of its machine. The leader finds the obstacles (src/features/apps/control/survival.ts).
+// Describes whether an app survives the loss of its machine. The leader finds the obstacles (src/features/apps/control/survival.ts).
 
 import type { OrionClient } from '../../client/client.ts';
 import { isOrionError } from '../../lib/errors.ts';
@@ -12,16 +12,16 @@ const tones = { yes: 'good', manual: 'warn', no: 'bad' } as const satisfies Reco
 
 const isLasting = ({ isPassing }: Obstacle): boolean => isPassing !== true;
 
-/** Whether `orion volume failover` gets past it. */
-const needsOnlyUser = ({ kind }: Obstacle): boolean =>
+/** Whether `orion volume failover` overcomes the obstacle. */
+const allowsManualFailover = ({ kind }: Obstacle): boolean =>
   ['manual-failover', 'stale-copy', 'cache', 'node-down'].includes(kind);
 
 export function survivalWith(obstacles: readonly Obstacle[]): Survives {
   if (obstacles.length === 0) return 'yes';
-  return obstacles.every(needsOnlyUser) ? 'manual' : 'no';
+  return obstacles.every(allowsManualFailover) ? 'manual' : 'no';
 }
 
-/** What holds once the passing obstacles have passed. */
+/** The verdict once the temporary obstacles are gone. */
 export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
   survivalWith(obstacles.filter(isLasting));
 
@@ -58,7 +58,9 @@ export function survivalLine({ metadata: { name }, status }: AppView): string {
 /** That line for one node, without the name at its start. */
 export function predicateOf({ name, node, to, obstacles }: Omit<PlannedApp, 'survives'>): string {
   const outlook = outlookOf(obstacles);
-  const reasons = obstacles.filter((one) => isLasting(one) && (outlook !== 'no' || !needsOnlyUser(one)));
+  const reasons = obstacles.filter(
+    (one) => isLasting(one) && (outlook !== 'no' || !allowsManualFailover(one)),
+  );
   const [first] = reasons;
   const more = reasons.length > 1 ? ` (and ${reasons.length - 1} more: see \`orion get app ${name}\`)` : '';
   const why = first && `${obstacleText({ ...first, message: first.message + more })}.`;

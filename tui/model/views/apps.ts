@@ -43,7 +43,7 @@ const rowOf = ({ name, state, data, view }: App, width: number): Line => [
   ),
 ];
 
-/** Obstacles that follow each other share their hint. */
+/** Consecutive obstacles with the same hint show it once. */
 const obstacleLines = (view: AppView | undefined): readonly Line[] =>
   (view?.status.obstacles ?? []).flatMap(({ message, hint, isPassing }, at, all) => {
     const reason = [span(`   ${message}`, isPassing ? 'dim' : 'plain')];

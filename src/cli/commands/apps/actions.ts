@@ -1,4 +1,4 @@
-// Stops, starts, restarts and undoes apps, and words the results.
+// Stops, starts, restarts and undoes apps, and describes the results.
 
 import { existsSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';

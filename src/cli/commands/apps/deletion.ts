@@ -1,4 +1,4 @@
-// What `orion delete app` removes and what it keeps, for its question and its result.
+// What `orion delete app` removes and what it keeps, for its confirmation prompt and its output.
 
 import type { OrionClient } from '../../../client/index.ts';
 import {
@@ -25,7 +25,7 @@ interface Named {
 export interface Deletion {
   readonly consequence: string;
   readonly kept: readonly Named[];
-  /** For after the deletion. */
+  /** Printed after the deletion. */
   readonly notes: readonly string[];
 }
 

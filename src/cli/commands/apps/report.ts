@@ -11,9 +11,10 @@ import { type MemberDiagnosis, type Problem, whyApp } from '../../../views/expla
 import { kindView } from '../../../views/kinds/list.ts';
 import { stateTones } from '../../../views/model/states.ts';
 import { plural } from '../../../views/model/wording.ts';
-import { World } from '../../../views/model/world.ts';
+import type { World } from '../../../views/model/world.ts';
 import { printable } from '../../../views/text.ts';
-import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
+import { readEndpoints } from '../../connection/endpoints.ts';
+import { readWorld } from '../../connection/read-world.ts';
 import { columnsOf, inOrder, terminalTone } from '../../output/columns.ts';
 import { renderFacts } from '../../output/facts.ts';
 import type { Views } from '../../output/output.ts';
@@ -24,15 +25,6 @@ import { survivalOf } from './survival.ts';
 
 /** The arguments of `show`. */
 type Report = readonly [value: object, views: Views<object>];
-
-async function readWorld(client: OrionClient, kinds: readonly ObjectKind[]): Promise<World> {
-  const objects: OrionObject[] = [];
-  for (const kind of kinds)
-    for (const one of await listIfKnown(client, collectionOf(kind))) objects.push(one);
-  const world = new World();
-  world.reset(objects, 0);
-  return world;
-}
 
 async function reportOf(
   client: OrionClient,
@@ -52,7 +44,7 @@ async function reportOf(
 }
 
 export async function explainApp(client: OrionClient, app: AppMembers): Promise<Report> {
-  const world = await readWorld(client, ['Service', 'Job', 'Run', 'Assignment', 'Node', 'Volume']);
+  const world = await readWorld(client, ['services', 'jobs', 'runs', 'assignments', 'nodes', 'volumes']);
   const why = whyApp(app, {
     services: [...world.services.values()],
     jobs: [...world.objects.Job.values()],
@@ -100,7 +92,7 @@ const memberColumns: readonly Column<MemberDiagnosis>[] = [
 const describedKinds = ['Service', 'Job', 'Volume', 'Route'] as const;
 
 export async function describeApp(client: OrionClient, app: AppMembers): Promise<Report> {
-  const world = await readWorld(client, [...describedKinds, 'Assignment', 'Node']);
+  const world = await readWorld(client, [...describedKinds.map(collectionOf), 'assignments', 'nodes']);
   const endpoints = await readEndpoints(client);
   const isPart = partOf(app);
   const parts = describedKinds.map((kind) => {

@@ -16,7 +16,7 @@ export interface FollowOptions {
   readonly client: OrionClient;
   readonly kind: ObjectKind;
   readonly selectors: { readonly labelSelector?: string; readonly fieldSelector?: string };
-  /** Selects further, by what the selectors cannot express. */
+  /** An additional filter, for conditions that selectors cannot express. */
   readonly isShown: (object: OrionObject) => boolean;
   readonly format: OutputFormat;
   readonly style: TableStyle;

@@ -2,14 +2,13 @@
 // Whether an app survives comes from the leader.
 
 import type { OrionClient } from '../../../client/index.ts';
-import type { Collection } from '../../../model/kinds.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import { obstacleText, readSurvival, survivalLine, survivalTone } from '../../../views/apps/survival.ts';
 import { stateTones } from '../../../views/model/states.ts';
-import { World } from '../../../views/model/world.ts';
 import { printable } from '../../../views/text.ts';
-import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
+import { readEndpoints } from '../../connection/endpoints.ts';
+import { readWorld } from '../../connection/read-world.ts';
 import { terminalTone } from '../../output/columns.ts';
 import type { Column } from '../../output/table.ts';
 import type { Listing } from './get-all-clusters.ts';
@@ -74,11 +73,4 @@ export async function readModels(client: OrionClient): Promise<Listing<ListedMod
     tone: (model) => tone && terminalTone(tone(model)),
   }));
   return { items: modelsOf(world, Date.now()), columns };
-}
-
-async function readWorld(client: OrionClient, collections: readonly Collection[]): Promise<World> {
-  const lists = await Promise.all(collections.map((one) => listIfKnown(client, one)));
-  const world = new World();
-  world.reset(lists.flat(), 0);
-  return world;
 }

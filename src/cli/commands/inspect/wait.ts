@@ -31,7 +31,7 @@ export class WaitCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Wait until an object meets a condition, or is deleted.',
     details:
-      'Exits with status 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec. For an app, all its services must meet the condition, and a field is one of `GET /api/apps/NAME`.',
+      'Exits with status 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec. For an app, all its services must meet the condition, and FIELD refers to the response of `GET /api/apps/NAME`.',
     examples: [
       ['Wait until a service is available', '$0 wait service hello --for condition=Available --timeout 30s'],
       ['Wait for the value of a field', '$0 wait service hello --for status.ready=3'],
@@ -80,7 +80,7 @@ export class WaitCommand extends OutputCommand {
     }
   }
 
-  /** A field is one of the app, which cannot be watched. A condition must hold for all its services at once. */
+  /** An app cannot be watched, so a field is polled. A condition must hold for all its services at once. */
   async #untilApp(name: string, goal: Goal, signal: AbortSignal): Promise<object | undefined> {
     const client = this.client();
     if (goal.kind !== 'delete') await readApp(client, name);

@@ -53,7 +53,7 @@ export class ExportCommand extends ClientCommand {
     this.print(texts.join('---\n'));
   }
 
-  /** Each once. An app stands for its services, jobs and routes. */
+  /** The named objects, each once. An app expands to its services, jobs and routes. */
   async #named(objects: Objects): Promise<readonly Exportable[]> {
     const named: Exportable[] = [];
     for (const text of this.names) {

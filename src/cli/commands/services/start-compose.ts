@@ -12,6 +12,7 @@ import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
+import type { Survey } from '../../../model/volumes/conversion-schema.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
@@ -30,7 +31,7 @@ import {
   planProtection,
   type ProtectionPlan,
 } from './protect/plan.ts';
-import { followConversion, readApp } from './protect/progress.ts';
+import { followConversion, readAppStatus } from './protect/progress.ts';
 import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { storeValues } from './stored-values.ts';
@@ -49,7 +50,7 @@ export interface Terminal {
   readonly style: TableStyle;
 }
 
-interface Reading {
+interface ClusterState {
   readonly cluster: Cluster;
   readonly nodes: readonly Node[];
   readonly volumes: readonly Volume[];
@@ -64,18 +65,18 @@ export class ComposeStart {
   readonly #client: OrionClient;
   readonly #request: ComposeRequest;
   readonly #terminal: Terminal;
-  #reading: Reading;
+  #state: ClusterState;
   #protection: Protection;
   #plan: ProtectionPlan | undefined;
 
-  private constructor(client: OrionClient, request: ComposeRequest, terminal: Terminal, reading: Reading) {
+  private constructor(client: OrionClient, request: ComposeRequest, terminal: Terminal, state: ClusterState) {
     this.#client = client;
     this.#request = request;
     this.#terminal = terminal;
-    this.#reading = reading;
+    this.#state = state;
     this.#protection = {
       isAsked: request.protect,
-      localNode: reading.localNode,
+      localNode: state.localNode,
       command: protectCommandOf(request),
     };
     this.draft = this.#import({});
@@ -92,7 +93,7 @@ export class ComposeStart {
 
   /** The node on which new directories of the app must be, because it has their files. */
   get bindTo(): string | undefined {
-    const { cluster, localNode } = this.#reading;
+    const { cluster, localNode } = this.#state;
     const written = this.draft.data.paths.filter(({ isWritable, isMounted }) => isWritable && !isMounted);
     if (cluster.data === undefined || written.length === 0) return undefined;
     if (this.#plan?.node !== undefined) return this.#plan.node;
@@ -107,11 +108,11 @@ export class ComposeStart {
     return isHere && cluster.localNodes.kind === 'some' ? localNode : undefined;
   }
 
-  /** Decides what becomes of the data, and changes nothing. `draft` is final afterwards. */
+  /** Plans the protection of the data, and changes nothing. `draft` is final afterwards. */
   async plan(): Promise<void> {
     await this.#awaitConversion();
     const { protect, move } = this.#request;
-    if (this.#reading.cluster.data === undefined && (protect || move))
+    if (this.#state.cluster.data === undefined && (protect || move))
       throw new OrionError('CONFLICT', '--protect needs feature level 4: see `orion cluster status`.');
     if (await this.#acceptsOffer()) this.draft = this.#import({ isAsked: true });
     if (move && !this.draft.data.isProtected) throw new OrionError('USAGE', '--move needs --protect');
@@ -123,15 +124,13 @@ export class ComposeStart {
     this.draft = { ...this.draft, notes: [...this.draft.notes, ...(await this.#notesOnEdits())] };
   }
 
-  /** Asks, and then gives the cluster what the manifest refers to. `dryRun` throws if the cluster would refuse it. */
+  /** Asks for confirmation, stores secrets and settings, and converts the data. `dryRun` throws if the cluster would refuse it. */
   async prepare(dryRun: () => Promise<unknown>): Promise<void> {
     const [client, { context, say, style }] = [this.#client, this.#terminal];
     const { draft } = this;
     const plan = this.#plan;
     if (plan !== undefined && plan.rows.length > 0) {
-      say(
-        renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#reading.cluster.isSecure }, style),
-      );
+      say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
       const asks = plan.conversions.length > 0 || (this.#request.protect && plan.hasChoices);
       if (asks && !this.#request.yes) await confirm(context, `this protects ${draft.name} as shown`);
     }
@@ -146,10 +145,10 @@ export class ComposeStart {
     );
   }
 
-  /** The draft with `failover: auto`, if only that keeps the applied app from surviving, and its file leaves that open. */
+  /** The draft with `failover: auto`, if manual failover is the applied app's only lasting obstacle and its file sets no `failover`. */
   async withFailover(): Promise<ComposeDraft | undefined> {
     if (!this.draft.data.isProtected) return undefined;
-    const { obstacles } = (await readApp(this.#client, this.draft.name)).status;
+    const { obstacles } = (await readAppStatus(this.#client, this.draft.name)).status;
     if (obstacles.some(({ kind, isPassing }) => isPassing !== true && kind !== 'manual-failover'))
       return undefined;
     const automatic = this.#import({ isAutomatic: true });
@@ -159,12 +158,12 @@ export class ComposeStart {
   #import(decided: Partial<Protection>): ComposeDraft {
     this.#protection = { ...this.#protection, ...decided };
     const { paths, options } = this.#request;
-    return importCompose(paths, options, { ...this.#reading.cluster, protection: this.#protection });
+    return importCompose(paths, options, { ...this.#state.cluster, protection: this.#protection });
   }
 
-  /** One that an earlier command has begun. */
+  /** Waits for a conversion that an earlier command has begun. */
   async #awaitConversion(): Promise<void> {
-    const filled = this.#reading.volumes.filter(
+    const filled = this.#state.volumes.filter(
       ({ status }) => status.operation?.conversion?.app === this.draft.name,
     );
     const id = filled[0]?.status.operation?.id;
@@ -173,7 +172,7 @@ export class ComposeStart {
       id,
       filled.map(({ metadata }) => metadata.name),
     );
-    this.#reading = await readCluster(this.#client);
+    this.#state = await readCluster(this.#client);
     this.draft = this.#import({});
   }
 
@@ -195,7 +194,7 @@ export class ComposeStart {
   }
 
   async #planProtection(): Promise<ProtectionPlan> {
-    const { cluster, localNode } = this.#reading;
+    const { cluster, localNode } = this.#state;
     const facts = cluster.data ?? { keepsQuorum: false, services: [], volumes: [] };
     const { draft: project } = this;
     const candidates = candidatesOf(project, facts);
@@ -213,8 +212,8 @@ export class ComposeStart {
   async #survey(
     candidates: readonly Candidate[],
     known: string | undefined,
-  ): Promise<{ readonly node: string | undefined; readonly survey: typeof emptySurvey }> {
-    const { nodes, localNode } = this.#reading;
+  ): Promise<{ readonly node: string | undefined; readonly survey: Survey }> {
+    const { nodes, localNode } = this.#state;
     if (candidates.length === 0) return { node: known, survey: emptySurvey };
     try {
       const node = known ?? (await nodeWithData(this.#client, nodes, candidates));
@@ -239,7 +238,7 @@ export class ComposeStart {
 
   async #notesOnEdits(): Promise<ComposeDraft['notes']> {
     const { data } = this.draft;
-    const own = this.#reading.volumes.filter(({ metadata }) => data.volumes.has(metadata.name));
+    const own = this.#state.volumes.filter(({ metadata }) => data.volumes.has(metadata.name));
     return (await editsOf(this.#client, own)).flatMap((edit) => commentOn(edit, data.isNew));
   }
 
@@ -249,7 +248,7 @@ export class ComposeStart {
       (service) => service.get('placement') as { labels?: Record<string, string> } | undefined,
     );
     const name = placements.map((placement) => placement?.labels?.[nodeLabel]).find(Boolean);
-    const node = this.#reading.nodes.find(({ metadata }) => metadata.name === name);
+    const node = this.#state.nodes.find(({ metadata }) => metadata.name === name);
     if (name !== undefined && node !== undefined && node.metadata.labels[nodeLabel] !== name)
       await this.#client.label(name, { [nodeLabel]: name });
   }
@@ -257,7 +256,7 @@ export class ComposeStart {
 
 const settingsOf = ({ lists, imageVolumes }: ComposeDraft): string => JSON.stringify([lists, imageVolumes]);
 
-async function readCluster(client: OrionClient): Promise<Reading> {
+async function readCluster(client: OrionClient): Promise<ClusterState> {
   const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes, jobs] =
     await Promise.all([
       client.security(),

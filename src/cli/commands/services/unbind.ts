@@ -79,7 +79,7 @@ export class UnbindCommand extends OutputCommand {
   }
 }
 
-/** One member stands for an app with `together`. Throws `USAGE` if its members are bound apart from each other. */
+/** With `together`, unbinding any member unbinds the app. Throws `USAGE` if its members are bound separately. */
 function memberToUnbind(app: AppMembers): string {
   const members = membersOf(app);
   const bound = members.filter(({ status }) => status.bindings !== undefined);

@@ -1,7 +1,7 @@
 // Decides what `orion start --protect` does with each path and engine volume of an app, from a survey of its node. Pure.
 //
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
-// P2. A directory that another app uses stays, since that app would go on with the original.
+// P2. A directory that another app uses stays, since that app would keep using the original.
 
 import { validName } from '../../../../importing/compose/translate/names.ts';
 import type { DataReport, Fate, HostPath } from '../../../../importing/compose/translate/storage.ts';
@@ -19,15 +19,15 @@ export interface Project {
   readonly data: DataReport;
 }
 
-/** Something of the app that may have data on a node. */
+/** A path, engine volume or image `VOLUME` of the app that may have data on a node. */
 export interface Candidate {
   readonly title: string;
   readonly volume: string;
   readonly source: OriginalSource;
   /** Absent for a volume of the engine. */
   readonly path?: HostPath;
-  /** Its volume has other data already, which is never replaced. */
-  readonly isTooLate?: boolean;
+  /** Its volume already has data, which is never replaced, or belongs to another app. */
+  readonly isVolumeTaken?: boolean;
 }
 
 export interface Row {
@@ -42,7 +42,7 @@ export interface ProtectionPlan {
   readonly rows: readonly Row[];
   readonly fates: ReadonlyMap<string, Fate>;
   readonly conversions: readonly Converted[];
-  /** Something starts empty, or stays although the user has not said so. */
+  /** A candidate starts empty, or stays on its node although the user has not asked for that. */
   readonly hasChoices: boolean;
 }
 
@@ -64,7 +64,7 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
     title: `volume ${engineName}`,
     volume,
     source: { kind: 'docker', volume: engineName },
-    isTooLate: !isFree(volume),
+    isVolumeTaken: !isFree(volume),
   }));
   const ofImages = facts.services
     .filter(({ app }) => app === name && data.reviewsAll)
@@ -87,16 +87,16 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
     facts.volumes.some((one) => one.name === volume && one.original !== undefined);
   return [
     ...ofEngine.filter(
-      ({ volume, isTooLate }) => isTooLate !== true || (data.reviewsAll && !isConverted(volume)),
+      ({ volume, isVolumeTaken }) => isVolumeTaken !== true || (data.reviewsAll && !isConverted(volume)),
     ),
     ...ofImages.filter(({ volume }) => isFree(volume)),
     ...ofPaths,
   ];
 }
 
-/** Whether its size matters. */
-export const mayBeCopied = ({ path, isTooLate }: Candidate): boolean =>
-  path === undefined ? isTooLate !== true : path.isWritable && path.obstacle === undefined;
+/** Only these candidates are measured. */
+export const mayBeCopied = ({ path, isVolumeTaken }: Candidate): boolean =>
+  path === undefined ? isVolumeTaken !== true : path.isWritable && path.obstacle === undefined;
 
 type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly conversion?: Converted };
 
@@ -105,7 +105,7 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   const { survey, node, project } = situation;
   const space = { own: survey.spareBytes, holder: survey.holderBytes ?? Infinity };
   const found = candidates.map((candidate, at) => ({ candidate, finding: survey.findings[at] ?? missing }));
-  // Data that cannot stay gets its space first, and then the smallest, so that one large library keeps nothing else back.
+  // Engine volumes cannot stay, so they get space first. Paths follow by size, so that one large library does not crowd out the rest.
   const weightOf = ({ candidate, finding }: (typeof found)[number]): number =>
     candidate.path === undefined ? -1 : (finding.bytes ?? 0);
   const decisions = new Map<Candidate, Decision>();
@@ -157,14 +157,14 @@ const stays = (reason: string, { node = 'its node' }: Situation, bytes?: number)
 
 /** The decision for data that is not copied. Undefined for data that is. */
 function keep(candidate: Candidate, finding: Finding, situation: Situation): Decision | undefined {
-  const { title, volume, source, path, isTooLate } = candidate;
+  const { title, volume, source, path, isVolumeTaken } = candidate;
   const { node = 'any node', project, hasFilesElsewhere } = situation;
-  if (isTooLate === true) {
+  if (isVolumeTaken === true) {
     const hasData = finding.kind === 'directory' && finding.isEmpty !== true && source.kind === 'docker';
-    const way = hasData
+    const hint = hasData
       ? `; to replace that: orion volume import ${volume} --from ${node}:docker:${source.volume}`
       : '';
-    return { result: `not copied: the volume ${volume} has data already${way}` };
+    return { result: `not copied: the volume ${volume} has data already${hint}` };
   }
   assertStopped(candidate, finding, situation);
   if (finding.kind === 'remote')
@@ -201,8 +201,8 @@ function assertStopped({ title, path }: Candidate, finding: Finding, { project, 
       one.isRunning && one.isWritable && one.parent === undefined && (path === undefined || isOwn(one)),
   );
   if (writer === undefined || path?.isWritable === false) return;
-  const way = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
-  throw refusal(`The container ${writer.container} on ${node} can write to ${title}: ${way} first`);
+  const hint = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
+  throw refusal(`The container ${writer.container} on ${node} can write to ${title}: ${hint} first`);
 }
 
 /** P2. A file manager or a monitor that mounts a wide directory above it does not count. */
@@ -234,7 +234,7 @@ function otherUserOf(
   return foreign && `the container ${foreign.container}`;
 }
 
-/** Takes its bytes from `space`. */
+/** Subtracts the converted bytes from `space`. A path that does not fit stays. */
 function convert(
   { volume, source, path }: Candidate,
   { kind, bytes = 0, canMove }: Finding,

@@ -13,7 +13,7 @@ import { interruptible } from '../../../interruptible.ts';
 import { objectName } from '../../../kinds.ts';
 import { type LiveLine, LiveLines, progressSteps } from '../../../output/live-lines.ts';
 
-/** The volumes that get a line. All volumes of an app end together. */
+/** How many volumes are followed. That suffices, because all volumes of a conversion finish together. */
 const shownMax = 8;
 const pollMs = 500;
 /** How long the first copy may show no progress before the command stops waiting for it. */
@@ -34,7 +34,7 @@ export async function followConversion(
   const shown = new Map<string, LiveLine>();
   const onProgress = (volume: Volume): void => {
     const { metadata, status } = volume;
-    // One that is done waits for the others.
+    // A volume that is filled only waits for the others.
     if (status.progress === undefined && status.operation?.step === 'preparing') return;
     lines.show([...shown.set(metadata.name, lineOf(volume, stderr)).values()]);
   };
@@ -62,8 +62,8 @@ export async function followConversion(
   });
 }
 
-/** Outlasts a change of leader, which the load of a large copy can cause. */
-export async function readApp(client: OrionClient, name: string): Promise<AppView> {
+/** Retries during a change of leader, which the load of a large copy can cause. */
+export async function readAppStatus(client: OrionClient, name: string): Promise<AppView> {
   for (const untilMs = performance.now() + silenceMs; ; await sleep(pollMs)) {
     try {
       return await client.app(name);
@@ -73,13 +73,13 @@ export async function readApp(client: OrionClient, name: string): Promise<AppVie
   }
 }
 
-/** The app once its passing obstacles have passed, or as it is when the wait ends. */
+/** Waits until the app has no temporary obstacle. Returns it earlier after Ctrl-C, or after `silenceMs` without progress. */
 export function settledApp(client: OrionClient, name: string, stderr: Writable): Promise<AppView> {
   const lines = new LiveLines(stderr);
   return interruptible(async ({ signal }) => {
     let [seen, seenMs] = ['', performance.now()];
     for (;;) {
-      const app = await readApp(client, name);
+      const app = await readAppStatus(client, name);
       const passing = app.status.obstacles.find(({ isPassing }) => isPassing === true);
       if (passing === undefined || signal.aborted || performance.now() - seenMs > silenceMs) {
         lines.show([]);
