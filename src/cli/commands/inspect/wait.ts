@@ -97,7 +97,9 @@ export class WaitCommand extends OutputCommand {
       const app = appNamed(name, [...objects.of('Service'), ...objects.of('Job')]);
       if (app === undefined && goal.kind === 'delete') return undefined;
       if (app === undefined) throw absent(`app/${name} is gone`);
-      if (goal.kind !== 'delete' && app.services.every((one) => isReached(goal, one))) return app.services;
+      if (goal.kind === 'delete') continue;
+      if (app.services.length === 0) throw absent(`app/${name} has only jobs`);
+      if (app.services.every((one) => isReached(goal, one))) return app.services;
     }
     return undefined;
   }
