@@ -9,7 +9,7 @@
 // T4. 503 and RATE_LIMITED mean that nothing was applied: the next peer is tried, until the deadline.
 // T5. Once an outcome is unknown, only a result for the same key settles it. A refusal to serve does not.
 // T6. Requests for a member go only to the hub's peers. Addresses that the member reports never get the hub's token.
-// T7. Concurrent requests wait for one probe. A probe for each would slow the peer down until they all time out.
+// T7. Concurrent requests wait for one probe, also after it has failed. A probe for each would slow the peer down until they all time out.
 
 import type { ApiEndpoint, Security } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -98,7 +98,7 @@ const roundPauseMs = 100;
 interface Attempts {
   /** Whether the request is safe to send again after an unknown outcome. */
   readonly canRepeat: boolean;
-  /** Whether the first attempt may rely on a probe that is already in flight (T7). */
+  /** Whether an attempt may rely on a probe that is already in flight (T7). */
   readonly sharesProbe?: boolean;
   readonly stop?: AbortSignal | undefined;
   readonly waitMs?: number | undefined;
@@ -259,8 +259,12 @@ export class Connection {
    */
   async #somewhere<T>(options: Attempts, attempt: (contact: Contact) => Promise<T>): Promise<T> {
     const { canRepeat, sharesProbe = false, stop, onTry, waitMs = 0 } = options;
-    const startMs = performance.now();
-    if (sharesProbe && this.#probing !== undefined && this.#freshContact === undefined) await this.#probing;
+    const endMs = performance.now() + this.#deadlineMs + waitMs;
+    const waitsForProbe = (): boolean =>
+      sharesProbe &&
+      this.#probing !== undefined &&
+      this.#freshContact === undefined &&
+      stop?.aborted !== true;
     const failures = new Map<string, unknown>();
     let round = new Set(this.#peers.urls); // the peers left in this round
     let busyRounds = 0;
@@ -272,6 +276,7 @@ export class Connection {
       this.#contact = undefined;
     };
     for (;;) {
+      while (waitsForProbe() && performance.now() < endMs) await this.#probing; // T7
       const contact = await this.#reach(round, { canRepeat, onFailure, onTry });
       stop?.throwIfAborted();
       if (contact !== undefined) {
@@ -285,7 +290,7 @@ export class Connection {
       stop?.throwIfAborted();
       const mayDo = [...failures.values()].some((error) => isPassing(error, canRepeat));
       if (round.size === 0 && !mayDo) throw lastWord(failures);
-      if (performance.now() - startMs >= this.#deadlineMs + waitMs) throw lastWord(failures);
+      if (performance.now() >= endMs) throw lastWord(failures);
       if (round.size > 0) continue;
       const isBusy = [...failures.values()].some((error) => isOrionError(error, 'BUSY', 'RATE_LIMITED'));
       busyRounds = isBusy ? Math.min(busyRounds + 1, 3) : 0;

@@ -300,6 +300,17 @@ test('concurrent requests share a probe, except those that need a new one', asyn
   expect(text.mock.calls.filter(([, { path }]) => path === '/api/cluster')).toHaveLength(3);
 });
 
+test('concurrent requests also share the probes that follow one without an answer', async () => {
+  let probes = 0;
+  const slow = await peer(answers(200, { items: [] }), (seen, response) => {
+    probes += 1;
+    if (probes > 2) answers(200, slow.view)(seen, response);
+  });
+  const client = new OrionClient({ peers: [slow.url], deadlineMs: 60_000 });
+  await Promise.all(Array.from({ length: 20 }, () => client.list('nodes')));
+  expect(slow.probes).toBeLessThan(10);
+});
+
 test('each request reports the failure of a shared probe', async () => {
   const client = new OrionClient({ peers: [nobody] });
   const errors = await Promise.all([failure(client.list('nodes')), failure(client.putSetting('a', 'x'))]);
