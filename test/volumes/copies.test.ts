@@ -102,6 +102,8 @@ journey('a volume is copied, moved, failed over and deleted', (step) => {
     });
     // A copy reads a file again until its time stamps are old enough to be trusted.
     await untilCopyAfter(Date.now() + copierLimits.settleMs);
+    // The holder can report that copy before the owner has recorded it. The next one starts after both.
+    await untilCopyAfter(Date.now());
     const before = await observe();
     await untilCopyAfter(Date.now());
     expect(await observe()).toEqual(before);
