@@ -230,6 +230,9 @@ class Comparison {
     const policy = textOf(long ?? short ?? 'no').replace(/^(unless-stopped|any)$/, 'always');
     this.#same('restart', policy.replace(/^(no|none)$/, 'never'), spec.restart);
     this.#same('one-shot step', isStep, spec.restart === 'never', '\0');
+    const order = this.#take('deploy.update_config.order');
+    const stopsFirst = spec.rollout?.strategy === 'recreate' || spec.rollout?.surge === 0;
+    if (order !== undefined) this.#same('deploy.update_config.order', order === 'stop-first', stopsFirst);
     const joined = new Set([spec.container?.network, spec.container?.pid, spec.container?.ipc]);
     const needed = Object.keys(mapOf(this.#take('depends_on'))).filter(
       (other) => spec.dependsOn?.includes(nameOf(other)) === true || !joined.has(`service:${nameOf(other)}`),

@@ -11,6 +11,7 @@ const stopFirst: Readonly<Record<string, Partial<ServiceSpec>>> = {
   'surge 0': { rollout: { surge: 0, unavailable: 1 } },
   'a writable mount': { mounts: [mount] },
   'a fixed port': { ports: [{ name: 'sql', port: 5432 }] },
+  "the host's network": { container: { network: 'host' } },
   'full nodes': { resources: { cpu: 3, memory: 0 } },
   apart: { placement: { labels: {}, strategy: 'spread', apart: true } },
 };
@@ -19,9 +20,10 @@ const revision = (number: number): string[] => nodes.map((node, index) => `${ind
 
 describe.each(Object.entries(stopFirst))('with %s', (_, own) => {
   const spec = { ...own, replicas: 3 };
+  const level = own.container === undefined ? 3 : 4;
 
   test('old replicas run until their successors are prepared', async () => {
-    const world = new DataWorld();
+    const world = new DataWorld(level);
     await world.deploy(spec);
     world.isPrepared = () => false;
     await world.deploy({ ...spec, image: 'db:2' });
@@ -37,7 +39,7 @@ describe.each(Object.entries(stopFirst))('with %s', (_, own) => {
   test.each(['stop', 'revert'] as const)(
     'a missing image leaves them running (onFailure: %s)',
     async (onFailure) => {
-      const world = new DataWorld();
+      const world = new DataWorld(level);
       const rollout = { ...own.rollout, onFailure };
       await world.deploy({ ...spec, rollout });
       const ids = (): string[] => world.running('db').map(({ metadata }) => metadata.name);
@@ -49,6 +51,15 @@ describe.each(Object.entries(stopFirst))('with %s', (_, own) => {
       expect(world.rows().map((row) => row.spec.workload.image)).toEqual(['db:3', 'db:3', 'db:3']);
     },
   );
+});
+
+test("a replica on the host's network leaves a drained node", async () => {
+  const world = new DataWorld(4);
+  await world.deploy({ container: { network: 'host' } });
+  world.run({ kind: 'node.drain', name: 'n1' });
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n2:1']);
+  expect(world.errors).toEqual([]);
 });
 
 const recreate = { rollout: { strategy: 'recreate', deadlineSeconds: 60 } } as const;

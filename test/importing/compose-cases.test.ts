@@ -78,7 +78,7 @@ test('07: a named volume is a volume', () => {
 test('08: only a step that another service waits for runs once', () => {
   const app = imported('08-step-before');
   expect(app.service('prepare').restart).toBe('never');
-  expect(app.service('forum')).toMatchObject({ restart: 'always', dependsOn: ['app-prepare'] });
+  expect(app.service('forum')).toMatchObject({ restart: 'on-failure', dependsOn: ['app-prepare'] });
 });
 
 test('09, 11: a port keeps its address', () => {

@@ -143,7 +143,8 @@ describe('without --protect', () => {
         localNodes: { kind: 'some', name: 'pi-1' },
       },
     );
-    expect(started(path, facts).manifest).toEqual(released.manifest);
+    const lifecycle = { restart: 'on-failure', rollout: { strategy: 'recreate' } }; // lifecycle.test.ts
+    expect(started(path, facts).service('web')).toEqual({ ...released.service('web'), ...lifecycle });
     expect(protect(path, { './data': directory() }, { facts }).app.service('web')).toMatchObject({
       mountedFiles: [{ target: '/conf' }],
       placement: { labels: {} },
@@ -317,7 +318,8 @@ describe('--protect', () => {
     const original = { app: 'app', node: 'pi-1', path: '/srv/share' };
     const volumes = [volumeFacts({ name, owner: 'app', original })];
     const later = started(path, { volumes, services: [serviceFacts({ volumes: [name] })] });
-    expect(later.manifest).toEqual(app.manifest);
+    expect(later.manifest).toMatchObject(app.manifest);
+    expect(later.service('web')).toEqual(app.service('web'));
     const ofOther = [
       volumeFacts({ name: 'theirs', owner: 'other', original: { ...original, app: 'other' } }),
     ];

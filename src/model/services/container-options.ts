@@ -16,6 +16,13 @@ export const joinedServicesOf = ({ container }: Program): readonly string[] => [
   ...new Set(namespaceOptions.flatMap((option) => joinedServiceOf(container?.[option]) ?? [])),
 ];
 
+/** It is on the network of its node or of another container, where a second copy would find its ports taken. */
+export const sharesPorts = ({
+  container,
+}: {
+  readonly container?: { readonly network?: unknown } | undefined;
+}): boolean => container?.network === 'host' || joinedServiceOf(container?.network) !== undefined;
+
 /** The options that agents have without the capability `level3`. */
 const basicOptions: ReadonlySet<string> = new Set(['pull', 'credentials', 'user', 'healthcheck']);
 

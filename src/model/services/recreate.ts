@@ -1,9 +1,10 @@
-// Replicas that must not run at the same time: those of `strategy: recreate`, those that use the same data (binding.ts), and a held
-// replica and its predecessors. Apply and the controllers use the same functions, so that they agree.
+// Replicas that must not run at the same time: those of `strategy: recreate`, those that use the same data (binding.ts) or the ports
+// of one network, and a held replica and its predecessors. Apply and the controllers use the same functions, so that they agree.
 
 import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
 import { misfitOfCapacity, freeCapacityOf } from '../scheduling/fit.ts';
 import { dataMountsOf, sharesData } from './binding.ts';
+import { sharesPorts } from './container-options.ts';
 import { isHeld, isReserving } from './replica.ts';
 import { volumeNamesOf, writesVolume } from './volumes.ts';
 
@@ -24,7 +25,8 @@ export function mustEndFirst(
   const { metadata, spec, status } = service;
   if (!isRecreated(service)) {
     if (level < 3 || (spec.mounts ?? spec.volumes ?? spec.image ?? spec.dockerfile) === undefined) return [];
-    const isPredecessor = (row: Assignment): boolean => row.spec.index === index && sharesData(service, row);
+    const isPredecessor = (row: Assignment): boolean =>
+      row.spec.index === index && (sharesData(service, row) || holdsPorts(service, row, level));
     return siblings.filter(
       (row) => isReserving(row) && (isPredecessor(row) || isSurplusWriter(service, row, level)),
     );
@@ -37,6 +39,14 @@ export function mustEndFirst(
         row.spec.index === index),
   );
 }
+
+/** A running replica of the current revision does not count: its successor is on another node. */
+const holdsPorts = ({ spec, status }: Service, row: Assignment, level: number): boolean =>
+  level >= 4 &&
+  sharesPorts(spec) &&
+  sharesPorts(row.spec.workload) &&
+  !isHeld(row) &&
+  (row.spec.revision !== status.revision || row.spec.desired === 'stopped');
 
 /** The only replica of a service starts after all others that write to its volumes, such as those of a revision that had several. */
 const isSurplusWriter = ({ spec }: Service, row: Assignment, level: number): boolean =>

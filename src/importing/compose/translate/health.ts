@@ -44,7 +44,8 @@ export function setHealth(member: Member, { unset }: App): void {
   const startSeconds = Math.ceil(valueOf('start_period', secondsOf, 0, 3_600));
   draft.set('health', { ready, ...(startSeconds > 0 && { startSeconds }) });
   if (startSeconds + startSecondsDefault > rolloutDefaults.deadlineSeconds) {
-    draft.set('rollout', { deadlineSeconds: startSeconds + rolloutDefaults.deadlineSeconds });
+    const deadlineSeconds = startSeconds + rolloutDefaults.deadlineSeconds;
+    draft.set('rollout', { ...(draft.get('rollout') as object | undefined), deadlineSeconds });
     draft.note('A rollout must outlast the start_period of its health check.', 'rollout');
   }
 }

@@ -1,5 +1,7 @@
-// How many replicas of a service run, in which order services start, and when they are restarted.
+// How many replicas of a service run, in which order services start, and when they are replaced and restarted.
 
+import { composeDefaultsLabel } from '../../../model/services/compose-defaults.ts';
+import { sharesPorts } from '../../../model/services/container-options.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 
@@ -65,13 +67,34 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   if (replicas !== 1) draft.set('replicas', replicas);
   const mode = service.get('deploy')?.get('mode')?.text() ?? 'replicated';
   if (mode !== 'replicated') draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
+  // Below level 4, the result must be that of release 0.3.0.
+  if (app.storage.hasLevel4) setUpdateOrder(member, replicas ?? 1);
+  if (app.storage.services.length > 0)
+    draft.label(composeDefaultsLabel, restartPolicyOf(service) === undefined ? 'restart' : '');
   setRestart(member, app, steps.has(title));
   setDependencies(member, app, steps);
 }
 
-function setRestart({ service, draft }: Member, { project, members }: App, isStep: boolean): void {
+function setUpdateOrder({ service, draft, container }: Member, replicas: number): void {
+  const field = service.get('deploy')?.get('update_config')?.get('order');
+  const order = field?.text();
+  if (field !== undefined && order !== 'stop-first' && order !== 'start-first')
+    throw field.error(`"${order}" is not an update order: write stop-first or start-first`);
+  if (order === 'start-first') {
+    if (sharesPorts({ container }))
+      draft.say('It has no network of its own, so an update stops it first, despite start-first.');
+  } else if (replicas <= 1) draft.set('rollout', { strategy: 'recreate' });
+  else if (order === 'stop-first') draft.set('rollout', { surge: 0, unavailable: 1 });
+}
+
+function restartPolicyOf(service: Field): string | undefined {
   const short = service.get('restart')?.text();
-  const written = service.get('deploy')?.get('restart_policy')?.get('condition')?.text() ?? short;
+  const long = service.get('deploy')?.get('restart_policy');
+  return long?.get('condition')?.text() ?? short ?? (long && 'any');
+}
+
+function setRestart({ service, draft }: Member, { project, storage }: App, isStep: boolean): void {
+  const written = restartPolicyOf(service);
   const isOff = written === undefined || /^(?:no|none|false|)$/.test(written);
   if (isStep) {
     draft.set('restart', 'never');
@@ -82,14 +105,11 @@ function setRestart({ service, draft }: Member, { project, members }: App, isSte
     if (!isOff)
       draft.say(`Left out: restart: ${written}. If it fails: orion restart ${draft.name}`, 'restart');
   } else if (written === undefined) {
-    // Among services that have a policy, one without is probably meant to exit.
-    const isException =
-      project.template === undefined &&
-      [...members.values()].some((other) => other.service.get('restart') !== undefined);
-    draft.add(
-      isException ? 'check' : 'note',
-      'It has no restart policy in Compose. orion restarts it whenever it exits; a one-shot step needs the policy never.',
-    );
+    // Coolify adds `unless-stopped`.
+    const staysEnded = storage.hasLevel4 && project.template === undefined;
+    if (staysEnded) draft.set('restart', 'on-failure');
+    const when = staysEnded ? 'unless it exits with status 0' : 'whenever it exits';
+    draft.note(`It has no restart policy in Compose. orion restarts it ${when}.`);
   } else if (isOff || written.startsWith('on-failure')) {
     draft.set('restart', 'on-failure');
     if (written !== 'on-failure') {

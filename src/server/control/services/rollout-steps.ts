@@ -8,8 +8,8 @@
 //     time, regardless of `unavailable`. The same applies if two services wait for each other's capacity
 //     (swap-deadlock.ts). Indexes without a serving replica come first.
 // S4. Nothing more is replaced while the rollout is paused, has failed, or waits for its canary.
-// S5. With `recreate`, all old replicas exit before a new one starts. An old replica with data exits before
-//     its successor starts.
+// S5. With `recreate`, all old replicas exit before a new one starts. An old replica with data, or on the host's
+//     network, exits before its successor starts.
 // S6. Whenever an old replica stops first, its successor is prepared beforehand (handover.ts).
 // S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for
 //     the rollout.

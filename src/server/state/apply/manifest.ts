@@ -9,7 +9,8 @@ import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { ApplyResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
-import type { Service } from '../../../model/objects.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
+import { composeDefaultsLabel, withFormerDefaults } from '../../../model/services/compose-defaults.ts';
 import type { SectionApplier } from '../feature.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -32,6 +33,7 @@ import {
   acceptRevert,
   beginRevision,
   hasSameRevision,
+  predatesLevel4,
   syncCurrentRevision,
 } from './revision.ts';
 import { applyRoute, refusedRoutes } from './route.ts';
@@ -196,8 +198,7 @@ function applyService(
   const existing = overlay.get('service', written.name);
   const kept = keepScale(written.spec, existing?.spec.replicas);
   const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(kept, existing?.spec));
-  const marked = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
-  const wanted = existing ? { ...marked, spec: absorbNetworks(overlay, existing, marked) } : marked;
+  const wanted = absorbDefaults(overlay, existing, { ...written, spec });
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1, commit });
     return 'created';
@@ -225,6 +226,24 @@ function applyService(
     });
   }
   return 'updated';
+}
+
+/** `written` without the defaults of later releases, unless it needs a new revision anyway. */
+function absorbDefaults(
+  overlay: Overlay,
+  existing: Service | undefined,
+  written: ManifestService,
+): ManifestService {
+  const { [composeDefaultsLabel]: defaults, ...others } = written.labels;
+  const labels = overlay.level >= 4 ? others : written.labels;
+  if (existing === undefined) return { ...written, labels };
+  const absorb = (spec: ServiceSpec): ServiceSpec =>
+    absorbNetworks(overlay, existing, { ...written, spec: absorbStopMark(overlay, existing, spec) });
+  if (defaults !== undefined && predatesLevel4(overlay, existing)) {
+    const spec = absorb(withFormerDefaults(existing.spec, written.spec, defaults));
+    if (hasSameRevision(existing.spec, spec)) return { ...written, labels, spec };
+  }
+  return { ...written, labels, spec: absorb(written.spec) };
 }
 
 /** A service before its first revision. */

@@ -16,6 +16,7 @@ import { limits } from '../../../lib/limits.ts';
 import { type Commit, commitVariables } from '../../../model/commit.ts';
 import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import { withStopFirst } from '../../../model/services/compose-defaults.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
@@ -121,9 +122,10 @@ function evictOldest(overlay: Overlay, service: string): void {
 export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: true): void {
   const row = currentOf(overlay, service);
   const image = provenImageOf(row);
+  const spec = predatesLevel4(overlay, service) ? withStopFirst(service) : service.spec;
   beginRevision(
     overlay,
-    { ...service, spec: withStopMark(service.spec, row) },
+    { ...service, spec: withStopMark(spec, row) },
     {
       revision: service.status.revision + 1,
       commit: service.status.commit,
@@ -169,6 +171,13 @@ export function revisionBefore(overlay: Overlay, service: Service): RevisionRow 
 /** The revision that first had the spec that `service` runs, so that two undos go back two versions. */
 function originOf(overlay: Overlay, service: Service): number {
   return currentOf(overlay, service)?.repeats ?? service.status.revision;
+}
+
+/** Whether level 4 is active, and the spec that `service` runs is from before that. */
+export function predatesLevel4(overlay: Overlay, service: Service): boolean {
+  const origin = originOf(overlay, service);
+  const row = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision >= origin);
+  return overlay.level >= 4 && (row?.level ?? 0) < 4;
 }
 
 /** R4. `service` must be the row that was just written. */

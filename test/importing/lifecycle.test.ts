@@ -1,0 +1,110 @@
+// How imported services are replaced and restarted, also those that an earlier release imported.
+
+import { expect, test } from 'vitest';
+import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import { dataFactsOf } from '../../src/model/data-facts.ts';
+import { importLabel } from '../../src/model/metadata.ts';
+import { DataWorld } from '../control/data-world.ts';
+import { appOf } from './compose-app.ts';
+
+const order = (value: string, replicas = 1): object => ({
+  deploy: { replicas, update_config: { order: value } },
+});
+
+test.each([
+  [{}, { strategy: 'recreate' }],
+  [order('stop-first'), { strategy: 'recreate' }],
+  [order('start-first'), undefined],
+  [{ scale: 2 }, undefined],
+  [order('stop-first', 2), { surge: 0, unavailable: 1 }],
+  [{ healthcheck: { test: 'true', start_period: '10m' } }, { strategy: 'recreate', deadlineSeconds: 900 }],
+])('%j gets the rollout %j', (web, rollout) => {
+  expect(appOf({ web }).service('web').rollout).toEqual(rollout);
+});
+
+test('an unknown order is an error, and one that cannot apply gets a comment', () => {
+  expect(() => appOf({ web: order('first') })).toThrow(/write stop-first or start-first/);
+  const { summary } = appOf({ web: { ...order('start-first'), network_mode: 'host' } });
+  expect(summary).toContainEqual(expect.stringContaining('stops it first'));
+});
+
+test.each([
+  [{}, 'on-failure'],
+  [{ restart: 'no' }, 'on-failure'],
+  [{ restart: 'on-failure:3' }, 'on-failure'],
+  [{ restart: 'unless-stopped' }, 'always'],
+  [{ deploy: { restart_policy: { condition: 'any' } } }, 'always'],
+  [{ deploy: { restart_policy: { delay: '5s' } } }, 'always'],
+])('%j gets restart: %s', (web, restart) => {
+  expect(appOf({ web }).service('web').restart).toBe(restart);
+});
+
+/** Imports the services as `orion start` does, and returns what happened to each. */
+async function start(world: DataWorld, services: Readonly<Record<string, object>>): Promise<unknown> {
+  const { state } = world.lab;
+  const cluster: Cluster = {
+    isSecure: false,
+    settings: new Set(),
+    volumes: new Set(),
+    mountSources: new Set(),
+    localNodes: { kind: 'none' },
+    data: dataFactsOf({ level: state.level, voters: 1, services: [...state.services.values()], volumes: [] }),
+  };
+  const { manifest } = appOf(services, {}, cluster);
+  const labelled = manifest.services.map((one) =>
+    Object.assign({}, one, { labels: { ...one.labels, [importLabel]: 'here' } }),
+  );
+  const manifests = [{ ...manifest, services: labelled }];
+  const result = world.run({ kind: 'manifest.apply', manifests, prune: false });
+  await world.settle();
+  return result.kind === 'applied' ? result.changes.map(({ action }) => action) : result;
+}
+
+async function upgraded(web: object = {}): Promise<DataWorld> {
+  const world = new DataWorld(3);
+  await start(world, { web });
+  world.lab.raiseLevel(4);
+  return world;
+}
+
+test('a project from before level 4 stays unchanged, and gets the lifecycle with its next revision', async () => {
+  const world = await upgraded();
+  expect(await start(world, { web: {} })).toEqual(['unchanged']);
+  await start(world, { web: { healthcheck: { test: 'true' } } });
+  expect(world.lab.service('app-web')).toMatchObject({
+    spec: { restart: 'always' },
+    status: { revision: 1 },
+  });
+  await start(world, { web: { image: 'app:2' } });
+  const { metadata, spec } = world.lab.service('app-web');
+  expect(spec).toMatchObject({ restart: 'on-failure', rollout: { strategy: 'recreate' } });
+  expect(Object.keys(metadata.labels)).toEqual([importLabel]);
+  expect(await start(world, { web: { image: 'app:2' } })).toEqual(['unchanged']);
+});
+
+test('a restart policy that the user writes is a change', async () => {
+  const world = await upgraded({ restart: 'always' });
+  expect(await start(world, { web: { restart: 'on-failure' } })).toEqual(['updated']);
+  expect(world.lab.service('app-web').spec.restart).toBe('on-failure');
+});
+
+test('a restart of such a project stops it first, and leaves it unchanged', async () => {
+  const world = await upgraded();
+  world.isPrepared = () => false;
+  world.run({ kind: 'service.restart', name: 'app-web' });
+  await world.settle();
+  expect(world.running('app-web').map(({ spec }) => spec.revision)).toEqual([1]);
+  expect(await start(world, { web: {} })).toEqual(['unchanged']);
+});
+
+test('the old replica runs until the step of the new revision has succeeded', async () => {
+  const world = new DataWorld(4);
+  const project = (image: string): Readonly<Record<string, object>> => ({
+    migrate: { image },
+    web: { image, depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+  });
+  await start(world, { web: {} });
+  await start(world, project('missing'));
+  expect(world.running('app-web').map(({ spec }) => spec.revision)).toEqual([1]);
+  expect(world.condition('app-web', 'Progressing')).toMatch(/^False DependencyFailed/);
+});
