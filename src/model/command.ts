@@ -45,6 +45,7 @@ import type {
 } from './security/security.ts';
 import type { Session } from './security/sessions.ts';
 import type { HookEnd } from './services/hooks.ts';
+import type { StopCause } from './services/stop-cause.ts';
 
 export const commandSchemaVersion = 1;
 
@@ -325,6 +326,8 @@ export type CommandBody =
       readonly resourceVersion: string;
       /** Of the service of that name; 0 when there is none. */
       readonly generation: number;
+      /** Absent in the logs of earlier releases. */
+      readonly cause?: StopCause;
     })
   /**
    * Gives an app its node, and asks its replicas on other nodes to stop. Refused if the app is no longer on `from`, does not fit the

@@ -51,6 +51,7 @@ import { runtimeNames } from './services/runtime-names.ts';
 import { scaleSchema } from './services/scaling.ts';
 import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
+import { stopCauseSchema } from './services/stop-cause.ts';
 import { imageVariantSchema, pushedImageSchema } from './services/stored-image.ts';
 import {
   deletedVolumesSchema,
@@ -514,6 +515,7 @@ const assignmentSchema = z.strictObject({
       index: z.int().min(0).describe('Which replica it is, from 0.'),
       node: z.string().describe('Where it runs.'),
       desired: z.enum(['running', 'stopped']).describe('The desired state of the replica.'),
+      stopCause: stopCauseSchema.optional(),
       workload: workloadSchema.describe('The workload that it runs.'),
       health: healthSchema.optional().describe('Its health checks. Absent: the defaults.'),
       replaces: z

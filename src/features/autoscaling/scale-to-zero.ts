@@ -140,7 +140,7 @@ export class Sleeper implements Controller {
     return this.#options.view
       .assignmentsOfService(service.metadata.name)
       .filter((one) => one.spec.desired === 'running')
-      .map((one) => Object.assign(stopping(one, service), { fence: { term } }));
+      .map((one) => Object.assign(stopping(one, service, 'unwanted'), { fence: { term } }));
   }
 
   /** Why the service needs a replica; undefined if it needs none. */

@@ -197,7 +197,7 @@ function stopReplicas(overlay: Overlay, { metadata, status }: Volume): void {
   for (const replica of overlay.assignmentsOfNode(status.node ?? '')) {
     if (!mountsVolume(replica.spec.workload, metadata.name)) continue;
     if (!isAttempt(replica)) {
-      if (isReserving(replica) || isFaultOfNode(replica)) askToStop(overlay, replica);
+      if (isReserving(replica) || isFaultOfNode(replica)) askToStop(overlay, replica, 'volume');
     } else if (isReserving(replica)) overlay.put('assignment', stopping(replica));
   }
 }

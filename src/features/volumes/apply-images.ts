@@ -41,7 +41,7 @@ export function provideVolumes(
   const { workload } = replica.spec;
   const wanted = uncoveredPaths(workload, [...new Set(paths.map((path) => normalPath(path)))]);
   const mounts = wanted.flatMap((path) => mountFor(overlay, replica, path) ?? []);
-  if (isElsewhere(overlay, replica, mounts)) askToStop(overlay, replica);
+  if (isElsewhere(overlay, replica, mounts)) askToStop(overlay, replica, 'data-elsewhere');
   else {
     const volumes = [...(workload.volumes ?? []), ...mounts];
     const spec = { ...replica.spec, workload: withField(workload, 'volumes', volumes) };

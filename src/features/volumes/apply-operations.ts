@@ -201,7 +201,7 @@ function stopUsers(overlay: Overlay, running: Running): ApplyResult {
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   for (const replica of replicasToEnd(running, overlay)) {
     if (isAttempt(replica)) overlay.put('assignment', stopping(replica));
-    else if (replica.spec.evicted !== true) askToStop(overlay, replica);
+    else if (replica.spec.evicted !== true) askToStop(overlay, replica, 'volume');
   }
   return enter(overlay, running, 'stopping');
 }

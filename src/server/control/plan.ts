@@ -3,6 +3,7 @@
 import { type CommandBody, commandLevels, type NewReplica, type PlannedOn } from '../../model/command.ts';
 import type { JobControlCommand } from '../../model/jobs/job-commands.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
+import type { StopCause } from '../../model/services/stop-cause.ts';
 import { controlLimits } from './limits.ts';
 
 type Unfenced<T> = T extends unknown ? Omit<T, 'fence'> : never;
@@ -74,8 +75,12 @@ export function releasing({ metadata }: Assignment, service: Service): ReleaseCo
 }
 
 /** `service`: the service that had the assignment's service name at planning time. */
-export function stopping(assignment: Assignment, service: Service | undefined): StopCommand {
+export function stopping(
+  assignment: Assignment,
+  service: Service | undefined,
+  cause: StopCause,
+): StopCommand {
   const { name, resourceVersion } = assignment.metadata;
   const generation = service?.metadata.generation ?? 0;
-  return { kind: 'assignment.stop', assignmentId: name, resourceVersion, generation };
+  return { kind: 'assignment.stop', assignmentId: name, resourceVersion, generation, cause };
 }

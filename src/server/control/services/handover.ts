@@ -63,15 +63,15 @@ export function handOver(handover: Handover): readonly ControlCommand[] {
   const siblings = view.assignmentsOfService(service.metadata.name);
   const releases = held.flatMap(({ current }) => {
     if (current === undefined) return [];
-    if (isBoundElsewhere(service, current.spec)) return stopping(current, service);
+    if (isBoundElsewhere(service, current.spec)) return stopping(current, service, 'data-elsewhere');
     if (predecessorsOf(service, current, siblings, view.level).length > 0) return [];
     const node = view.nodes.get(current.spec.node);
     const fits =
       node !== undefined && !lacksCapacity(service, node, view.assignmentsOfNode(current.spec.node));
-    return fits ? releasing(current, service) : stopping(current, service); // H4
+    return fits ? releasing(current, service) : stopping(current, service, 'not-serving'); // H4
   });
   const stops = vacated(held, handover).flatMap(({ old }) => old.filter(isLive));
-  return [...stops.map((one) => stopping(one, service)), ...releases];
+  return [...stops.map((one) => stopping(one, service, 'stop-first')), ...releases];
 }
 
 /** H2, H3: the slots whose old replicas stop now. */

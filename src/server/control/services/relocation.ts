@@ -86,7 +86,9 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
     const successor = startsFirst
       ? creation(service, index, node)
       : isSettled(one) && heldCreation(service, { index, node, old: [one] }, view); // M4, M6
-    commands.push(successor ? { ...successor, replaces: one.metadata.name } : stopping(one, service));
+    commands.push(
+      successor ? { ...successor, replaces: one.metadata.name } : stopping(one, service, 'stop-first'),
+    );
   }
   return { commands, obstacle: undefined };
 }

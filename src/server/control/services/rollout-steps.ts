@@ -19,6 +19,7 @@ import type { Assignment, Service } from '../../../model/objects.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
+import type { StopCause } from '../../../model/services/stop-cause.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
@@ -78,8 +79,10 @@ export function stepsFor(planning: Planning): Steps {
     if (commands.length >= controlLimits.controlCommandsMax) break; // the rest follow once these settle
     if (slot.current !== undefined) {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
-      else if (rollout.hold !== 'paused' && !isOnWrongNode(slot, service)) take(stops(slot.old, service)); // S2
-      if (isOnWrongNode(slot, service) && !isHeld(slot.current)) take(stops([slot.current], service));
+      else if (rollout.hold !== 'paused' && !isOnWrongNode(slot, service))
+        take(stops(slot.old, service, 'replaced')); // S2
+      if (isOnWrongNode(slot, service) && !isHeld(slot.current))
+        take(stops([slot.current], service, 'data-elsewhere'));
     } else if (!slot.old.some(isLive)) {
       const isBound = boundNode(service, slot.index) !== undefined; // S7
       const step: Step = isBound || !isFull ? fill(slot, planning) : none;
@@ -122,8 +125,8 @@ const isHeldCreation = (command: ControlCommand): boolean =>
 const mustWait = (index: number, { service, view }: Planning): boolean =>
   mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name), view.level).length > 0;
 
-const stops = (replicas: readonly Assignment[], service: Service): Step => ({
-  commands: replicas.map((one) => stopping(one, service)),
+const stops = (replicas: readonly Assignment[], service: Service, cause: StopCause): Step => ({
+  commands: replicas.map((one) => stopping(one, service, cause)),
 });
 
 /** Gives an empty slot its replica, whatever blocks the rollout (S1). */
@@ -211,7 +214,7 @@ function stopFirst(slot: Slot, live: readonly Assignment[], planning: Planning):
   const { index } = slot;
   const giveWay = (node: string | undefined): Step => {
     const held = node === undefined ? undefined : heldCreation(service, { index, node, old: live }, view); // S6
-    return held === undefined ? stops(live, service) : { commands: [held] };
+    return held === undefined ? stops(live, service, 'stop-first') : { commands: [held] };
   };
   const freed = pass.wouldPlace(service, index, live);
   if (freed.kind === 'placed') return giveWay(freed.node);

@@ -69,13 +69,13 @@ export function reconcileService(
   if (service === undefined) return { commands: [], unplaced: false };
   const assignments = view.assignmentsOfService(name);
   if (service.spec.stopped === true) {
-    const stops = excessOf(service, assignments).map((one) => stopping(one, service));
+    const stops = excessOf(service, assignments).map((one) => stopping(one, service, 'unwanted'));
     return { commands: [...stops, ...reportStop(service)], unplaced: false };
   }
   const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of scale-to-zero.ts
   const wait = planWait(service, view, pass.wallMs);
   if (wait !== undefined) {
-    const stops = excess.map((one) => stopping(one, service));
+    const stops = excess.map((one) => stopping(one, service, 'unwanted'));
     return { ...wait, commands: [...stops, ...wait.commands] };
   }
   const slots = slotsOf(service, assignments);
@@ -114,8 +114,12 @@ export function reconcileService(
     rollout,
     revertedFor: failureBefore(service, rollout, view),
   });
-  const moved = [...idleOf({ service, misplaced, pass }), ...replacedOf(changing)]; // V6
-  const stops = [...excess, ...retried, ...moved].map((one) => stopping(one, service));
+  const idle = [...retried, ...idleOf({ service, misplaced, pass })]; // V5, V6
+  const stops = [
+    ...excess.map((one) => stopping(one, service, 'unwanted')),
+    ...idle.map((one) => stopping(one, service, 'not-serving')),
+    ...replacedOf(changing).map((one) => stopping(one, service, 'replaced')),
+  ];
   const commands = inOrder(service, { stops, steps: steps.commands, conditions }, retried.length > 0);
   return {
     commands: [...commands, ...hooks.commands],

@@ -85,7 +85,9 @@ export function abandonSpread({ service, slots, rollout, pass }: Spreading): Con
   const { metadata, status } = moving.successor;
   const dueMs = Date.parse(status.progressAt ?? metadata.createdAt) + rollout.rules.deadlineSeconds * 1_000;
   const isLate = status.preparation !== 'progressing' && dueMs <= pass.wallMs;
-  return isLate || hasFailed(moving.successor) ? stopping(moving.successor, service) : undefined;
+  return isLate || hasFailed(moving.successor)
+    ? stopping(moving.successor, service, 'not-serving')
+    : undefined;
 }
 
 const warn = (reason: SpreadReason, message: string): SpreadPlan => ({

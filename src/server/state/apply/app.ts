@@ -86,7 +86,8 @@ function stopOutside(overlay: Overlay, { replicas }: App, node: string | undefin
   for (const replica of replicas) {
     if (replica.spec.node === node || replica.spec.evicted === true) continue;
     // A step that its node could not start has not run.
-    if (isReserving(replica) || isFaultOfNode(replica)) askToStop(overlay, replica);
+    if (isReserving(replica) || isFaultOfNode(replica))
+      askToStop(overlay, replica, node === undefined ? 'preempted' : 'app-moved');
   }
 }
 

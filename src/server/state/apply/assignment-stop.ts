@@ -2,20 +2,22 @@
 
 import type { Assignment } from '../../../model/objects.ts';
 import { isReserving } from '../../../model/services/replica.ts';
+import type { StopCause } from '../../../model/services/stop-cause.ts';
 import type { Overlay } from '../overlay.ts';
 import { withdrawn } from './succession.ts';
 
 /** A3. If nothing can run any more, or no agent is left to report, the row is deleted immediately. */
-export function askToStop(overlay: Overlay, assignment: Assignment): void {
+export function askToStop(overlay: Overlay, assignment: Assignment, cause: StopCause | undefined): void {
   const { state } = assignment.status;
   const alone = withdrawn(overlay, assignment);
   const hasStopped = state === 'lost' || state === 'exited' || state === 'failed';
   if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
   else {
     const { readySince: _readySince, ...status } = assignment.status;
+    const stopCause = overlay.level >= 4 ? (alone.spec.stopCause ?? cause) : undefined;
     overlay.put('assignment', {
       ...alone,
-      spec: { ...alone.spec, desired: 'stopped' },
+      spec: { ...alone.spec, desired: 'stopped', ...(stopCause !== undefined && { stopCause }) },
       status: { ...status, ...(status.ready === true && { ready: false }) },
     });
   }

@@ -289,7 +289,7 @@ export function stopAssignment(overlay: Overlay, command: CommandOf<'assignment.
   if ((service?.metadata.generation ?? 0) !== command.generation) {
     return stale(`service "${assignment.spec.service}" has changed`);
   }
-  askToStop(overlay, assignment);
+  askToStop(overlay, assignment, command.cause);
   return { kind: 'done' };
 }
 
@@ -320,7 +320,7 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
     message: `${app === undefined ? `replica ${index}` : `the app ${app.name}`} on ${node} made room for ${command.service}, whose priority is ${priority}`,
     source: 'scheduler',
   });
-  if (app === undefined) askToStop(overlay, assignment);
+  if (app === undefined) askToStop(overlay, assignment, 'preempted');
   else evictApp(overlay, app); // A10
   return { kind: 'done' };
 }

@@ -120,7 +120,7 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
     if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted)) continue;
     const isOnEveryNode = overlay.get('service', spec.service)?.spec.everyNode === true;
     if (isOnEveryNode && command.cause === 'deadline') continue;
-    if (spec.workload.restart !== 'never') askToStop(overlay, assignment);
+    if (spec.workload.restart !== 'never') askToStop(overlay, assignment, 'evicted');
     else overlay.put('assignment', { ...assignment, spec: { ...spec, evicted: true } }); // M3
   }
   return { kind: 'done' };

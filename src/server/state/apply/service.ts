@@ -118,7 +118,7 @@ export function deleteService(overlay: Overlay, command: CommandOf<'service.dele
 /** Deletes the service and asks its replicas to stop. Their rows are deleted as their exits are reported. */
 export function removeService(overlay: Overlay, service: Service): void {
   for (const assignment of overlay.assignmentsOfService(service.metadata.name))
-    askToStop(overlay, assignment);
+    askToStop(overlay, assignment, 'deleted');
   leaveData(overlay, service);
   overlay.delete(service);
   dropRevisions(overlay, service);
