@@ -67,6 +67,7 @@ import type {
   DrainOptions,
   ListOptions,
   PutOptions,
+  ValueOptions,
   RunOptions,
   ReadOptions,
   UnbindOptions,
@@ -218,8 +219,8 @@ export class OrionClient {
     await this.#connection.text({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
   }
 
-  async putSetting(name: string, data: string, options: PutOptions = {}): Promise<Setting> {
-    return this.#write('PUT', objectPath('settings', name), { data }, options);
+  async putSetting(name: string, data: string, options: ValueOptions = {}): Promise<Setting> {
+    return this.#write('PUT', objectPath('settings', name), { data, staged: options.staged }, options);
   }
 
   /** Starts an upgrade of all machines to uploaded releases, or undoes the last one. Throws CONFLICT or QUORUM_AT_RISK. */
@@ -244,7 +245,7 @@ export class OrionClient {
   }
 
   /** The value cannot be read back. Throws CONFLICT in an insecure cluster. */
-  async putSecret(name: string, secret: string | Uint8Array, options: PutOptions = {}): Promise<Secret> {
+  async putSecret(name: string, secret: string | Uint8Array, options: ValueOptions = {}): Promise<Secret> {
     const { mode, secretKey } = await this.security();
     if (secretKey === undefined) {
       throw mode === 'locked'
@@ -254,7 +255,7 @@ export class OrionClient {
     const text = (): string => (typeof secret === 'string' ? secret : new TextDecoder().decode(secret));
     const body =
       this.#seal === undefined ? { data: text() } : { sealed: this.#seal(secretKey, name, secret) };
-    return this.#write('PUT', objectPath('secrets', name), body, options);
+    return this.#write('PUT', objectPath('secrets', name), { ...body, staged: options.staged }, options);
   }
 
   /** Stores a certificate for route hosts and its private key, both PEM. Throws CONFLICT in an insecure cluster. */

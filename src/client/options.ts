@@ -38,6 +38,11 @@ export interface PutOptions extends WriteOptions {
   readonly ifNoneMatch?: boolean | undefined;
 }
 
+export interface ValueOptions extends PutOptions {
+  /** Services get the value with their next apply, and an undo restores the one before. Needs feature level 4. */
+  readonly staged?: true | undefined;
+}
+
 export interface ApplyOptions extends WriteOptions {
   readonly format: 'yaml' | 'json';
   /** Reports what would change without changing it. Default false. */

@@ -114,6 +114,11 @@ export type AssignmentReport = ReplicaReport & {
 /** An event that occurred `count` times since it was last recorded. */
 export type SeenEvent = Event['spec'] & Event['status'];
 
+interface Staging {
+  /** From level 4 on: the value is part of an import. Services get it with their next apply. */
+  readonly staged?: true;
+}
+
 /** The objects that a commit deploys. */
 export interface CommitContent {
   readonly manifests: readonly Manifest[];
@@ -200,10 +205,11 @@ export type CommandBody =
   | ({ readonly kind: 'service.delete'; readonly name: string } & Preconditions)
   | (JobUserCommand & Preconditions)
   | ({ readonly kind: 'route.delete'; readonly name: string } & Preconditions)
-  | ({ readonly kind: 'setting.put'; readonly name: string; readonly data: string } & Preconditions)
+  | ({ readonly kind: 'setting.put'; readonly name: string; readonly data: string } & Staging & Preconditions)
   | ({ readonly kind: 'setting.delete'; readonly name: string } & Preconditions)
   /** Sealed by the client, or by the peer that received the request (src/platform/pki/secrets.ts). */
-  | ({ readonly kind: 'secret.put'; readonly sealed: SealedSecret; readonly bytes: number } & Preconditions)
+  | ({ readonly kind: 'secret.put'; readonly sealed: SealedSecret; readonly bytes: number } & Staging &
+      Preconditions)
   | ({ readonly kind: 'secret.delete'; readonly name: string } & Preconditions)
   /** Reseals the keys of secrets with the current cluster secret. Skips a secret that was set meanwhile. */
   | {

@@ -54,6 +54,17 @@ export interface MemberNames {
   readonly voters: readonly string[];
 }
 
+export interface KeptSecret {
+  readonly version: string;
+  readonly bytes: number;
+}
+
+/** The values that a revision runs in place of the current ones, by name. */
+export interface KeptValues {
+  readonly settings?: Readonly<Record<string, string>>;
+  readonly secrets?: Readonly<Record<string, KeptSecret>>;
+}
+
 /** One version of a service's workload, as it was requested. */
 export interface RevisionRow {
   readonly kind: 'Revision';
@@ -70,7 +81,7 @@ export interface RevisionRow {
   readonly spec: ServiceSpec;
   readonly labels: Readonly<Record<string, string>>;
   readonly result: 'progressing' | 'complete' | 'failed' | 'superseded';
-  /** The revision that first asked for this workload, where this one runs it again: an undo, a restart, a changed setting. */
+  /** The revision that first asked for this workload, where this one runs it again: an undo, a restart, a secret that a user set. */
   readonly repeats?: number;
   /** Why it failed, with the last log lines of a replica. From level 2 on. */
   readonly message?: string;
@@ -90,6 +101,10 @@ export interface RevisionRow {
   readonly pullsImage?: true;
   /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. From level 3 on. */
   readonly overridesImageSignal?: true;
+  /** From level 4 on. */
+  readonly kept?: KeptValues;
+  /** The values that differ from those of the revision before, such as `setting/mode`. From level 4 on. */
+  readonly changedValues?: readonly string[];
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -139,6 +139,7 @@ const runInputLevel = 3;
 /** Of a failover in which volumes start empty. */
 const emptiedLevel = 4;
 const bindToLevel = 4;
+const stagedLevel = 4;
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
@@ -147,6 +148,7 @@ export function levelOf(body: CommandBody): number {
   if (body.kind === 'service.restart' && body.pull === true) return pullLevel;
   if (body.kind === 'token.create' && body.role === 'model') return modelKeyLevel;
   if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
+  if ('staged' in body) return stagedLevel;
   if ('emptied' in body) return emptiedLevel;
   if (body.kind === 'deployment.start')
     return Math.max(

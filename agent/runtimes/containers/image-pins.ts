@@ -7,7 +7,8 @@ import type { ImageFacts } from './image-defaults.ts';
 
 /** Undefined: it runs its tag. `last`: the image of its last container, which takes precedence over the pin of its revision. */
 export function pinOf({ workload, pin }: Assigned, last: ImageId | undefined): ReplicaPin | undefined {
-  if (workload.container?.pull === 'always' || (workload.level ?? pin) === undefined) return undefined;
+  if (pin === undefined && (workload.container?.pull === 'always' || workload.level === undefined))
+    return undefined;
   const chosen: ReplicaPin | undefined = last === undefined ? pin : { ...last, hasRunHere: true };
   return chosen && { ...chosen, digests: ownDigests(chosen.digests, workload.image ?? '') };
 }

@@ -5,6 +5,7 @@ import type { ApplyResult, CommitContent, ObjectChange } from '../../model/comma
 import { ownedManifest } from '../../model/manifest/owned.ts';
 import { secretBytesOf } from '../../protocol/api/secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
+import type { Import } from '../../server/state/apply/kept-values.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { putSecret } from '../../server/state/apply/secret.ts';
 import { restartService } from '../../server/state/apply/service.ts';
@@ -34,7 +35,7 @@ export function startDeployment(
   const manifests = content.manifests.map((manifest) => ownedManifest(manifest, owner, commit)); // G3
   const refusal =
     refusedOwnership(overlay, repository, target, content) ??
-    putValues(overlay, owner, content) ??
+    putValues(overlay, { owner, manifests }, content) ??
     (preview ? refusedPreview(overlay, owner, manifests) : undefined);
   if (refusal !== undefined) return refusal;
   const { candidates = [], fileKeys = [], notes } = content;
@@ -60,14 +61,14 @@ export function startDeployment(
 /** Returns the first refusal. */
 function putValues(
   overlay: Overlay,
-  owner: string,
+  from: Import,
   { secrets, settings }: CommitContent,
 ): ApplyResult | undefined {
   return [
     ...secrets.map((sealed) =>
-      putSecret(overlay, { kind: 'secret.put', sealed, bytes: secretBytesOf(sealed.data) }, owner),
+      putSecret(overlay, { kind: 'secret.put', sealed, bytes: secretBytesOf(sealed.data) }, from),
     ),
-    ...settings.map((setting) => putSetting(overlay, { kind: 'setting.put', ...setting }, owner)),
+    ...settings.map((setting) => putSetting(overlay, { kind: 'setting.put', ...setting }, from)),
   ].find(({ kind }) => kind === 'refused');
 }
 

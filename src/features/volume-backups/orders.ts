@@ -12,6 +12,7 @@ import { targetLevel } from '../../model/volumes/targets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { BackupOrder, BackupOrders, TestOrder } from '../../protocol/agent/backup-orders.ts';
 import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
+import { sealedFor } from '../../server/security/own-secret.ts';
 import type { View } from '../../server/state/view.ts';
 import { groupIn } from '../volumes/control/groups.ts';
 import { backupLimits } from './limits.ts';
@@ -153,8 +154,7 @@ const unsealed = (target: string, node: string): string =>
 export function stableDelivery(view: Pick<View, 'security'>, deliver: Deliver): Deliver {
   const sealed = new Map<string, DeliveredSecret>();
   return (node, use) => {
-    const { secret: name } = use;
-    const key = `${view.security.credential('agent', node)?.box} ${name} ${view.security.secret(name)?.version}`;
+    const key = `${view.security.credential('agent', node)?.box} ${use.secret} ${sealedFor(view, use)?.version}`;
     const secret = sealed.get(key) ?? deliver(node, use);
     if (sealed.size >= sealedMax) sealed.clear();
     if (secret !== undefined) sealed.set(key, secret);

@@ -12,6 +12,7 @@ import type { Service, Volume } from '../../model/objects.ts';
 import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import { dependenciesOf, isStep } from '../../model/services/dependencies.ts';
+import { keptSecret, keptSetting } from '../../model/services/kept-values.ts';
 import { isEngineSocket } from '../../model/services/node-mounts.ts';
 import { workloadWith } from '../../model/services/references.ts';
 import { mountsVolume, sharesVolume, volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
@@ -153,14 +154,14 @@ export function replicaOf(view: View, { metadata: { name }, spec, status }: Serv
     .filter((one) => one.status.state === 'running' && one.spec.node === node);
   const replica = assignedSet(running).find(({ desired }) => desired === 'running');
   if (replica !== undefined) return replica;
+  const { pushed, kept } = view.revisionsOf(name).at(-1) ?? {};
   const workload = workloadWith(
     spec,
-    (setting) => view.settings.get(setting)?.spec.data,
+    (setting) => keptSetting(kept, setting) ?? view.settings.get(setting)?.spec.data,
     view.level,
-    (secret) => view.table('secret').get(secret)?.spec,
+    (secret) => keptSecret(kept, secret) ?? view.table('secret').get(secret)?.spec,
   );
   const { health } = spec;
-  const { pushed } = view.revisionsOf(name).at(-1) ?? {};
   const built = view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
   const storedImage = (pushed ?? built)?.find(({ arch }) => arch === view.nodes.get(node)?.status.arch);
   return {

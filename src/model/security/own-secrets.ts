@@ -21,6 +21,17 @@ export const fileKeySecret = (key: string): string => `files/${key}`;
 
 export const isFileKeySecret = (name: string): boolean => name.startsWith(fileKeySecret(''));
 
+const earlierPrefix = 'earlier/';
+
+/** A version of a user's secret that an import has replaced, and that a revision keeps. */
+export const earlierSecret = (name: string, version: string): string => `${earlierPrefix}${name}/${version}`;
+
+export const isEarlierSecret = (name: string): boolean => name.startsWith(earlierPrefix);
+
+/** The name with which a stored secret was sealed. */
+export const sealedNameOf = (name: string): string =>
+  isEarlierSecret(name) ? (name.split('/')[1] ?? '') : name;
+
 export type OwnKey = typeof accountSecret | typeof localCasSecret | typeof linkKeySecret;
 
 /** Whether `name` is outside the names of users' secrets. This also covers keys that later releases add. */

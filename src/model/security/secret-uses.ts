@@ -50,6 +50,8 @@ export interface SecretUse {
   readonly purpose: SecretPurpose;
   /** The field that names it, relative to its object in a manifest. */
   readonly path: string;
+  /** The version that a replica runs. It gets the current one unless a revision keeps that. */
+  readonly version?: string;
   /** U1. It exists only for the compiler. */
   readonly [declared]: true;
 }
@@ -125,4 +127,6 @@ export const jobUses = (spec: JobSpec): readonly SecretUse[] => [
 
 /** The uses that `programUses` found when the workload was created. */
 export const workloadUses = ({ usedSecrets }: Pick<Workload, 'usedSecrets'>): readonly SecretUse[] =>
-  Object.keys(usedSecrets?.versions ?? {}).map((secret) => use('program', '', secret));
+  Object.entries(usedSecrets?.versions ?? {}).map(([secret, version]) =>
+    Object.assign(use('program', '', secret), { version }),
+  );

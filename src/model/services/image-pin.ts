@@ -36,7 +36,7 @@ export type ReplicaPin = z.infer<typeof replicaPinSchema>;
 export interface RevisionPin extends ImageId {
   /** The id that each node has run, by node. Local builds differ between nodes, and so do architectures. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** It was taken over from an earlier revision. */
+  /** It was taken over from an earlier revision, or from the record of a revision that was not pinned. */
   readonly isInherited?: true;
 }
 

@@ -4,16 +4,21 @@ import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
 import type { Reason } from '../refusals/reason.ts';
 import { secretsOf } from '../security/secret-references.ts';
+import { keptSecret, keptSetting } from './kept-values.ts';
 import { settingsOf } from './references.ts';
 
 /**
  * The last complete revision before the current one of `service`, if the cluster can still run it unchanged,
  * or else the reason why it cannot. `revisions`: the service's, oldest first. `changedAt`: log index
  * of the last change of a setting or secret, or undefined if it does not exist.
+ *
+ * From level 4 on, it runs the values that it has kept. It gets a secret that a user has set since, unless that is all that
+ * has changed.
  */
 export function revertTarget(
   { metadata, status }: Service,
   revisions: readonly RevisionRow[],
+  level: number,
   changedAt: (kind: 'setting' | 'secret', name: string) => number | undefined,
 ): RevisionRow | Reason {
   const target = revisions.findLast(
@@ -24,11 +29,18 @@ export function revertTarget(
     ...[...settingsOf(target.spec)].map((name) => ['setting', name] as const),
     ...[...secretsOf(target.spec)].map((name) => ['secret', name] as const),
   ];
+  const isOtherVersion = level >= 4 && originOf(revisions.at(-1)) !== originOf(target);
   for (const [kind, name] of used) {
     const index = changedAt(kind, name);
-    if (index === undefined || index > target.index) {
+    const mayHaveChanged =
+      kind === 'secret'
+        ? isOtherVersion || keptSecret(target.kept, name) !== undefined
+        : keptSetting(target.kept, name) !== undefined;
+    if (index === undefined || (index > target.index && !mayHaveChanged)) {
       return ['value-changed', kind, name, target.revision];
     }
   }
   return target;
 }
+
+const originOf = (row: RevisionRow | undefined): number | undefined => row?.repeats ?? row?.revision;

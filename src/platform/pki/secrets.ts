@@ -5,6 +5,7 @@
 // E2. Name and version are bound to both: neither can take the place of another one.
 
 import { randomBytes } from 'node:crypto';
+import { sealedNameOf } from '../../model/security/own-secrets.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import type { DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { SecretKey } from '../../protocol/api/secrets.ts';
@@ -38,5 +39,5 @@ export function openSecret(name: string, { version, data, key }: DeliveredSecret
   return unseal(unsealFrom(box, key, keyPurposeOf(known)), data, purposeOf(known));
 }
 
-const purposeOf = ({ name, version }: Known): string => `secret ${name} ${version}`;
+const purposeOf = ({ name, version }: Known): string => `secret ${sealedNameOf(name)} ${version}`;
 const keyPurposeOf = (known: Known): string => `key of ${purposeOf(known)}`;

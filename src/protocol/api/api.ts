@@ -118,6 +118,11 @@ const revisionSchema = z.strictObject({
     .describe('the revision that introduced this workload, if this one repeats it'),
   commit: commitSchema.exactOptional().describe('the commit that it was deployed from'),
   image: imageIdSchema.exactOptional().describe('the image that its replicas run, once one has started'),
+  changedValues: z
+    .array(z.string())
+    .readonly()
+    .exactOptional()
+    .describe('the settings and imported secrets that differ from the revision before, such as setting/mode'),
   message: z.string().exactOptional().describe('how it failed, with the last lines of a replica'),
   reverts: z
     .int()

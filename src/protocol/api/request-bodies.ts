@@ -22,7 +22,7 @@ import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { addSchema } from './members.ts';
 import { moveBodySchema } from './rebalance.ts';
 import { runBodySchema } from './run-body.ts';
-import { secretBodySchema } from './secrets.ts';
+import { secretBodySchema, stagedSchema } from './secrets.ts';
 import { tokenBodySchema } from './tokens.ts';
 
 export const bodySchemas = {
@@ -32,6 +32,7 @@ export const bodySchemas = {
     .describe('one manifest, or several; in YAML also as several documents'),
   SettingBody: z.strictObject({
     data: z.string().describe(`the text; at most ${limits.settingBytesMax} bytes of UTF-8`),
+    staged: stagedSchema,
   }),
   ScaleBody: z.strictObject({ replicas: z.int().min(0).max(limits.replicasMax) }),
   UndoBody: z.strictObject({

@@ -37,10 +37,18 @@ const sealedBodySchema = z.strictObject({
   generation: z.int().min(1).describe('Generation of that public key.'),
 });
 
-/** `PUT /api/secrets/NAME`: one of them. */
+export const stagedSchema = z
+  .boolean()
+  .optional()
+  .describe(
+    'Services get the value with their next apply, and an undo restores the one before. Needs feature level 4.',
+  );
+
+/** `PUT /api/secrets/NAME`: `data` or `sealed`. */
 export const secretBodySchema = z.strictObject({
   data: z.string().optional().describe(`the text; at most ${limits.secretBytesMax} bytes of UTF-8`),
   sealed: sealedBodySchema.optional().describe('the secret as `orion/client` seals it'),
+  staged: stagedSchema,
 });
 export type SecretBody = z.infer<typeof secretBodySchema>;
 

@@ -4,6 +4,7 @@ import type { ObjectKind } from '../../model/kinds.ts';
 import type { Image, Job, ObjectOf, ServiceSpec } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
+import { secretsOf } from '../../model/security/secret-references.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
 import { settingsOf } from '../../model/services/references.ts';
@@ -135,7 +136,7 @@ const askedOf = (owner: Owner): object => [
   owner.kind === 'Service' && owner.status.revision,
 ];
 
-/** Services that use the value get a new revision, so they are among the changes. Jobs are not. */
+/** Below level 4, the services that use the value always get a new revision, so they are among the changes. */
 export function reasonForValue(
   privileges: Privileges,
   kind: 'Setting' | 'Secret',
@@ -154,9 +155,11 @@ export function reasonForValue(
       (use) => use.secret === name && (kind === 'Secret' || use.purpose === 'webhook'),
     ) ||
     (kind === 'Setting' && settingsOf(job.spec).has(name));
+  const namesOf = kind === 'Secret' ? secretsOf : settingsOf;
+  const services = rows.level >= 4 ? rows.all('service').filter(({ spec }) => namesOf(spec).has(name)) : [];
   return (
     (kind === 'Secret' ? privileges.protectionOfSecret(name) : undefined) ??
-    firstOf(rows.all('job').filter(isUser), (job) => privileges.protectionOf(job))
+    firstOf([...rows.all('job').filter(isUser), ...services], (owner) => privileges.protectionOf(owner))
   );
 }
 

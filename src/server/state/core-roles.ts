@@ -73,12 +73,13 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
     name: fromLevel4(({ name }, privileges) => job(privileges.rows.get('run', name)?.spec.job, privileges)),
   },
   'route.delete': { name: 'developer' },
-  'setting.put': { name: setting, data: 'developer' },
+  'setting.put': { name: setting, data: 'developer', staged: 'developer' },
   'setting.delete': { name: setting },
   'secret.put': {
     // The client chooses the version, so new content need not change the object.
     sealed: ({ sealed }, privileges) => reasonForValue(privileges, 'Secret', sealed.name),
     bytes: 'developer',
+    staged: 'developer',
   },
   'secret.delete': { name: 'developer' },
   'session.end': { token: 'developer', session: 'developer' },

@@ -2,6 +2,8 @@
 
 export const stateLimits = {
   secretsMax: 1_000,
+  /** Replaced versions of secrets that revisions keep. Beyond that, an import replaces a secret as a user does. */
+  earlierSecretsMax: 2_000,
   /** Access tokens that are not revoked. */
   tokensMax: 1_000,
   /** Logouts and used links that the state records for one token; beyond that, its oldest sessions end. */

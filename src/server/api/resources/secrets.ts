@@ -35,7 +35,13 @@ export const secretRoutes: readonly Handler[] = [
     const preconditions = readPreconditions();
     const sealed = sealedIn(name, body, context.registrar);
     const bytes = secretBytesOf(sealed.data);
-    return write({ kind: 'secret.put', sealed, bytes, ...preconditions });
+    return write({
+      kind: 'secret.put',
+      sealed,
+      bytes,
+      ...(body.staged === true && { staged: true }),
+      ...preconditions,
+    });
   }),
 ];
 

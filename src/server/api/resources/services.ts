@@ -76,6 +76,7 @@ function revisionView(row: RevisionRow): RevisionView {
     pullsImage: _pulls,
     pushed: _pushed,
     overridesImageSignal: _overrides,
+    kept: _kept,
     image,
     ...view
   } = row;

@@ -10,11 +10,13 @@ import { settingSpec } from '../spec/objects.ts';
 
 export const settingRoutes: readonly Handler[] = [
   handle(settingSpec.put, async ({ params: { name }, readPreconditions, readFields, write }) => {
-    const data = parseData((await readFields()).data);
+    const { data: text, staged = false } = await readFields();
+    const data = parseData(text);
+    if (typeof staged !== 'boolean') throw invalid([{ path: 'staged', message: 'must be true or false' }]);
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     checkSetting(name, data);
     const preconditions = readPreconditions();
-    return write({ data, ...preconditions, kind: 'setting.put', name });
+    return write({ data, ...(staged && { staged }), ...preconditions, kind: 'setting.put', name });
   }),
 ];
 

@@ -16,7 +16,7 @@ interface Turning {
   readonly rollout: RolloutProgress;
   /** New replicas that have failed permanently. */
   readonly failed: readonly Assignment[];
-  readonly view: Pick<View, 'revisionsOf' | 'table'>;
+  readonly view: Pick<View, 'level' | 'revisionsOf' | 'table'>;
 }
 
 /** Undefined if the rollout needs neither a revert nor a promotion. */
@@ -29,7 +29,7 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   }
   if (isOver || rules.onFailure === 'stop') return undefined;
   if (hold === 'paused' || revision?.reverts !== undefined) return undefined; // T2
-  const target = revertTarget(service, view.revisionsOf(service.metadata.name), (table, name) => {
+  const target = revertTarget(service, view.revisionsOf(service.metadata.name), view.level, (table, name) => {
     const version = view.table(table).get(name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });

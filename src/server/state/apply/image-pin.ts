@@ -2,8 +2,8 @@
 // I1. The first image that a replica reports becomes the pin of its revision, and later replicas use it.
 // I2. A revision that repeats another one inherits its pin. A restart does not inherit an image that never
 //     completed a rollout, because the tag may point to a fixed image by now.
-// I3. A revision from below level 3 only records its latest image, for an undo or a revert. `pull: always`
-//     records none.
+// I3. A revision from below level 3 only records its latest image, for an undo or a revert. From level 4 on,
+//     so does one with `pull: always`, and both are pinned to that image when the next revision begins.
 
 import type { Assignment } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -12,7 +12,7 @@ import type { Overlay } from '../overlay.ts';
 
 /** The first image that a replica reports becomes the pin of its revision (I1). */
 export function recordImage(overlay: Overlay, { spec }: Assignment, { id, digests }: ImageId): void {
-  if (spec.workload.container?.pull === 'always') return; // I3
+  if (overlay.level < 4 && spec.workload.container?.pull === 'always') return; // I3
   const row = overlay
     .revisionsOf(spec.service)
     .find(({ serviceUid, revision }) => serviceUid === spec.serviceUid && revision === spec.revision);
@@ -27,19 +27,57 @@ export function pinFor(
   row: RevisionRow | undefined,
   node: string,
 ): Pick<Assignment['spec'], 'pin' | 'pullsImage'> {
-  if (row === undefined || !isPinned(row)) return {};
-  if (row.image === undefined) return row.pullsImage === true ? { pullsImage: true } : {};
+  if (row?.image === undefined) return row?.pullsImage === true ? { pullsImage: true } : {};
+  if (!isPinned(row)) return {};
   const { id, digests, nodes } = row.image;
   const own = Object.hasOwn(nodes, node) ? nodes[node] : undefined;
   return { pin: own === undefined ? { id, digests } : { id: own, digests, hasRunHere: true } };
 }
 
+/** I3. Its replicas may start again while the next revision has moved the tag. */
+export function pinOutgoing(overlay: Overlay, row: RevisionRow): void {
+  if (overlay.level < 4 || row.image === undefined || isPinned(row)) return;
+  const pinned: RevisionRow = { ...row, image: { ...row.image, isInherited: true } };
+  overlay.putRevision(pinned);
+  for (const replica of overlay.assignmentsOfService(row.service)) {
+    const { spec } = replica;
+    if (spec.serviceUid === row.serviceUid && spec.revision === row.revision)
+      overlay.put('assignment', { ...replica, spec: { ...spec, ...pinFor(pinned, spec.node) } });
+  }
+}
+
+/** Whether a replica runs the image to which `row` is pinned, or will. One that has yet to resolve its tag may get any. */
+export function runsImageOf(row: RevisionRow | undefined, { spec, status }: Assignment): boolean {
+  const { pin } = pinFor(row, spec.node);
+  return pin === undefined || pin.id === (status.image ?? spec.pin)?.id;
+}
+
+/**
+ * The pin for a return from `current` to `target`. A node that has never run a local image uses its own build instead, but not
+ * the one that `orion restart --pull` has just tried there.
+ */
+export function pinForReturn(
+  { level }: Overlay,
+  current: RevisionRow | undefined,
+  { image }: RevisionRow,
+): RevisionPin | undefined {
+  if (level < 4 || image === undefined || image.digests.length > 0 || current?.pullsImage !== true)
+    return image;
+  const tried = Object.keys(current.image?.nodes ?? {}).map((node) => [node, image.id] as const);
+  return { ...image, nodes: { ...Object.fromEntries(tried), ...image.nodes } };
+}
+
 /** The pin that a restart inherits. An image that never completed a rollout is resolved again (I2). */
 export const provenImageOf = (row: RevisionRow | undefined): RevisionPin | undefined =>
-  row !== undefined && isPinned(row) && (row.result === 'complete' || row.image?.isInherited === true)
+  row !== undefined &&
+  isPinned(row) &&
+  !pullsAlways(row) &&
+  (row.result === 'complete' || row.image?.isInherited === true)
     ? row.image
     : undefined;
 
-/** A revision from below level 3 only records its image, unless it has inherited it (I3). */
-const isPinned = ({ level, image }: RevisionRow): boolean =>
-  level !== undefined || image?.isInherited === true;
+const pullsAlways = ({ spec }: RevisionRow): boolean => spec.container?.pull === 'always';
+
+/** False if it only records its image (I3). */
+const isPinned = (row: RevisionRow): boolean =>
+  (row.level !== undefined && !pullsAlways(row)) || row.image?.isInherited === true;

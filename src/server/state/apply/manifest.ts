@@ -4,6 +4,9 @@
 //     failed rollout (R6 of revision.ts).
 // M3. Only owners named in the request are pruned.
 // M4. Every setting and secret that a service uses exists, and is within the limits.
+// M5. From level 4 on, a manifest asks for the current settings and secrets, also after an undo. An edit, which has a
+//     precondition, changes what runs, and keeps its values.
+// M6. From level 4 on, a possible fix of a failed service begins a revision, so that the earlier failure no longer counts.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -23,16 +26,20 @@ import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
 import { withImageMounts } from './image-volumes.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
+import { changedValues } from './kept-values.ts';
 import { refusedModels } from './models.ts';
 import { absorbNetworks, recordNetworkNames, refusedNetworks } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { refusedRenames } from './renames.ts';
+import { mayFix, retryFailedDependents } from './retries.ts';
 import {
   absorbStopMark,
   acceptRevert,
   beginRevision,
+  currentOf,
   hasSameRevision,
+  reviseValues,
   predatesLevel4,
   syncCurrentRevision,
 } from './revision.ts';
@@ -73,10 +80,16 @@ export function applyManifests(
     refusedRenames(overlay, command) ??
     refusedModels(overlay, command);
   if (refusal !== undefined) return refusal;
+  const isEdit =
+    command.ifMatch !== undefined && !command.values?.secrets.length && !command.values?.settings.length;
   for (const manifest of manifests) {
     for (const wanted of manifest.services) {
       const before = overlay.get('service', wanted.name);
-      changes.push({ kind: 'Service', name: wanted.name, action: applyService(overlay, manifest, wanted) });
+      changes.push({
+        kind: 'Service',
+        name: wanted.name,
+        action: applyService(overlay, manifest, wanted, isEdit),
+      });
       recordNetworkNames(overlay, wanted.name, before);
     }
   }
@@ -85,6 +98,7 @@ export function applyManifests(
     for (const job of jobs) changes.push(applyJob(overlay, owner, job, commit));
   }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
+  retryFailedDependents(overlay, changes); // M6
   // After pruning, so that a renamed service finds the data left under its old name.
   for (const { kind, name, action } of changes) {
     if (action === 'created' && kind !== 'Route')
@@ -194,17 +208,21 @@ function applyService(
   overlay: Overlay,
   { owner, commit }: Manifest,
   written: ManifestService,
+  isEdit: boolean,
 ): ObjectChange['action'] {
   const existing = overlay.get('service', written.name);
-  const kept = keepScale(written.spec, existing?.spec.replicas);
-  const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(kept, existing?.spec));
+  const scaled = keepScale(written.spec, existing?.spec.replicas);
+  const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec));
   const wanted = absorbDefaults(overlay, existing, { ...written, spec });
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1, commit });
     return 'created';
   }
+  const row = currentOf(overlay, existing);
+  const kept = isEdit ? row?.kept : undefined; // M5
+  const hasOtherValues = !isEdit && changedValues(overlay, row, wanted).length > 0;
   // M2.
-  if (same(existing.spec, wanted.spec) && same(existing.metadata.labels, wanted.labels)) {
+  if (!hasOtherValues && same(existing.spec, wanted.spec) && same(existing.metadata.labels, wanted.labels)) {
     acceptRevert(overlay, existing);
     return 'unchanged';
   }
@@ -213,17 +231,17 @@ function applyService(
     metadata: { ...existing.metadata, labels: wanted.labels },
     spec: wanted.spec,
   };
-  if (hasSameRevision(existing.spec, wanted.spec)) {
+  const nextCommit = commitAfter(existing, wanted.spec, commit);
+  if (!hasSameRevision(existing.spec, wanted.spec)) {
+    beginRevision(overlay, updated, { revision: existing.status.revision + 1, commit: nextCommit, kept });
+  } else if (hasOtherValues || mayFix(overlay, existing, wanted.spec)) {
+    reviseValues(overlay, updated, { kept, commit: nextCommit });
+  } else {
     overlay.put('service', updated);
     syncCurrentRevision(overlay, updated);
     const { health, onIsolation } = wanted.spec;
     if (!same(existing.spec.health, health) || existing.spec.onIsolation !== onIsolation)
       updateSupervision(overlay, updated);
-  } else {
-    beginRevision(overlay, updated, {
-      revision: existing.status.revision + 1,
-      commit: commitAfter(existing, wanted.spec, commit),
-    });
   }
   return 'updated';
 }

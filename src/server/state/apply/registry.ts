@@ -9,6 +9,7 @@ import type { Applier, Appliers, FeatureState, SectionApplier } from '../feature
 import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
 import { dropUnusedFileKeys } from './file-keys.ts';
+import { dropVersionsOfDeleted } from './kept-values.ts';
 
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
@@ -33,4 +34,5 @@ export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): 
 export function afterCommand(overlay: Overlay): void {
   for (const state of states) state.afterCommand?.(overlay);
   dropUnusedFileKeys(overlay);
+  dropVersionsOfDeleted(overlay);
 }

@@ -11,11 +11,13 @@
 // R6. A revision that a failed rollout restored is marked as such until a user applies the same spec, or
 //     changes it.
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
+// R8. From level 4 on, a revision includes its settings and imported secrets (kept-values.ts). Other values are another
+//     version, which an undo takes back.
 
 import { limits } from '../../../lib/limits.ts';
 import { type Commit, commitVariables } from '../../../model/commit.ts';
 import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
-import type { RevisionRow } from '../../../model/records.ts';
+import type { KeptValues, RevisionRow } from '../../../model/records.ts';
 import { withStopFirst } from '../../../model/services/compose-defaults.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
@@ -30,14 +32,15 @@ import { bindRunning } from './binding.ts';
 import { withCommit } from './commit.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
-import { provenImageOf } from './image-pin.ts';
+import { pinOutgoing, provenImageOf } from './image-pin.ts';
+import { changedValues, keepSettings, keptFor } from './kept-values.ts';
 import { findPushed, withPushed } from './stored-images.ts';
 import { workloadNow } from './uses.ts';
 
 /**
  * Writes `service` and begins its revision `revision`. `repeats`: the earlier revision whose workload it runs
  * again. `reverts`: the revision whose rollout failed. `level`: the feature level whose defaults apply.
- * `image` and `pushed`: the pin and the pushed image that it inherits.
+ * `image`, `pushed` and `kept`: the pin, the pushed image and the values that it inherits.
  */
 export function beginRevision(
   overlay: Overlay,
@@ -53,6 +56,7 @@ export function beginRevision(
       ? findPushed(overlay, service.spec.image)?.spec.variants
       : undefined,
     pullsImage,
+    kept: inherited,
   }: {
     readonly revision: number;
     readonly commit: Commit | undefined;
@@ -62,6 +66,7 @@ export function beginRevision(
     readonly image?: RevisionPin | undefined;
     readonly pushed?: RevisionRow['pushed'];
     readonly pullsImage?: true | undefined;
+    readonly kept?: KeptValues | undefined;
   },
 ): void {
   const { metadata } = service;
@@ -77,6 +82,11 @@ export function beginRevision(
   }); // R1
   bindRunning(overlay, service);
   retryDependents(overlay, service);
+  keepSettings(overlay, metadata.name); // R8
+  const kept = keptFor(inherited, spec);
+  const outgoing = overlay.revisionsOf(metadata.name).at(-1);
+  const changed = changedValues(overlay, outgoing, { spec, ...(kept !== undefined && { kept }) });
+  if (outgoing !== undefined) pinOutgoing(overlay, outgoing);
   evictOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
     if (row.result === 'progressing') overlay.putRevision({ ...row, result: 'superseded' }); // R3
@@ -99,6 +109,8 @@ export function beginRevision(
     ...(image !== undefined && { image: { ...image, isInherited: true } }),
     ...(pushed !== undefined && { pushed }),
     ...(pullsImage !== undefined && { pullsImage }),
+    ...(kept !== undefined && { kept }),
+    ...(changed.length > 0 && { changedValues: changed }),
   });
 }
 
@@ -129,10 +141,29 @@ export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: 
     {
       revision: service.status.revision + 1,
       commit: service.status.commit,
+      kept: row?.kept,
       ...(pullsImage === true
         ? { pullsImage }
         : { repeats: originOf(overlay, service), image, pushed: image && row?.pushed }),
     },
+  );
+}
+
+/** R8. A new revision with the same program and image, and with the current values apart from those in `kept`. */
+export function reviseValues(
+  overlay: Overlay,
+  service: Service,
+  {
+    kept,
+    commit = service.status.commit,
+  }: { readonly kept: KeptValues | undefined; readonly commit?: Commit | undefined },
+): void {
+  const row = currentOf(overlay, service);
+  const image = provenImageOf(row);
+  beginRevision(
+    overlay,
+    { ...service, spec: withStopMark(service.spec, row) },
+    { revision: service.status.revision + 1, commit, kept, image, pushed: image && row?.pushed },
   );
 }
 
@@ -223,9 +254,22 @@ export function dropRevisions(overlay: Overlay, service: Service): void {
 
 /** The workload of the current revision of `service`. */
 export function currentWorkload(overlay: Overlay, service: Service): Workload {
-  const level = currentOf(overlay, service)?.level;
-  const workload = workloadNow(overlay, service.spec);
-  const env = { ...workload.env, ...commitVariables(service.status.commit) };
+  const { spec, status } = service;
+  return workloadOfRevision(overlay, { ...currentOf(overlay, service), spec, commit: status.commit });
+}
+
+/** The workload of a revision, with the values that it keeps. The others must exist. */
+export function workloadOfRevision(
+  overlay: Overlay,
+  {
+    spec,
+    level,
+    kept,
+    commit,
+  }: Pick<RevisionRow, 'spec' | 'level' | 'kept'> & { readonly commit?: Commit | undefined },
+): Workload {
+  const workload = workloadNow(overlay, spec, kept);
+  const env = { ...workload.env, ...commitVariables(commit) };
   return { ...workload, env, ...(level !== undefined && { level }) };
 }
 

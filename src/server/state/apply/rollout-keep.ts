@@ -2,7 +2,7 @@
 //
 // K1. They are the replicas of a rollout in progress. That includes members of an app that mount nothing: a migration may reach its
 //     database over the network.
-// K2. A revert, an undo and a restart run a known program, and keep nothing. A restart that pulls the image does.
+// K2. A revert, an undo, a restart and a change of values run a known program, and keep nothing. A restart that pulls the image does.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
 //     rolled out, and the agent spares the first generation after that.
 // K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
@@ -18,7 +18,9 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
   if ((service.spec.volumes ?? service.spec.app) === undefined) return {};
   const row = currentOf(overlay, service);
   if (row === undefined || row.result === 'complete') return {}; // K1
-  if (row.repeats !== undefined) return {}; // K2
+  const before = overlay.revisionsOf(service.metadata.name).at(-2);
+  const changesOnlyValues = row.changedValues && before && hasSameRevision(before.spec, row.spec);
+  if (row.repeats !== undefined || changesOnlyValues === true) return {}; // K2
   const group = groupsOf(overlay).find(
     (one) => one.node === node && one.users.some(({ metadata }) => metadata.uid === service.metadata.uid),
   );

@@ -1,6 +1,6 @@
 // Rollouts in progress: users' requests for them, and the revert of a failed one.
 // L1. A revert is a new revision, made in one entry. It adopts the replicas that still run exactly its spec,
-//     without stopping or starting them.
+//     without stopping or starting them. From level 4 on, they must also run its image.
 // L2. Of several such replicas with one index it adopts one, preferably a ready one (A1 of assignment.ts).
 // L3. A pause and a promotion end with their rollout: the next revision starts without them.
 
@@ -19,7 +19,7 @@ import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { updateSupervision } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
-import { pinFor } from './image-pin.ts';
+import { pinFor, pinForReturn, runsImageOf } from './image-pin.ts';
 import { keepImageVolumes, runsWorkload } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { withCurrentNetworking } from './ports.ts';
@@ -116,7 +116,7 @@ function plannedFor(
 }
 
 function targetOf(overlay: Overlay, service: Service): RevisionRow | Reason {
-  return revertTarget(service, overlay.revisionsOf(service.metadata.name), (table, name) => {
+  return revertTarget(service, overlay.revisionsOf(service.metadata.name), overlay.level, (table, name) => {
     const version = overlay.get(table, name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });
@@ -152,8 +152,9 @@ function revert(
     reverts,
     level: target.level ?? firstLevel,
     commit: target.commit,
-    image: target.image,
+    image: pinForReturn(overlay, failed, target),
     pushed: target.pushed,
+    kept: target.kept,
   });
   const begun = overlay.get('service', service.metadata.name) ?? before;
   const row = currentOf(overlay, begun);
@@ -178,6 +179,7 @@ function takeOver(overlay: Overlay, service: Service): void {
     const { storedImage } = storedImageFor(overlay, currentOf(overlay, service)?.pushed, row.spec.node);
     if (spec.image !== undefined && row.spec.storedImage?.config.digest !== storedImage?.config.digest)
       continue;
+    if (overlay.level >= 4 && !runsImageOf(currentOf(overlay, service), row)) continue;
     const chain = chainOf(overlay, row);
     const other = chosen.get(index);
     if (other === undefined || (chain.some(isReady) && !other.some(isReady))) chosen.set(index, chain);

@@ -2,7 +2,7 @@
 // holds its content.
 // E1. A secret that is in use cannot be deleted, or made so large that a service could not run.
 // E2. Setting a secret again creates, in the same entry, a new revision of every service that uses it: apply
-//     cannot tell whether the content has changed.
+//     cannot tell whether the content has changed. From level 4 on, an imported secret waits for the service's manifest.
 
 import type { ApplyResult, Refusal } from '../../../model/command.ts';
 import type { Job, Secret } from '../../../model/objects.ts';
@@ -13,12 +13,19 @@ import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { type SecretUser, secretUsersIn } from '../secret-users.ts';
 import { neededByHook } from './hook-secrets.ts';
-import { repeatRevision } from './revision.ts';
+import {
+  awaitsApply,
+  forgetSecretVersions,
+  type Import,
+  keepSecretVersion,
+  keptWithout,
+} from './kept-values.ts';
+import { currentOf, repeatRevision, reviseValues } from './revision.ts';
 import { userIssues } from './uses.ts';
 import { type CommandOf, notFound, refused, refusedInUse, unmetPrecondition } from './validate.ts';
 
-export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, owner?: string): ApplyResult {
-  const { sealed, bytes } = command;
+export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, from?: Import): ApplyResult {
+  const { sealed, bytes, staged } = command;
   const { name, version } = sealed;
   const { security } = overlay;
   const unopened = unopenable(overlay, sealed);
@@ -31,7 +38,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, ow
     return refused('CONFLICT', ['too-many-secrets', stateLimits.secretsMax]);
   const secret: Secret = {
     kind: 'Secret',
-    metadata: existing?.metadata ?? overlay.metadata({ name, labels: {}, owner }),
+    metadata: existing?.metadata ?? overlay.metadata({ name, labels: {}, owner: from?.owner }),
     spec: { version, bytes },
     status: {},
   };
@@ -39,8 +46,18 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, ow
   const users = overlay.servicesWithSecret(name);
   const issues = userIssues(overlay, [...users, ...jobsUsing(overlay, name)]); // E1
   if (issues.length > 0) return refused('INVALID', ['value-unusable', 'Secret', name], issues);
+  const isImported = overlay.level >= 4 && existing !== undefined && (staged ?? from) !== undefined;
+  const isKept = isImported && keepSecretVersion(overlay, existing);
+  if (!isKept) forgetSecretVersions(overlay, name);
   security.put({ kind: 'SealedSecret', ...sealed });
-  for (const service of users) repeatRevision(overlay, service); // E2
+  // E2
+  for (const service of users) {
+    if (!isKept) repeatRevision(overlay, service);
+    else if (!awaitsApply(overlay, service, staged, from))
+      reviseValues(overlay, service, {
+        kept: keptWithout(currentOf(overlay, service)?.kept, 'secrets', name),
+      });
+  }
   return { kind: 'object', created: existing === undefined, object: secret };
 }
 
@@ -75,6 +92,7 @@ export function deleteSecret(overlay: Overlay, command: CommandOf<'secret.delete
   const refusal = refusedDeletion(overlay, existing) ?? neededByHook(overlay, existing); // E1
   if (refusal !== undefined) return refusal;
   overlay.delete(existing);
+  forgetSecretVersions(overlay, name);
   const sealed = overlay.security.secret(name);
   if (sealed !== undefined) overlay.security.delete(sealed);
   return { kind: 'deleted' };

@@ -9,12 +9,14 @@ import type { Overlay } from '../overlay.ts';
 import { refusedApp } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { leaveData } from './binding.ts';
+import { pinForReturn } from './image-pin.ts';
 import { keepImageVolumes } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withCurrentNetworking } from './ports.ts';
 import {
   beginRevision,
+  currentOf,
   dropRevisions,
   syncCurrentRevision,
   recordRolloutResult,
@@ -77,8 +79,9 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   beginRevision(overlay, undone, {
     revision: revision + 1,
     repeats,
-    image: target.image,
+    image: pinForReturn(overlay, currentOf(overlay, service), target),
     pushed: target.pushed,
+    kept: target.kept,
     commit: target.commit,
   });
   const refusal = refusedApp(overlay, spec.app) ?? refusedWriters(overlay);

@@ -1,35 +1,45 @@
 // Settings: named texts that users put and delete, and that services use.
 // T1. A setting that a service or job uses cannot be deleted, or changed so that its user could not run.
 // T2. A changed text creates, in the same entry, a new revision of every service that uses it, which replaces
-//     its replicas.
+//     its replicas. From level 4 on, so does a text that differs from the one that a service has kept, and an imported text
+//     waits for the service's manifest.
 
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Job, Setting } from '../../../model/objects.ts';
+import { keptSetting } from '../../../model/services/kept-values.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
-import { repeatRevision } from './revision.ts';
+import { awaitsApply, type Import, keepSettings, keptWithout } from './kept-values.ts';
+import { currentOf, repeatRevision, reviseValues } from './revision.ts';
 import { userIssues } from './uses.ts';
 import { type CommandOf, notFound, refused, refusedInUse, unmetPrecondition } from './validate.ts';
 
-export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, owner?: string): ApplyResult {
-  const { name, data } = command;
+export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, from?: Import): ApplyResult {
+  const { name, data, staged } = command;
   const existing = overlay.get('setting', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
   const setting: Setting = {
     kind: 'Setting',
-    metadata: existing?.metadata ?? overlay.metadata({ name, labels: {}, owner }),
+    metadata: existing?.metadata ?? overlay.metadata({ name, labels: {}, owner: from?.owner }),
     spec: { data },
     status: {},
   };
   overlay.put('setting', setting);
+  const users = overlay.servicesUsing(name);
   if (existing?.spec.data !== data) {
-    const users = overlay.servicesUsing(name);
     const jobs = jobsUsing(overlay, name);
     const issues = users.length + jobs.length === 0 ? [] : userIssues(overlay, [...users, ...jobs]); // T1
     if (issues.length > 0) return refused('INVALID', ['value-unusable', 'Setting', name], issues);
-    for (const service of users) repeatRevision(overlay, service); // T2
+  }
+  // T2
+  for (const service of users) {
+    const kept = currentOf(overlay, service)?.kept;
+    if ((keptSetting(kept, name) ?? existing?.spec.data) === data) continue;
+    if (awaitsApply(overlay, service, staged, from)) keepSettings(overlay, service.metadata.name);
+    else if (overlay.level < 4) repeatRevision(overlay, service);
+    else reviseValues(overlay, service, { kept: keptWithout(kept, 'settings', name) });
   }
   return { kind: 'object', created: existing === undefined, object: setting };
 }

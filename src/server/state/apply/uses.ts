@@ -4,7 +4,9 @@ import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { serviceSpecOf } from '../../../model/jobs/jobs.ts';
 import type { Job, Service, ServiceSpec, Workload } from '../../../model/objects.ts';
+import type { KeptValues } from '../../../model/records.ts';
 import { type SecretFacts, secretIssues } from '../../../model/security/secret-references.ts';
+import { keptSecret, keptSetting } from '../../../model/services/kept-values.ts';
 import {
   factsOf,
   type SettingFacts,
@@ -53,13 +55,13 @@ export function userIssues(overlay: Overlay, users: readonly (Service | Job)[]):
   return issues.slice(0, limits.issuesMax);
 }
 
-/** The workload of `spec` with the settings and secrets as of this entry. */
-export const workloadNow = (overlay: Overlay, spec: ServiceSpec): Workload =>
+/** The workload of `spec` with the settings and secrets as of this entry, apart from those in `kept`. */
+export const workloadNow = (overlay: Overlay, spec: ServiceSpec, kept?: KeptValues): Workload =>
   withBuiltImage(
     workloadWith(
       spec,
-      (name) => overlay.get('setting', name)?.spec.data,
+      (name) => keptSetting(kept, name) ?? overlay.get('setting', name)?.spec.data,
       overlay.level,
-      secretFacts(overlay),
+      (name) => keptSecret(kept, name) ?? secretFacts(overlay)(name),
     ),
   );

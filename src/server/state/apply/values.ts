@@ -10,12 +10,13 @@ import { refused } from './validate.ts';
 
 export const storeValues: SectionApplier = (overlay, { manifests, values }) => {
   const owner = manifests[0]?.owner;
+  const from = { owner, manifests };
   const changes: ObjectChange[] = [];
   for (const sealed of values?.secrets ?? []) {
     const existing = overlay.get('secret', sealed.name);
     const result =
       refusedReplacement(existing, owner) ??
-      putSecret(overlay, { kind: 'secret.put', sealed, bytes: secretBytesOf(sealed.data) }, owner);
+      putSecret(overlay, { kind: 'secret.put', sealed, bytes: secretBytesOf(sealed.data) }, from);
     if (result.kind === 'refused') return result;
     changes.push({ kind: 'Secret', name: sealed.name, action: existing ? 'updated' : 'created' });
   }
@@ -23,7 +24,7 @@ export const storeValues: SectionApplier = (overlay, { manifests, values }) => {
     const existing = overlay.get('setting', name);
     if (isGenerated && existing !== undefined) continue;
     const result =
-      refusedReplacement(existing, owner) ?? putSetting(overlay, { kind: 'setting.put', name, data }, owner);
+      refusedReplacement(existing, owner) ?? putSetting(overlay, { kind: 'setting.put', name, data }, from);
     if (result.kind === 'refused') return result;
   }
   return { kind: 'applied', changes };
