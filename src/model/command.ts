@@ -10,12 +10,12 @@ import type { PlannedFor, Target } from '../features/git/schema.ts';
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import { mergeParts } from '../lib/merge-parts.ts';
 import type { Commit } from './commit.ts';
+import type { ConditionUpdate } from './conditions.ts';
 import type { CommandsOf } from './feature.ts';
 import * as features from './features.ts';
 import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
 import type { StepOutcome } from './jobs/queue-records.ts';
 import type { manifestKinds, Sections } from './manifest/sections.ts';
-import type { Condition } from './metadata.ts';
 import type { NodeProxy } from './network/network-rows.ts';
 import type { RouteSpec } from './network/route-schema.ts';
 import type {
@@ -371,7 +371,7 @@ export type CommandBody =
       readonly generation: number;
       readonly revision: number;
       /** Replaced by type; `lastTransitionTime` is kept where the status is the same. */
-      readonly conditions: readonly Omit<Condition, 'lastTransitionTime'>[];
+      readonly conditions: readonly ConditionUpdate[];
     })
   /** Its load needs another number of replicas, as `message` says. Refused when its generation has moved. */
   | (Fenced & {
@@ -436,7 +436,7 @@ export type CommandBody =
       readonly kind: 'node.drained';
       readonly node: string;
       readonly resourceVersion: string;
-      readonly condition: Omit<Condition, 'lastTransitionTime'>;
+      readonly condition: ConditionUpdate;
     })
   /** Every member supports `level`: it is the active one from here on. Refused when it is not above the active one. */
   | (Fenced & { readonly kind: 'level.raise'; readonly level: number })

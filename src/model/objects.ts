@@ -589,6 +589,18 @@ const assignmentSchema = z.strictObject({
         .describe(
           'When its preparation last advanced, or it was released. The deadline of a rollout counts from then.',
         ),
+      crashes: z
+        .array(
+          z.strictObject({
+            at: timestampSchema.describe('When it was restarted.'),
+            reason: z
+              .string()
+              .optional()
+              .describe('Absent for the first of a series, which may have exited with 0.'),
+          }),
+        )
+        .optional()
+        .describe('Its last restarts, up to 3, oldest first. Absent: none, or below feature level 4.'),
       readySince: timestampSchema
         .optional()
         .describe('When it became ready. Absent while it is not, and at feature level 1.'),

@@ -129,7 +129,6 @@ test('a stop is refused when the assignment has changed, and deletes at once wha
   expect(lab.refusal(planned)).toBe('STALE');
   expect(
     lab.refusal({
-      ...planned,
       kind: 'assignment.stop',
       assignmentId: 'absent',
       resourceVersion: '1',
@@ -306,7 +305,7 @@ test('conditions of a service are replaced by type, and refused for another gene
     serviceUid: uid,
     generation,
     revision,
-    conditions: [{ type: 'Placed', status: 'False' as const, reason: 'NoNodeFits', message }],
+    conditions: [{ type: 'Placed', status: 'False', reason: 'NoNodeFits', message } as const],
   });
   lab.run(say('one'));
   lab.run(say('two'));

@@ -258,7 +258,8 @@ export class Lab {
       message?: string;
       exitCode?: number;
       ready?: boolean | undefined;
-    } & Pick<ReplicaReport, 'data' | 'preparation' | 'startedAt'> = {},
+    } & Pick<ReplicaReport, 'data' | 'preparation' | 'startedAt'> &
+      Partial<Pick<ReplicaReport, 'restarts'>> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);
     const sequence = options.sequence ?? (row?.status.sequence ?? 0) + 1;

@@ -156,9 +156,9 @@ test('a list once taken from a table does not change with it', () => {
 });
 
 const condition = (status: 'True' | 'False', message: string) => ({
-  type: 'Placed',
+  type: 'Placed' as const,
   status,
-  reason: 'R',
+  reason: 'NodesFound' as const,
   message,
 });
 

@@ -4,6 +4,7 @@
 // F2. A certificate that a route names cannot be deleted. The controller recreates managed ones.
 
 import type { ApplyResult } from '../../model/command.ts';
+import type { ConditionUpdate } from '../../model/conditions.ts';
 import type { Condition } from '../../model/metadata.ts';
 import type { Certificate } from '../../model/objects.ts';
 import { certificateSecret, localCasSecret } from '../../model/security/own-secrets.ts';
@@ -153,7 +154,7 @@ function drop(overlay: Overlay, certificate: Certificate): void {
 function withTimes(
   { time }: Overlay,
   existing: Certificate | undefined,
-  conditions: readonly Omit<Condition, 'lastTransitionTime'>[],
+  conditions: readonly ConditionUpdate[],
 ): Condition[] {
   return conditions.map((condition) => {
     const before = existing?.status.conditions.find(({ type }) => type === condition.type);

@@ -8,6 +8,7 @@
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { type ConditionUpdate, restated } from '../../model/conditions.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { acmeSetting, orderedType } from '../../model/network/acme-options.ts';
 import { dnsSetting } from '../../model/network/dns-zones.ts';
@@ -25,8 +26,6 @@ import { RenewalChecks, type RenewalChecksOptions } from './renewal-checks.ts';
 import { Signer, type SignerOptions } from './signer.ts';
 
 type Status = Omit<Certificate['status'], 'conditions'>;
-type ReportedCondition = Omit<Condition, 'lastTransitionTime'>;
-
 export interface CertificateControllerOptions extends SignerOptions, RenewalChecksOptions {
   readonly view: Pick<View, 'settings' | 'table' | 'level'>;
   readonly texts: Pick<KeptTexts, 'isReady' | 'open' | 'seal'>;
@@ -205,7 +204,7 @@ export class CertificateController implements Controller {
       const message = `no certificate for ${host}: ${explained(error, host)}`;
       const retryAt = timeOf(nowMs + retryInMs(attempts + 1, error));
       const isValid = notAfter !== undefined && Date.parse(notAfter) > nowMs;
-      const ready: ReportedCondition = isValid
+      const ready: ConditionUpdate = isValid
         ? {
             type: 'Ready',
             status: 'True',
@@ -218,7 +217,7 @@ export class CertificateController implements Controller {
             reason: chain === undefined ? 'OrderFailed' : 'Expired',
             message,
           };
-      const ordered: ReportedCondition = {
+      const ordered: ConditionUpdate = {
         type: orderedType,
         status: 'False',
         reason: 'OrderFailed',
@@ -232,7 +231,7 @@ export class CertificateController implements Controller {
     run: Run,
     { metadata: { name, uid } }: Certificate,
     status: Status,
-    conditions: readonly ReportedCondition[],
+    conditions: readonly (Condition | ConditionUpdate)[],
     sealed?: ReturnType<KeptTexts['seal']>,
   ): Promise<void> {
     await this.#propose(run, {
@@ -241,12 +240,7 @@ export class CertificateController implements Controller {
       name,
       uid,
       status,
-      conditions: conditions.map(({ type, status: is, reason, message }) => ({
-        type,
-        status: is,
-        reason,
-        message,
-      })),
+      conditions: conditions.map(restated),
       ...(sealed !== undefined && { sealed }),
     });
   }

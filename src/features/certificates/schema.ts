@@ -2,8 +2,9 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
+import type { ConditionUpdate } from '../../model/conditions.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { type Condition, conditionSchema, objectHead } from '../../model/metadata.ts';
+import { conditionSchema, objectHead } from '../../model/metadata.ts';
 import { networkRowSchemas } from '../../model/network/network-rows.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
@@ -97,7 +98,7 @@ export type CertificateCommand =
       readonly name: string;
       readonly uid: string;
       readonly status: Omit<Certificate['status'], 'conditions'>;
-      readonly conditions: readonly Omit<Condition, 'lastTransitionTime'>[];
+      readonly conditions: readonly ConditionUpdate[];
       readonly sealed?: SealedSecret | undefined;
     })
   /** Deletes a managed certificate that has long been unused. Refused for another uid. */

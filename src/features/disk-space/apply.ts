@@ -22,7 +22,11 @@ function recordDisk(overlay: Overlay, { node: name, problem }: CommandOf<'node.d
   const conditions =
     problem === undefined
       ? others
-      : withConditions(others, [{ ...event, type: diskSpaceType, status: 'False' }], overlay.time);
+      : withConditions(
+          others,
+          [{ type: diskSpaceType, status: 'False', reason: 'DiskFull', message: problem }],
+          overlay.time,
+        );
   overlay.put('node', { ...node, status: { ...node.status, conditions } });
   recordEvent(overlay, {
     ...event,

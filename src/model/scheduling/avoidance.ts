@@ -9,8 +9,8 @@
 //     nowhere then stays on its current node, and is reported as failed.
 
 import { limits } from '../../lib/limits.ts';
+import type { ConditionUpdate } from '../conditions.ts';
 import { modelLimits } from '../limits.ts';
-import type { Condition } from '../metadata.ts';
 import type { Assignment, Service } from '../objects.ts';
 import { isFaultOfNode } from '../services/replica.ts';
 
@@ -43,10 +43,7 @@ export function avoidedNodes(service: Service, nowMs: number): ReadonlyMap<strin
 }
 
 /** The condition that records `avoided` for the current revision of `service`. */
-export function nodesUsable(
-  { status }: Service,
-  avoided: Iterable<AvoidedNode>,
-): Omit<Condition, 'lastTransitionTime'> {
+export function nodesUsable({ status }: Service, avoided: Iterable<AvoidedNode>): ConditionUpdate {
   const lines = [...avoided].map(
     ({ node, untilMs, failure }) =>
       `${node} is avoided until ${new Date(untilMs).toISOString()} by revision ${status.revision}: ${failure}`,

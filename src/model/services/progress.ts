@@ -1,11 +1,10 @@
 // The reasons and messages of a rollout: the Progressing condition of a service, and the result of its revisions. The
 // reconciler uses them to report progress, and apply to start revisions and record their outcome.
 
+import type { ConditionUpdate } from '../conditions.ts';
 import type { Condition } from '../metadata.ts';
 import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
-
-type Statement = Omit<Condition, 'lastTransitionTime'>;
 
 export const progressingType = 'Progressing';
 
@@ -13,12 +12,12 @@ export const conditionOf = ({ status }: Service, type: string): Condition | unde
   status.conditions.find((one) => one.type === type);
 
 /** Set by the entry that begins a revision, because the previous condition described another revision. */
-export function rollingOut(revision: number): Statement {
+export function rollingOut(revision: number): ConditionUpdate {
   const message = `replicas of revision ${revision} are being started`;
   return { type: progressingType, status: 'True', reason: 'RollingOut', message };
 }
 
-export function rolledOut(revision: number): Statement {
+export function rolledOut(revision: number): ConditionUpdate {
   const message = `every replica is of revision ${revision}`;
   return { type: progressingType, status: 'True', reason: 'Complete', message };
 }
@@ -27,7 +26,7 @@ export function rolledOut(revision: number): Statement {
 export const stoppedReason = 'Stopped';
 
 /** An unfinished rollout resumes when the service is started. */
-export function stoppedAs(name: string): Statement {
+export function stoppedAs(name: string): ConditionUpdate {
   const message = `it is stopped: \`orion start ${name}\` runs it again`;
   return { type: progressingType, status: 'True', reason: stoppedReason, message };
 }
@@ -36,7 +35,7 @@ export function stoppedAs(name: string): Statement {
 export function revertOf(
   { reverts = 0, repeats = 0 }: RevisionRow,
   { isComplete, why }: { readonly isComplete: boolean; readonly why: string },
-): Statement {
+): ConditionUpdate {
   const how = isComplete ? 'was reverted' : 'is being reverted';
   return {
     type: progressingType,

@@ -7,7 +7,7 @@
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 // D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only programs that run once have yet to end.
 
-import type { Condition } from '../../model/metadata.ts';
+import type { ConditionUpdate } from '../../model/conditions.ts';
 import { hasYetToLeave, sharedAddressIn } from '../../model/network/shared-address.ts';
 import type { Assignment, Node, Service, Volume } from '../../model/objects.ts';
 import { appOf, runsOnce } from '../../model/scheduling/app.ts';
@@ -68,7 +68,7 @@ function conditionOf(
   copies: readonly string[],
   node: Node,
   draining: Draining,
-): Omit<Condition, 'lastTransitionTime'> {
+): ConditionUpdate {
   const type = drainedType;
   const { view, evacuation } = draining;
   const groups = evacuation.groupsOn(node, view);

@@ -1,9 +1,8 @@
 // The conditions of an object, sorted by type, each with the time of its last transition.
 
+import type { ConditionUpdate } from '../../model/conditions.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { byCodeUnits } from './row.ts';
-
-export type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
 
 /**
  * `conditions` with `updates` replaced or added by type. An unchanged status keeps its `lastTransitionTime`.

@@ -1,6 +1,7 @@
 // Derives the status of a service from its assignments, and that of a node from the replicas placed on it.
 // The entry that changes any of these rows also updates the status, so readers never see them disagree.
 
+import type { ConditionUpdate } from '../../model/conditions.ts';
 import type { Assignment, Node, Service } from '../../model/objects.ts';
 import { askedOf } from '../../model/scheduling/every-node.ts';
 import { allocated } from '../../model/scheduling/fit.ts';
@@ -8,7 +9,7 @@ import { nodesFor } from '../../model/scheduling/node-indexes.ts';
 import { stoppedReason } from '../../model/services/progress.ts';
 import { isCompleted, isLive, isReady } from '../../model/services/replica.ts';
 import { isAsleep, sleepingReason, sleepText } from '../../model/services/sleep.ts';
-import { type ConditionUpdate, withConditions } from './conditions.ts';
+import { withConditions } from './conditions.ts';
 import { same } from './same.ts';
 
 interface StatusOptions {

@@ -3,7 +3,7 @@
 // abandoned, and never started a second time.
 
 import { agentSupports } from '../../../model/capabilities.ts';
-import type { Condition } from '../../../model/metadata.ts';
+import type { ConditionUpdate } from '../../../model/conditions.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { HookRun } from '../../../model/services/hooks.ts';
 import { isLive, isReady } from '../../../model/services/replica.ts';
@@ -13,7 +13,7 @@ import type { HookCommand } from '../plan.ts';
 export interface HookSteps {
   readonly commands: readonly HookCommand[];
   /** The HooksStarted condition. Undefined if no run has ever had to wait. */
-  readonly started: Omit<Condition, 'lastTransitionTime'> | undefined;
+  readonly started: ConditionUpdate | undefined;
 }
 
 const type = 'HooksStarted';

@@ -2,7 +2,7 @@
 // service has avoided a node, and Spread once its replicas had to be spread again.
 // They are written only when they change, so an idle cluster writes nothing.
 
-import type { Condition } from '../../../model/metadata.ts';
+import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { spreadType, spreadWarning } from '../../../model/scheduling/spread.ts';
 import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
@@ -24,8 +24,6 @@ import type { Wait } from './dependencies.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 import { currentOf, type Obstacle, type Slot } from './slots.ts';
-
-type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
 
 /** The reconciler's findings, in addition to the slots. */
 export interface Findings {
@@ -114,14 +112,7 @@ function placed({ status }: Service, obstacle: Obstacle | undefined): ConditionU
     return { type: 'Placed', status: 'True', reason: 'NodesFound', message: 'every replica has a node' };
   }
   const reported = status.conditions.find(({ type }) => type === 'Placed');
-  if (obstacle.isProvisional && reported !== undefined) {
-    return {
-      type: reported.type,
-      status: reported.status,
-      reason: reported.reason,
-      message: reported.message,
-    };
-  }
+  if (obstacle.isProvisional && reported !== undefined) return restated(reported);
   const message = `replica ${obstacle.index} fits no node: ${obstacle.explanation}`;
   return { type: 'Placed', status: 'False', reason: 'NoNodeFits', message };
 }
@@ -161,7 +152,7 @@ function progressing(
     !isRevert(reported) &&
     (current.some(isRetrying) || retried.length > 0 || isBetweenNodes || isSwappedOut)
   ) {
-    return { type, status: reported.status, reason: reported.reason, message: reported.message };
+    return restated(reported);
   }
   const { revision } = service.status;
   const [firstMisplaced] = misplaced;

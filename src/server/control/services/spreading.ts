@@ -9,6 +9,7 @@
 // E5. The condition `Spread` warns from the node's return on. It does not depend on sessions or the clock, so a new leader writes nothing.
 
 import { groupBy } from '../../../lib/group-by.ts';
+import type { ConditionUpdate } from '../../../model/conditions.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { freeCapacityOf, misfit } from '../../../model/scheduling/fit.ts';
 import { type SpreadReason, spreadType } from '../../../model/scheduling/spread.ts';
@@ -16,7 +17,6 @@ import { boundNode, sharesData } from '../../../model/services/binding.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
 import { isEnded, isLive, isReady } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
-import type { ConditionUpdate } from '../../state/conditions.ts';
 import { controlLimits } from '../limits.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
 import type { Planning } from './rollout-steps.ts';

@@ -3,6 +3,7 @@
 import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
+import { crashesAfter } from '../../../model/services/crashes.ts';
 import { isLive, isReady } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
@@ -46,7 +47,9 @@ function withReport(assignment: Assignment, report: AssignmentReport, { level, t
   const added = level >= 3 && sinceLevel3(assignment, report, time);
   // The ports stay open while a container or its agent restarts.
   const exposed = level >= 4 ? (report.exposed ?? assignment.status.exposed) : undefined;
-  const reported = { ...assignment, status: { ...statusOf(report), ...added, ...(exposed && { exposed }) } };
+  const crashes = level >= 4 ? crashesAfter(assignment.status, report, time) : undefined;
+  const status = { ...statusOf(report), ...added, ...(exposed && { exposed }), ...(crashes && { crashes }) };
+  const reported = { ...assignment, status };
   if (level < 2) return reported;
   const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
   const updated = { ...reported, status: { ...reported.status, ...ready } };

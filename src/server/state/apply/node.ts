@@ -19,6 +19,7 @@
 import { unreachable } from '../../../lib/assert.ts';
 import { agentSupports, listsCapability } from '../../../model/capabilities.ts';
 import type { ApplyResult } from '../../../model/command.ts';
+import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
@@ -27,7 +28,7 @@ import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
 import { isEnded, isUnknown } from '../../../model/services/replica.ts';
-import { type ConditionUpdate, withConditions } from '../conditions.ts';
+import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { slotHolder } from './assignment.ts';
@@ -269,16 +270,21 @@ function withoutOutcome(assignment: Assignment, event: string): Assignment {
 function readyCondition(state: NodeState, reason: string): ConditionUpdate {
   switch (state) {
     case 'ready':
-      return { type: 'Ready', status: 'True', reason, message: 'its agent has a session' };
+      return restated({ type: 'Ready', status: 'True', reason, message: 'its agent has a session' });
     case 'unknown':
-      return { type: 'Ready', status: 'Unknown', reason, message: 'its agent has not been heard lately' };
+      return restated({
+        type: 'Ready',
+        status: 'Unknown',
+        reason,
+        message: 'its agent has not been heard lately',
+      });
     case 'down':
-      return {
+      return restated({
         type: 'Ready',
         status: 'False',
         reason,
         message: 'its agent has not been heard for so long that its replicas run elsewhere',
-      };
+      });
     default:
       return unreachable(state);
   }
