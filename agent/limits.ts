@@ -26,8 +26,10 @@ export const agentLimits = {
   agentWelcomeMs: 3_000,
   /** Timeout for a leader to acknowledge a shutdown. Long enough for an election. */
   agentShutdownMs: 5_000,
-  /** The last copy of a shutdown. It ends `untilMs` after the shutdown began, within the 90 s of the systemd unit. */
-  lastCopy: { minMs: 3_000, maxMs: 60_000, untilMs: 80_000 },
+  /** How long a shutdown waits for a replica that is stuck in its start, or has survived SIGKILL. */
+  stuckReplicaMs: 80_000,
+  /** The last copy of a shutdown. It ends `untilMs` after the shutdown began, within the 15 minutes of the systemd unit. */
+  lastCopy: { minMs: 3_000, maxMs: 60_000, untilMs: 890_000 },
   /** An agent drops a leader that sends no message or pong for this long. Checked at each heartbeat. */
   agentSilenceMs: 2_500,
   /** After this much silence, which is one missed pong, it asks the other peers whether the leader has changed. */

@@ -2,7 +2,7 @@
 
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 
-/** systemd gives a shutdown 90 seconds, which must include the grace periods. */
+/** The machine waits for its shutdown meanwhile. */
 const shutdownDrainSeconds = 30;
 
 interface Circumstances {

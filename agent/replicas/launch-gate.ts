@@ -12,6 +12,8 @@ import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 
 interface Gated {
   readonly replica: Replica;
+  /** It may be `stopped` before `replica.wanted` is (stop-order.ts). */
+  readonly desired?: Replica['wanted'];
   /** It has left the set. */
   readonly forgotten: boolean;
 }
@@ -69,8 +71,8 @@ export class LaunchGate<Unit extends Gated> {
     const mounts = dataMountsOf(assigned.workload);
     if (mounts.length === 0 && assigned.workload.volumes === undefined) return undefined;
     return [...this.#options.units.values()].find(
-      ({ replica }) =>
-        replica.wanted === 'stopped' &&
+      ({ replica, desired }) =>
+        (desired === 'stopped' || replica.wanted === 'stopped') &&
         replica.phase.kind !== 'ended' &&
         (sharesMount(replica.assigned.workload, { mounts }) ||
           sharesVolume(replica.assigned.workload, assigned.workload)),

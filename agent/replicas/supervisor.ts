@@ -10,6 +10,7 @@
 // V7. Health checks run from the start of a process until it exits or is asked to stop.
 // V8. A replica of a waking or recovering service counts as running as soon as it is ready, even before `aliveMs`: no other one serves.
 // V9. A held replica gets its files and its image, and then waits until the leader releases it.
+// V10. Replicas that stop together do so in the reverse order of their dependencies (stop-order.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -25,6 +26,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { HealthChecks } from '../checks/health-checks.ts';
 import type { HealthFiles } from '../checks/health-files.ts';
+import { agentLimits } from '../limits.ts';
 import { lastLinesOf } from '../logs/last-lines.ts';
 import { dataOf } from '../mounts/replica-data.ts';
 import { isSameHandle, type Handle, type Runtime } from '../runtimes/runtime.ts';
@@ -48,6 +50,7 @@ import {
   withOutput,
 } from './status.ts';
 import type { Launch, ReplicaStep } from './step.ts';
+import { StopOrder } from './stop-order.ts';
 import { Waits } from './waits.ts';
 
 /**
@@ -83,6 +86,8 @@ interface Unit {
   wake: NodeJS.Timeout | undefined;
   /** Sends a signal later. */
   leave: NodeJS.Timeout | undefined;
+  /** V10: tries its stop again. */
+  delayedStop: NodeJS.Timeout | undefined;
   /** Stops an attempt that takes too long. */
   timeout: NodeJS.Timeout | undefined;
 }
@@ -148,6 +153,7 @@ export class Supervisor {
       this.#waits.begin(assignmentId, `the old replica ${old} to stop`);
     },
   });
+  readonly #order = new StopOrder(this.#units);
   readonly #timers: NodeJS.Timeout[] = [];
   /** Set only while a replica is stopping. */
   #stoppingPoll: NodeJS.Timeout | undefined;
@@ -204,6 +210,10 @@ export class Supervisor {
     const ids = new Set(set.map(({ assignmentId }) => assignmentId));
     // First, so that the gate knows the leftovers and the stopping replicas before a new replica comes to it.
     for (const [assignmentId, unit] of this.#units) if (!ids.has(assignmentId)) this.#forget(unit);
+    for (const { assignmentId, desired } of set) {
+      const unit = this.#units.get(assignmentId);
+      if (unit !== undefined) unit.desired = desired; // V10: all, before the first one stops
+    }
     for (const assigned of set.toSorted(stoppedFirst)) {
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned), {});
       unit.forgotten = false;
@@ -213,7 +223,7 @@ export class Supervisor {
       changeVolumes(unit, assigned);
       addImageMounts(unit, assigned);
       release(unit, assigned);
-      unit.desired = assigned.desired;
+      changeDependencies(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -295,18 +305,19 @@ export class Supervisor {
   }
 
   /**
-   * Stops every replica until the next agent starts, and resolves when all are gone. With `isReplaced`, other replicas take
+   * Stops every replica until the next agent starts, and resolves when all are gone or stuck. With `isReplaced`, other replicas take
    * over, and clients get time to switch to them.
    */
   async stopAll({ isReplaced }: { readonly isReplaced: boolean }): Promise<void> {
     this.#phase = 'draining';
     this.#gate.open();
-    for (const unit of this.#units.values()) {
-      unit.desired = 'stopped';
-      this.#want(unit, isReplaced && this.#isServing(unit));
-    }
-    while ([...this.#units.values()].some(({ replica }) => replica.phase.kind !== 'ended'))
-      await sleep(this.#options.timing.stoppingPollMs);
+    const units = [...this.#units.values()];
+    for (const unit of units) unit.desired = 'stopped';
+    for (const unit of units) this.#want(unit, isReplaced && this.#isServing(unit));
+    const patienceEndMs = performance.now() + agentLimits.stuckReplicaMs;
+    const isAwaited = (unit: Unit): boolean =>
+      performance.now() < patienceEndMs ? unit.replica.phase.kind !== 'ended' : this.#order.isEnding(unit);
+    while (units.some(isAwaited)) await sleep(this.#options.timing.stoppingPollMs);
   }
 
   /** Stops supervising, and leaves the processes running (V5). */
@@ -316,6 +327,7 @@ export class Supervisor {
     for (const unit of this.#units.values()) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
+      clearTimeout(unit.delayedStop);
       clearTimeout(unit.timeout);
       unit.restarts.clear();
     }
@@ -348,6 +360,8 @@ export class Supervisor {
     if (this.#options.records.hasStarted(assignmentId))
       unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
     const startedAt = recorded?.startedAt ?? new Date().toISOString();
+    if (process !== undefined && wanted === 'stopped' && this.#order.delays(unit))
+      unit.replica = { ...unit.replica, wanted: 'running' }; // V10
     this.#input(unit, { kind: 'restored', process, startedAt, exit });
     if (process !== undefined) this.#guard(unit, process);
     this.#want(unit);
@@ -375,6 +389,7 @@ export class Supervisor {
       endHold: undefined,
       wake: undefined,
       leave: undefined,
+      delayedStop: undefined,
       timeout: undefined,
     };
     this.#units.set(assignmentId, unit);
@@ -691,6 +706,7 @@ export class Supervisor {
   /** True if any process received the signal. */
   #signal(unit: Unit, process: Handle, signal: NodeJS.Signals): boolean {
     const isSent = this.#runtimeOf(unit).signal(unit.replica.assigned, process, signal);
+    if (signal === 'SIGKILL') this.#order.onKill(process);
     if (isSent) this.#options.pausing.interrupt(unit.replica.assigned);
     return isSent;
   }
@@ -699,6 +715,11 @@ export class Supervisor {
   #want(unit: Unit, isServing = false): void {
     const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && this.#options.lease.isOver;
     const wanted = isHeldBack ? 'stopped' : unit.desired;
+    clearTimeout(unit.delayedStop);
+    if (wanted === 'stopped' && !isHeldBack && this.#order.delays(unit)) {
+      unit.delayedStop = setTimeout(() => this.#want(unit, isServing), this.#options.timing.stoppingPollMs); // V10
+      return;
+    }
     if (wanted === 'stopped' && isAttempt(unit.replica.assigned)) {
       // A stop would be final. A new attempt waits for the lease, and one that has exited keeps its own result.
       const isWaiting = unit.replica.phase.kind === 'new' && unit.desired === 'running';
@@ -828,6 +849,14 @@ function changeVolumes(unit: Unit, { volumes }: Assigned): void {
   const { volumes: before, ...assigned } = unit.replica.assigned;
   if (isDeepStrictEqual(before, volumes)) return;
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...(volumes !== undefined && { volumes }) } };
+}
+
+/** V10. The replica of a deleted service keeps those that it had. */
+function changeDependencies(unit: Unit, { dependencies, desired }: Assigned): void {
+  const { dependencies: before, ...assigned } = unit.replica.assigned;
+  if (isDeepStrictEqual(before, dependencies) || (desired === 'stopped' && dependencies === undefined))
+    return;
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...(dependencies && { dependencies }) } };
 }
 
 /** The leader's response to `asksForVolumes`: the one change of a workload within an assignment. */

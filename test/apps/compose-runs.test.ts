@@ -1,12 +1,13 @@
 // Compose files run on two nodes with real engines: the cases in test/importing/cases, and an app with two databases.
 
-import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { projectRoot } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
+import { image } from './engines.ts';
 import {
   guestbookDirectory,
   guestbookImageName,
@@ -119,6 +120,27 @@ describe.skipIf(!canRunApps)('a Compose file', () => {
     await deploy(directory);
     expect(readFileSync(join(directory, 'out/seen'), 'utf8')).toBe('ran\n');
     expect(Date.parse(startedAt)).toBeGreaterThanOrEqual(statSync(join(directory, 'out/seen')).mtimeMs);
+  });
+
+  test('leaves a one-off container ended, and stops a worker before its database', async () => {
+    const directory = join(lab.directory, 'lifecycle');
+    const service = (script: string, ...after: readonly string[]): object => ({
+      image,
+      command: ['sh', '-c', script],
+      volumes: ['./out:/out'],
+      depends_on: after,
+    });
+    const save = 'sleep 1; wget -qO- db >> /out/seen; exit';
+    const services = {
+      db: service('trap exit TERM; httpd -h /www; sleep 9999 & wait'),
+      seed: service('echo seeded >> /out/seen', 'db'),
+      worker: service(`trap '${save}' TERM; sleep 9999 & wait`, 'seed'),
+    };
+    mkdirSync(directory);
+    writeFileSync(join(directory, 'compose.yaml'), JSON.stringify({ services }));
+    await deploy(directory);
+    await run(directory, 'delete', 'app', 'lifecycle', '--yes');
+    expect(await seenIn(directory, /hello/)).toBe('seeded\nhello\n');
   });
 
   test('keeps a loopback port and an unpublished one closed to other machines', async () => {

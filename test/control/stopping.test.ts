@@ -40,6 +40,28 @@ test('a stopped service has no replica, and as many as before when it is started
   expect(world.condition('web', 'Progressing')).toBe('True Complete: every replica is of revision 1');
 });
 
+test('a stopped service runs until its stopped dependents have ended, also indirect ones', async () => {
+  const world = await worldWith({ db: {}, api: { dependsOn: ['db'] }, web: { dependsOn: ['api'] } });
+  const order: string[] = [];
+  world.onChanges = (changes) => {
+    for (const { before, after } of changes) {
+      if (before?.kind !== 'Assignment') continue;
+      if (after?.kind !== 'Assignment') order.push(`${before.spec.service} ended`);
+      else if (after.spec.desired !== before.spec.desired) order.push(`stop ${before.spec.service}`);
+    }
+  };
+  for (const name of ['db', 'api', 'web']) world.run(stop(name));
+  await world.settle();
+  expect(order).toEqual(['stop web', 'web ended', 'stop api', 'api ended', 'stop db', 'db ended']);
+});
+
+test('a service does not wait for dependents that keep running', async () => {
+  const world = await worldWith({ db: {}, web: { dependsOn: ['db'] } });
+  world.run(stop('db'));
+  await world.settle();
+  expect([world.replicas('db').length, world.replicas('web').length]).toEqual([0, 1]);
+});
+
 test('a repeated stop or start changes nothing', async () => {
   const world = await worldWith({ web: {} });
   const version = (): string => world.lab.service('web').metadata.resourceVersion;

@@ -97,6 +97,34 @@ test('a restart of such a project stops it first, and leaves it unchanged', asyn
   expect(await start(world, { web: {} })).toEqual(['unchanged']);
 });
 
+test('after the loss of a node, a service that has completed stays ended, and one that was stopped runs again', async () => {
+  const world = new DataWorld(4);
+  await start(world, { seed: {}, web: {} });
+  const [seed, web] = ['app-seed', 'app-web'].map((name) => world.rows(name)[0]!);
+  const { node } = web!.spec;
+  const reports = [
+    [seed!, 'COMPLETED'],
+    [web!, 'STOPPED'],
+  ] as const;
+  world.run({
+    kind: 'assignment.report',
+    fence: world.lab.fence,
+    node,
+    reports: reports.map(([{ metadata }, reason]) => ({
+      assignmentId: metadata.name,
+      sequence: 1e9,
+      state: 'exited',
+      reason,
+      exitCode: 0,
+      ports: {},
+      restarts: 0,
+    })),
+  });
+  await world.pullPlug(node);
+  expect(world.rows('app-seed').map(({ metadata }) => metadata.name)).toEqual([seed!.metadata.name]);
+  expect(world.running('app-web').map(({ spec }) => spec.node === node)).toEqual([false]);
+});
+
 test('the old replica runs until the step of the new revision has succeeded', async () => {
   const world = new DataWorld(4);
   const project = (image: string): Readonly<Record<string, object>> => ({

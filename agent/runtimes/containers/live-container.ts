@@ -10,6 +10,7 @@ import { agentLimits } from '../../limits.ts';
 import { isAlive } from '../process/process-table.ts';
 import type { Handle } from '../runtime.ts';
 import { type ContainerEnd, type ContainerRun, memoryKills, writeRun } from './container-run.ts';
+import { wasInterrupted } from './interruption.ts';
 import type { LogCopy } from './log-copy.ts';
 
 /** Interval for polling the process. */
@@ -102,11 +103,12 @@ export class LiveContainer {
       }
       await sleep(pollMs, undefined, { ref: false });
     }
-    const end = await this.#retry(() => this.#askEnd());
+    const exit = await this.#retry(() => this.#askEnd());
     await this.#retry(async () => {
       await logs.complete();
       return true;
     });
+    const end = exit?.code === 0 && (await this.#isCutShort()) ? undefined : exit;
     this.#end = end;
     try {
       if (end !== undefined && !this.#isDropped) writeRun(runFile, { ...run, process: handle, end });
@@ -114,6 +116,13 @@ export class LiveContainer {
       // The disk is full. This agent still knows the exit status.
     }
     this.#isOver = true;
+  }
+
+  /** Whether its exit status of 0 must not count as a success. */
+  async #isCutShort(): Promise<boolean> {
+    const { engine, container, assigned } = this.#options;
+    if (this.isStopping || assigned.workload.restart !== 'on-failure') return false;
+    return (await this.#retry(() => wasInterrupted(engine, container))) ?? true;
   }
 
   /** Undefined while the engine does not know. */

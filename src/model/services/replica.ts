@@ -16,6 +16,10 @@ export function isCompleted(assignment: Assignment): boolean {
   return state === 'exited' && reason !== 'STOPPED' && isEnded(assignment);
 }
 
+/** Its agent has stopped it, as in a shutdown, and it may run again. */
+export const isInterrupted = ({ spec, status }: Assignment): boolean =>
+  status.reason === 'STOPPED' && spec.workload.restart !== 'never';
+
 /** Its program runs at most once and its result is unknown, so it is not replaced. */
 export function isUnknown({ spec, status }: Assignment): boolean {
   if (spec.workload.restart !== 'never' || spec.held === true) return false;

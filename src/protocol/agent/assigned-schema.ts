@@ -45,6 +45,8 @@ export const assignedSchema = z.strictObject({
   gpus: z.array(z.string()).optional(),
   /** Only to agents with `level2`: where the services of `dependsOn` are reached, by name. */
   urls: z.record(z.string(), z.string()).optional(),
+  /** The services that stop after it. Absent if its service is deleted, and below level 4. Older agents ignore it. */
+  dependencies: z.array(z.string()).optional(),
   /** Its service is in the row of shared networks, which may arrive later. Older agents ignore it. */
   isShared: z.literal(true).optional(),
   /** Only to agents with `level3`. */

@@ -13,10 +13,13 @@ export function assignedSet(rows: readonly Assignment[]): readonly Assigned[] {
   return rows.filter(counts).map(assigned);
 }
 
-/** The changes of an entry, by node. Changes that do not concern the node are left out. */
-export function changesByNode(changes: readonly RowChange[]): ReadonlyMap<string, readonly AssignedChange[]> {
+/** The changes of an entry, by node. Changes that do not concern the node are left out. `resent`: rows to send in any case. */
+export function changesByNode(
+  changes: readonly RowChange[],
+  resent: readonly Assignment[],
+): ReadonlyMap<string, readonly AssignedChange[]> {
   const byNode = new Map<string, AssignedChange[]>();
-  for (const { before, after } of changes) {
+  for (const { before, after } of [...changes, ...resent.map((row) => ({ before: undefined, after: row }))]) {
     const old = before?.kind === 'Assignment' ? before : undefined;
     const now = after?.kind === 'Assignment' ? after : undefined;
     const change = changeOf(old, now);

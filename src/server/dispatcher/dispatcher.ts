@@ -43,6 +43,7 @@ import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import { AgentHub } from './agents.ts';
 import { changesByNode } from './assigned.ts';
+import { reorderedBy } from './dependencies.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
@@ -325,7 +326,7 @@ export class Dispatcher implements LogSource, SessionHost {
     }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
     if (this.#sessions.size === 0) return;
-    for (const [node, assigned] of changesByNode(changes)) {
+    for (const [node, assigned] of changesByNode(changes, reorderedBy(changes, this.controlPlane.view))) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
     }
     for (const [node, assignmentIds] of removedAttempts(changes))

@@ -40,6 +40,7 @@ import { unusedImages } from '../state/used-images.ts';
 import { AgentCalls } from './agent-calls.ts';
 import type { AgentHub, AgentSession } from './agents.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
+import { withDependencies } from './dependencies.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
 import { LogStreams } from './log-streams.ts';
@@ -532,7 +533,8 @@ export class Session implements AgentSession {
   #forAgent(agent: AgentIdentity, assigned: Assigned): Assigned[] {
     if (!mayReceive(this.capabilities, assigned)) return [];
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
-    return [this.capabilities.has('level2') ? withNetworking(report, this.#host.controlPlane.view) : report];
+    const { view } = this.#host.controlPlane;
+    return [this.capabilities.has('level2') ? withDependencies(withNetworking(report, view), view) : report];
   }
 
   #sendAssignments(

@@ -3,12 +3,12 @@
 // S1. Users stop only after the data is on the target and the held replicas are prepared.
 // S2. A move is committed only after the owner has reported the final generation, and the target has reported that it has it.
 // S3. While users run, a node may lose contact for a while. Once they are stopped, that ends the operation.
-// S4. Each step has a time limit, so users are never stopped for longer than their grace period and the limits of the last two steps.
+// S4. Each step has a time limit, so users are never stopped for longer than their grace periods and the limits of the last two steps.
 
 import { unreachable } from '../../../lib/assert.ts';
-import type { Assignment, Volume } from '../../../model/objects.ts';
+import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { isLive, messageOfReplica } from '../../../model/services/replica.ts';
-import { rolloutDefaults } from '../../../model/services/rollout-policy.ts';
+import { dependentsOf, stopMsOf, stopOrderLimits } from '../../../model/services/stop-order.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
 import {
@@ -17,6 +17,7 @@ import {
   preparesTarget,
   replicasToEnd,
   usersAsApp,
+  usersOf,
 } from '../../../model/volumes/operations.ts';
 import type { Generation, VolumeOperation } from '../../../model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
@@ -145,6 +146,15 @@ function finalReads(running: Running, observed: Observed): Record<string, string
   return times;
 }
 
+/** A replica stops after its dependents. */
+function stopLimitMs({ spec }: Assignment, { volumes }: Running, rows: OperationRows): number {
+  const serviceOf = (name: string): Service | undefined => rows.get('service', name);
+  const dependents = dependentsOf(spec.service, usersOf(volumes, rows), serviceOf);
+  const waitMs = dependents.reduce((sum, one) => sum + stopMsOf(one.spec), 0);
+  const ownMs = stopMsOf({ ...spec.workload, rollout: serviceOf(spec.service)?.spec.rollout });
+  return Math.min(waitMs, stopOrderLimits.waitMsMax) + ownMs;
+}
+
 /** Explains that the step has exceeded its time limit, if it has (S4). */
 function delayOf(
   running: Running,
@@ -161,14 +171,9 @@ function delayOf(
       return isLate ? `it made no progress for ${preparingSilenceMs / 1_000} s` : undefined;
     }
     case 'stopping': {
-      const late = replicasToEnd(running, rows).find(({ spec }) => {
-        const { drainSeconds = rolloutDefaults.drainSeconds } =
-          rows.get('service', spec.service)?.spec.rollout ?? {};
-        const { ports, stop } = spec.workload;
-        return (
-          inStepMs > ((ports.length > 0 ? drainSeconds : 0) + stop.graceSeconds) * 1_000 + stoppingSlackMs
-        );
-      });
+      const late = replicasToEnd(running, rows).find(
+        (one) => inStepMs > stopLimitMs(one, running, rows) + stoppingSlackMs,
+      );
       return late && `${late.spec.service} did not end on ${late.spec.node}`;
     }
     case 'finishing': {

@@ -113,7 +113,7 @@ function setRestart({ service, draft }: Member, { project, storage }: App, isSte
   } else if (isOff || written.startsWith('on-failure')) {
     draft.set('restart', 'on-failure');
     if (written !== 'on-failure') {
-      draft.note(`Compose has "restart: ${written}". orion restarts it after every failure.`, 'restart');
+      draft.say(`Compose has "restart: ${written}". orion restarts it after every failure.`, 'restart');
     }
   } else if (!['always', 'unless-stopped', 'any'].includes(written)) {
     throw (service.get('restart') ?? service).error(

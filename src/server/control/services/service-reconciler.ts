@@ -40,6 +40,7 @@ import { failureBefore, turnOf } from './rollout-turn.ts';
 import { type Findings, reportOn, reportQueued, reportStop, reportWait } from './service-conditions.ts';
 import { currentOf, type Slot, slotsOf } from './slots.ts';
 import { abandonSpread, planSpread } from './spreading.ts';
+import { awaitsDependents } from './stop-order.ts';
 import { nodeBeingFreed } from './swap-deadlock.ts';
 
 export interface ServicePlan {
@@ -70,6 +71,12 @@ export function reconcileService(
   const assignments = view.assignmentsOfService(name);
   if (service.spec.stopped === true) {
     const stops = excessOf(service, assignments).map((one) => stopping(one, service, 'unwanted'));
+    if (stops.length > 0 && awaitsDependents(service, view, pass.wallMs))
+      return {
+        commands: reportStop(service),
+        unplaced: true,
+        requeueAtMs: pass.wallMs + limits.controlTickMs,
+      };
     return { commands: [...stops, ...reportStop(service)], unplaced: false };
   }
   const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of scale-to-zero.ts

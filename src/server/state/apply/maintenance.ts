@@ -12,7 +12,7 @@ import type { ApplyResult } from '../../../model/command.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
-import { isEnded, isLive } from '../../../model/services/replica.ts';
+import { isEnded, isInterrupted, isLive } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
@@ -115,9 +115,8 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
       overlay.put('node', { ...node, status: withField(node.status, 'resumable', undefined) }); // M5
   }
   for (const assignment of overlay.assignmentsOfNode(command.node)) {
-    const { spec, status } = assignment;
-    const isInterrupted = status.reason === 'STOPPED' && spec.workload.restart !== 'never'; // M4
-    if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted)) continue;
+    const { spec } = assignment;
+    if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted(assignment))) continue; // M4
     const isOnEveryNode = overlay.get('service', spec.service)?.spec.everyNode === true;
     if (isOnEveryNode && command.cause === 'deadline') continue;
     if (spec.workload.restart !== 'never') askToStop(overlay, assignment, 'evicted');

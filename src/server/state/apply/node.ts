@@ -27,7 +27,7 @@ import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
-import { isEnded, isUnknown } from '../../../model/services/replica.ts';
+import { isEnded, isInterrupted, isUnknown } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
@@ -199,7 +199,7 @@ function lose(overlay: Overlay, assignment: Assignment): void {
   if (!isEnded(assignment)) bindAssumed(overlay, assignment);
   if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
   if (assignment.spec.desired === 'stopped') return overlay.delete(assignment); // N1
-  if (isEnded(assignment)) return; // N2
+  if (isEnded(assignment) && !(overlay.level >= 4 && isInterrupted(assignment))) return; // N2
   const { pid: _pid, ready: _ready, readySince: _readySince, ...status } = assignment.status;
   const alone = withdrawn(overlay, assignment);
   overlay.put('assignment', { ...alone, status: { ...status, state: 'lost', reason: 'NODE_DOWN' } });
