@@ -8,7 +8,9 @@ import type { Runtimes } from './runtimes.ts';
 export const imageStep = (runtimes: Runtimes): ReplicaStep => ({
   name: 'image',
   async run({ replica: { assigned }, isWanted, onProgress, waitFor }) {
-    const pull = runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted, onProgress);
+    const pull = runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted, (amount) =>
+      onProgress(amount && `its image: ${amount}`),
+    );
     return pull && failureIf('IMAGE_FAILED', await waitFor('its image', pull));
   },
 });

@@ -211,7 +211,11 @@ export interface Runtime {
   /** Why `isInstalled` last returned false although the node has the runtime, with a hint. */
   readonly problem?: string | undefined;
   /** Fetches what a start needs, unless `isWanted` turns false. Returns the reason of a failure. Absent if nothing is needed. */
-  obtain?(assigned: Assigned, isWanted: () => boolean, onProgress?: () => void): Promise<string | undefined>;
+  obtain?(
+    assigned: Assigned,
+    isWanted: () => boolean,
+    onProgress?: (amount?: string) => void,
+  ): Promise<string | undefined>;
   /** Writes `workload.files`, and returns the reason of a failure. Absent: `start` provides them. */
   writeFiles?(assigned: Assigned): Promise<string | undefined>;
   /**

@@ -139,7 +139,7 @@ const runInputLevel = 3;
 /** Of a failover in which volumes start empty. */
 const emptiedLevel = 4;
 const bindToLevel = 4;
-const stagedLevel = 4;
+export const stagedLevel = 4;
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {

@@ -93,7 +93,7 @@ test('a rollout is followed until it is complete', async () => {
   );
   expect(end).toBe('complete');
   expect(told.split('\n')).toEqual([
-    'service/hello revision 4: progressing: 0/3 updated, 1 ready: it is RollingOut',
+    'service/hello: 0 of 3 ready; it is RollingOut',
     'service/hello revision 4: complete: 0/3 updated, 1 ready: it is Complete',
     '',
   ]);
@@ -117,7 +117,7 @@ test('the rollout of a service with ports ends when the proxies listen, or say w
     ],
   );
   expect(end).toBe('complete');
-  expect(told.split('\n').map((line) => line.replace(/.*ready: /, ''))).toEqual([
+  expect(told.split('\n').map((line) => line.replace(/.*ready[:;] /, ''))).toEqual([
     'the proxy of pi-1 does not listen yet',
     'the proxy of pi-2 does not listen yet',
     'it is Complete',
@@ -164,6 +164,51 @@ test('what has recovered by the end has not failed', async () => {
   expect(end).toBe('complete');
 });
 
+test('a new revision withdraws the failure of the one before', async () => {
+  const next = (reason: 'RollingOut' | 'Complete', version: number): Service => {
+    const one = rolling('web', reason, version);
+    return { ...one, status: { ...one.status, revision: 5 } };
+  };
+  const { end } = await follow(
+    ['web', 'hello'],
+    [rolling('web', 'ReplicaFailed', 8), rolling('hello', 'RollingOut', 9)],
+    [
+      change(11, next('RollingOut', 11)),
+      change(12, rolling('hello', 'Complete', 12)),
+      change(13, next('Complete', 13)),
+    ],
+  );
+  expect(end).toBe('complete');
+});
+
+const waiting = (message: string): object => ({ state: 'starting', reason: 'WAITING', message });
+
+test.each<[Partial<Assignment['status']>, string]>([
+  [{ state: 'pending' }, 'starting on pi-1'],
+  [waiting('it waits for its image: 12Mi of 40Mi'), 'downloading the image web:1: 12Mi of 40Mi'],
+  [waiting('it waits for its image to be built'), 'building its image'],
+  [waiting('it waits for its hook beforeStart'), 'waiting for its hook beforeStart'],
+  [{ state: 'running', ready: false }, 'waiting for its health check'],
+  [
+    {
+      state: 'running',
+      ready: false,
+      message: 'the check exited with code 1; it wrote last:\nfirst\nno database',
+    },
+    'waiting for its health check: the check exited with code 1\n    last output: no database',
+  ],
+])('a replica with %j shows what it waits for', async (status, text) => {
+  const one = replica('web', status, 9);
+  const workload = { ...one.spec.workload, image: 'web:1' };
+  const spec = { ...one.spec, workload, health: { ready: { command: ['check'] } } };
+  const { told } = await follow(
+    ['web'],
+    [rolling('web', 'RollingOut', 9), { ...one, spec }],
+    [change(11, rolling('web', 'Complete', 11))],
+  );
+  expect(told).toContain(`service/web: 0 of 3 ready; ${text}\n`);
+});
+
 const going = rolling('hello', 'RollingOut', 9);
 
 test.each<WatchUpdate>([
@@ -185,7 +230,11 @@ test('a change that is older than what was listed is passed over, and a reset re
     ],
   );
   expect(told).not.toContain('0/7');
-  expect(told.split('\n').map((line) => line.split(': ')[1])).toEqual(['progressing', 'complete', undefined]);
+  expect(told.split('\n').map((line) => line.split(': ')[1])).toEqual([
+    '0 of 3 ready; it is RollingOut',
+    'complete',
+    undefined,
+  ]);
 });
 
 test('the signal ends it, wherever it stands', async () => {

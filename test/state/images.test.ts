@@ -122,6 +122,46 @@ test('a revision from before level 3 is pinned only once a revert returns to it'
   expect(lab.assignment(replica).spec).toMatchObject({ revision: 3, pin: good });
 });
 
+test.each([{}, { container: { pull: 'always' } }])(
+  'with %j, the revert of a pull adopts only the replicas that run the earlier image',
+  (fields) => {
+    const { lab, replica } = deployed(4, fields);
+    lab.run({ kind: 'service.restart', name: 'web', pull: true });
+    expect(lab.assignment(replica).spec.revision).toBe(1);
+    const others = [start(lab, { index: 1, id: 'bad' }), lab.place('web', 2, 'b')];
+    lab.run({ kind: 'service.rollout', name: 'web', action: 'abort' });
+    expect([replica, ...others].map((one) => lab.assignment(one).spec.revision)).toEqual([3, 2, 2]);
+    expect(nextPin(lab)).toEqual(good);
+  },
+);
+
+test('`pull: always` pins a replica only once its revision is replaced, and a restart pulls again', () => {
+  const { lab, replica } = deployed(4, { container: { pull: 'always' } });
+  expect(nextPin(lab)).toBeUndefined();
+  lab.run({ kind: 'service.restart', name: 'web' });
+  expect([lab.assignment(replica).spec.pin, nextPin(lab, 'a', 2)]).toEqual([good, undefined]);
+});
+
+test('a node does not return to its own build of a local image if that is the one that failed', () => {
+  const lab = cluster(4);
+  const run = (index: number, node: string, id: string): void => {
+    const assignmentId = lab.place('web', index, node);
+    const report = { assignmentId, state: 'running', sequence: 1, ports: {}, restarts: 0 } as const;
+    lab.run({
+      kind: 'assignment.report',
+      fence: lab.fence,
+      node,
+      reports: [{ ...report, image: { id, digests: [] } }],
+    });
+  };
+  lab.run(version('1'));
+  run(0, 'a', 'good');
+  lab.run({ kind: 'service.restart', name: 'web', pull: true });
+  run(1, 'b', 'bad');
+  lab.run({ kind: 'service.undo', name: 'web' });
+  expect(nextPin(lab, 'b')).toEqual({ ...good, digests: [] });
+});
+
 test.each([
   { hasCheck: true, onFailure: 'revert' },
   { hasCheck: false, onFailure: 'stop' },

@@ -131,7 +131,7 @@ export class ContainerRuntime implements Runtime {
   async obtain(
     assigned: Assigned,
     isWanted: () => boolean,
-    onProgress = (): void => {},
+    onProgress: (amount?: string) => void = () => {},
   ): Promise<string | undefined> {
     const note = (text: string): void =>
       fs.appendFileSync(this.#options.logFileOf(assigned.assignmentId), `[orion] ${text}\n`, { mode: 0o600 });

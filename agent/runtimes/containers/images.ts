@@ -41,8 +41,8 @@ export interface Waiting {
   readonly isWanted: () => boolean;
   /** Writes a note to its log. */
   readonly note: (text: string) => void;
-  /** The engine has reported something about the pull. */
-  readonly onProgress: () => void;
+  /** The engine has reported something about the pull. `amount`, such as `12Mi of 40Mi`, comes every few seconds. */
+  readonly onProgress: (amount?: string) => void;
 }
 
 interface PullRequest extends Omit<Waiting, 'isWanted'> {
@@ -244,8 +244,8 @@ export class Images {
     const note = (text: string): void => {
       for (const one of waiting) one.note(text);
     };
-    const onProgress = (): void => {
-      for (const one of waiting) one.onProgress();
+    const onProgress = (amount?: string): void => {
+      for (const one of waiting) one.onProgress(amount);
     };
     const request = { assigned, image, note, onProgress, signal: cancel.signal };
     const done = assigned.storedImage ? this.#fetch(assigned.storedImage, request) : this.#pull(request);
@@ -262,10 +262,12 @@ export class Images {
     { image, note, onProgress, signal }: PullRequest,
   ): Promise<string | undefined> {
     let fetched = 0;
-    const timer = setInterval(
-      () => note(`fetches the image ${image}: ${formatBytes(fetched)}`),
-      agentLimits.imageNoteMs,
-    );
+    let shown = 0;
+    const timer = setInterval(() => {
+      note(`fetches the image ${image}: ${formatBytes(fetched)}`);
+      if (fetched > shown) onProgress(formatBytes(fetched));
+      shown = fetched;
+    }, agentLimits.imageNoteMs);
     try {
       const { fetchImage } = await import('../../images/fetch-image.ts');
       const record = await this.#pulled.expect();
@@ -298,9 +300,10 @@ export class Images {
     try {
       const record = await this.#pulled.expect();
       const response = await this.#ask(assigned, reference, signal);
-      const failure = await followPull(response, onProgress, (text) =>
-        note(`fetches the image ${image}: ${text}`),
-      );
+      const failure = await followPull(response, onProgress, (amount) => {
+        note(`fetches the image ${image}: ${amount}`);
+        onProgress(amount);
+      });
       if (failure !== undefined) return explain(failure, assigned, image);
       const facts = await this.find(reference);
       if (facts !== undefined) record(facts);

@@ -7,6 +7,7 @@ import { agentLimits } from '../../limits.ts';
 /** One line of the engine's response. */
 interface Progress {
   readonly id?: string;
+  readonly status?: string;
   /** Deprecated, but the only one in some responses of Podman. */
   readonly error?: string;
   readonly errorDetail?: { readonly message?: string };
@@ -25,10 +26,11 @@ export async function followPull(
   let failure: string | undefined;
   const take = (line: string): void => {
     if (line.trim() === '') return;
-    const { id = '', error, errorDetail, progressDetail } = JSON.parse(line) as Progress;
+    const { id = '', status, error, errorDetail, progressDetail } = JSON.parse(line) as Progress;
     failure ??= errorDetail?.message || error;
     const { current = 0, total = 0 } = progressDetail ?? {};
-    if (total > 0) layers.set(id, { current, total });
+    // Docker counts the bytes of a layer again while it extracts them.
+    if (total > 0) layers.set(id, { current: status === 'Extracting' ? total : current, total });
     if (layers.size === 0 || performance.now() - reportedMs < agentLimits.imageNoteMs) return;
     reportedMs = performance.now();
     const sum = (of: 'current' | 'total'): number =>

@@ -4,11 +4,15 @@ import { Option } from 'clipanion';
 import type { Deployment, Repository } from '../../../features/git/schema.ts';
 import { present } from '../../../lib/assert.ts';
 import { parseDuration } from '../../../lib/duration.ts';
+import { messageOf } from '../../../lib/errors.ts';
 import { commitText } from '../../../views/commit-text.ts';
 import { printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { paintFor } from '../../output/colour.ts';
+import { type LiveLine, LiveLines } from '../../output/live-lines.ts';
+import { followRollouts } from '../services/rollout-follow.ts';
 
 export class GitSyncCommand extends OutputCommand {
   static override paths = [['git', 'sync']];
@@ -24,13 +28,16 @@ export class GitSyncCommand extends OutputCommand {
   timeout = Option.String('--timeout', '30m', { description: 'How long to wait (default: 30m)' });
 
   #announced: string | undefined;
+  /** Stops showing the rollouts of the announced commit. */
+  #following: AbortController | undefined;
 
   protected override async run(): Promise<void> {
     const signal = AbortSignal.timeout(parseDuration(this.timeout, '--timeout'));
     const repository = this.client().repository(this.name);
     if (this.retry) await repository.retry();
     try {
-      await this.#conclude(await repository.sync({ signal, onProgress: (one) => this.#announce(one) }));
+      const synced = repository.sync({ signal, onProgress: (one) => this.#announce(one) });
+      await this.#conclude(await synced.finally(() => this.#following?.abort()));
     } catch (error) {
       if (!signal.aborted) throw error;
       this.#fail(
@@ -42,10 +49,23 @@ export class GitSyncCommand extends OutputCommand {
   #announce({ commit, rollouts = {}, notes = [] }: Deployment): void {
     if (this.#announced === commit.id) return;
     this.#announced = commit.id;
+    this.#following?.abort();
     this.say(`deploying ${commitText(commit)}`);
     for (const note of notes) this.say(`  ${printable(note)}`);
-    const services = Object.keys(rollouts);
-    if (services.length > 0) this.say(`  progress: orion rollout status ${services.join(' ')}`);
+    this.#follow(Object.keys(rollouts));
+  }
+
+  /** Shows only progress: the deployment has the result, with the output of a failed replica. */
+  #follow(services: readonly string[]): void {
+    const { stderr, env } = this.context;
+    this.#following = new AbortController();
+    const { signal } = this.#following;
+    const live = new LiveLines(stderr, paintFor(stderr, env));
+    const show = (all: readonly LiveLine[]): void => (signal.aborted ? undefined : live.show(all));
+    followRollouts(this.client(), services, { lines: { show, note: () => undefined }, signal }).catch(
+      (error: unknown) =>
+        signal.aborted || this.say(`warning: cannot show the progress: ${messageOf(error)}`),
+    );
   }
 
   async #conclude(repository: Repository): Promise<void> {

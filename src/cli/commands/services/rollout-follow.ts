@@ -9,6 +9,7 @@
 //     it.
 
 import { groupBy } from '../../../lib/group-by.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import {
   type FailedReplica,
   isProxyStarting,
@@ -20,6 +21,7 @@ import { objectName } from '../../kinds.ts';
 import type { Tone } from '../../output/colour.ts';
 import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
 import { observe, type Objects, type ObjectSource, objectsNow } from '../inspect/observe.ts';
+import { waitOf } from './rollout-wait.ts';
 
 type FollowEnd = 'complete' | 'failed' | 'stopped';
 
@@ -71,15 +73,16 @@ export async function followRollouts(
   const { lines, signal } = options;
   const say = (text: string): void => lines.note(text);
   const reported = new Set<string>();
-  const failed = new Set<string>();
+  /** The revision that has failed, by service. */
+  const failed = new Map<string, number | undefined>();
   /** Services for which a failed replica was reported. */
   const explained = new Set<string>();
   let rollouts: ReadonlyMap<string, Rollout | undefined> = new Map();
   for await (const objects of observe(client, ['Service', 'Assignment', 'Node'], { signal, say })) {
     rollouts = heldForProxies(rolloutsIn(objects, names), objects);
     for (const [name, rollout] of rollouts) {
-      if (rollout === undefined || rollout.state === 'failed') failed.add(name);
-      else if (rollout.state === 'complete') failed.delete(name);
+      if (rollout === undefined || rollout.state === 'failed') failed.set(name, rollout?.revision);
+      else if (rollout.state === 'complete' || rollout.revision !== failed.get(name)) failed.delete(name);
       for (const replica of rollout?.failed ?? []) {
         if (reported.has(replica.assignment)) continue;
         reported.add(replica.assignment);
@@ -90,8 +93,12 @@ export async function followRollouts(
       reported.add(`${name} ${rollout.revision}`);
       lines.note(revertText(name, rollout, !explained.has(name)));
     }
-    const transfers = transfersIn(objects);
-    lines.show([...rollouts].map(([name, rollout]) => lineOf(name, rollout, transfers.get(name))));
+    const replicas = replicasIn(objects);
+    lines.show(
+      [...rollouts].flatMap(([name, one]) =>
+        linesOf(name, objects.get('Service', name), one, replicas.get(name)),
+      ),
+    );
     const hasEnded = [...rollouts].every(([name, one]) => failed.has(name) || one?.state === 'complete');
     if (hasEnded) return { end: failed.size > 0 ? 'failed' : 'complete', rollouts }; // F1
   }
@@ -113,8 +120,11 @@ export async function rolloutsNow(
   return rolloutsIn(await objectsNow(client, ['Service', 'Assignment']), names);
 }
 
+const replicasIn = (objects: Objects): ReadonlyMap<string, readonly Assignment[]> =>
+  groupBy(objects.of('Assignment'), ({ spec }) => spec.service);
+
 function rolloutsIn(objects: Objects, names: readonly string[]): ReadonlyMap<string, Rollout | undefined> {
-  const replicas = groupBy(objects.of('Assignment'), ({ spec }) => spec.service);
+  const replicas = replicasIn(objects);
   return new Map(
     names.map((name) => {
       const service = objects.get('Service', name);
@@ -139,32 +149,27 @@ function heldForProxies(
   );
 }
 
-/** The progress of a replica that fetches a named file, by service. */
-const transfersIn = (objects: Objects): ReadonlyMap<string, string | undefined> =>
-  new Map(
-    objects
-      .of('Assignment')
-      .filter(
-        ({ spec, status }) =>
-          status.reason === 'WAITING' &&
-          status.preparation !== 'done' &&
-          spec.workload.namedFiles !== undefined,
-      )
-      .map(({ spec, status }) => [spec.service, status.message]),
-  );
-
-function lineOf(name: string, rollout: Rollout | undefined, transfer: string | undefined): LiveLine {
+/** An unfinished rollout shows what it waits for. `replicas`: those with the service's name. */
+function linesOf(
+  name: string,
+  service: Service | undefined,
+  rollout: Rollout | undefined,
+  replicas: readonly Assignment[] = [],
+): readonly LiveLine[] {
   const key = objectName('service', name);
-  if (rollout === undefined) return { key, text: `${key} is gone`, tone: 'bad' };
-  const { revision, state, desired, updated, ready, old, message } = rollout;
-  // Without the counts, so that the percentage fits into a terminal.
-  if (state === 'progressing' && transfer !== undefined) return { key, text: `${key}: ${transfer}` };
+  if (service === undefined || rollout === undefined) return [{ key, text: `${key} is gone`, tone: 'bad' }];
+  const { revision, state, desired, updated, ready, old, message, failed } = rollout;
   const counts = `${updated}/${desired} updated, ${ready} ready${old === 0 ? '' : `, ${old} old`}`;
-  return {
+  const result = {
     key,
     text: `${key} revision ${revision}: ${state}: ${counts}: ${message}`,
     tone: rolloutTones[state],
   };
+  if (state === 'complete' || (state === 'failed' && failed.length > 0)) return [result];
+  const { text, output } = waitOf(service, rollout, replicas);
+  // On a line of its own, because a terminal cuts long lines.
+  const wrote = output === undefined ? [] : [{ key: `${key} output`, text: `    last output: ${output}` }];
+  return [state === 'failed' ? result : { key, text: `${key}: ${text}` }, ...wrote];
 }
 
 /** Describes a replica's failure, followed by its last output lines. */

@@ -19,7 +19,7 @@ export class RolloutHistoryCommand extends OutputCommand {
     category: 'Services',
     description: 'List the last revisions of a service or app, newest first.',
     details:
-      'CHANGED names the fields that differ from the previous revision. IMAGE is the digest or id to which it is pinned. `-o yaml` shows complete specs. The revisions of an app are numbered by their log index.',
+      'CHANGED names the fields, settings and imported secrets that differ from the previous revision. IMAGE is the digest or id to which it is pinned. `-o yaml` shows complete specs. The revisions of an app are numbered by their log index.',
     examples: [['List the revisions of a service', '$0 rollout history hello']] as [string, string][],
   };
 
@@ -98,12 +98,13 @@ function columns(items: readonly RevisionView[], nowMs: number): readonly Column
   ];
 }
 
-/** Keys of the spec that differ; empty for the oldest that is kept, and for a restart. */
+/** Keys of the spec and values that differ; empty for the oldest that is kept, and for a restart. */
 function changedKeys(after: RevisionView, before: RevisionView | undefined): string {
   if (before === undefined) return '';
   const was = new Map<string, unknown>(Object.entries(before.spec));
   const is = new Map<string, unknown>(Object.entries(after.spec));
   return [...new Set([...was.keys(), ...is.keys()])]
     .filter((key) => !isDeepStrictEqual(was.get(key), is.get(key)))
+    .concat(after.changedValues ?? [])
     .join(',');
 }

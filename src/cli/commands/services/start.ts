@@ -16,6 +16,8 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Job, Service } from '../../../model/objects.ts';
+import { isUnknown } from '../../../model/services/replica.ts';
+import { rolloutOf } from '../../../model/services/rollout.ts';
 import { imageProgram } from '../../../project/detect/images.ts';
 import { startedJob } from '../../../project/detect/job.ts';
 import { hasSameOrigin, labelAsImported } from '../../../project/detect/origin.ts';
@@ -253,6 +255,7 @@ export class StartCommand extends FollowCommand {
         this.say(`note: ${objectName(one.kind, name)} is not in the file, and stays: --prune deletes it`);
     }
     await this.show(response, applyViews);
+    await this.#retryFailed(client, response);
     this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
     if (this.wait !== false && names.length > 0) {
@@ -280,6 +283,28 @@ export class StartCommand extends FollowCommand {
         issues,
         cause: error,
       });
+    }
+  }
+
+  /** The fix of a failed service may be outside its spec, such as a file on its node or an image that exists by now. */
+  async #retryFailed(client: OrionClient, { changes }: ApplyResponse): Promise<void> {
+    const names = changes.flatMap(({ kind, name, action }) =>
+      kind === 'Service' && action === 'unchanged' ? name : [],
+    );
+    if (names.length === 0) return;
+    const objects = await objectsNow(client, ['Service', 'Assignment']);
+    for (const name of names) {
+      const service = objects.get('Service', name);
+      const replicas = objects.of('Assignment').filter(({ spec }) => spec.service === name);
+      // A program that runs at most once may still be running on a node that is down.
+      if (
+        service === undefined ||
+        rolloutOf(service, replicas).state !== 'failed' ||
+        replicas.some(isUnknown)
+      )
+        continue;
+      await client.restart(name);
+      this.say(`${objectName('service', name)} had failed, and is tried again`);
     }
   }
 
@@ -344,6 +369,7 @@ export class StartCommand extends FollowCommand {
     const response = await applyFiles(client, files, { stderr: this.context.stderr });
     if (existing?.spec.stopped === true) await client.start(name);
     await this.show(response, applyViews);
+    await this.#retryFailed(client, response);
     this.warn(warningsOf(response, files).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
     if (this.wait !== false) {

@@ -4,6 +4,7 @@
 //     configuration directory keeps a digest of each value with its version, and an unchanged secret is not set again.
 //     A digest in the cluster would let every viewer guess passwords.
 // S2. For the same reason, existing values are replaced only after a dry run, which needs the missing ones.
+// S3. From level 4 on, they are staged: the apply that follows rolls them out together with the manifest, as one revision.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,9 +12,11 @@ import { dirname, join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { StoredValue } from '../../../model/commit-plan.ts';
+import { clusterSizeOf } from '../../../model/data-facts.ts';
 import type { Secret } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { settingsOf } from '../../../model/services/references.ts';
+import { stagedLevel } from '../../../model/spec-level.ts';
 import { makeDirectories } from '../../../platform/fs/directories.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
@@ -44,10 +47,11 @@ export async function storeValues(
 ): Promise<void> {
   if (draft.stored.length === 0) return;
   const existing = await replaceableValues(client, draft);
+  const staged = clusterSizeOf(await client.cluster()).level >= stagedLevel || undefined; // S3
   const store = async (value: StoredValue): Promise<void> => {
     const isSet = await (value.kind === 'secret'
-      ? storeSecret(client, value, reporting)
-      : storeSetting(client, value));
+      ? storeSecret(client, value, staged, reporting)
+      : storeSetting(client, value, staged));
     if (isSet) reporting.say(`${objectName(value.kind, value.name)} set`);
   };
   // S2.
@@ -83,10 +87,14 @@ async function replaceableValues(client: OrionClient, draft: Imported): Promise<
   return existing;
 }
 
-async function storeSetting(client: OrionClient, { name, data, isGenerated }: StoredValue): Promise<boolean> {
+async function storeSetting(
+  client: OrionClient,
+  { name, data, isGenerated }: StoredValue,
+  staged: true | undefined,
+): Promise<boolean> {
   if ((await findObject(client, 'settings', name))?.spec.data === data) return false;
   try {
-    await client.putSetting(name, data, { ifNoneMatch: isGenerated });
+    await client.putSetting(name, data, { ifNoneMatch: isGenerated, staged });
     return true;
   } catch (error) {
     if (isGenerated && isOrionError(error, 'PRECONDITION_FAILED')) return false;
@@ -98,6 +106,7 @@ async function storeSetting(client: OrionClient, { name, data, isGenerated }: St
 async function storeSecret(
   client: OrionClient,
   { name, data }: StoredValue,
+  staged: true | undefined,
   { env, say }: Reporting,
 ): Promise<boolean> {
   const directory = join(dirname(contextFileOf(env)), 'secret-digests');
@@ -112,7 +121,7 @@ async function storeSecret(
     readFileSync(fileOf(known), 'utf8') === digestOf(known)
   )
     return false;
-  const secret = await client.putSecret(name, data);
+  const secret = await client.putSecret(name, data, { staged });
   try {
     makeDirectories(directory, 0o700);
     writeFileSync(fileOf(secret), digestOf(secret), { mode: 0o600 });
