@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import { projectRoot } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
+import { isDocker } from './engine-name.ts';
 import { image } from './engines.ts';
 import {
   guestbookDirectory,
@@ -141,6 +142,19 @@ describe.skipIf(!canRunApps)('a Compose file', () => {
     await deploy(directory);
     await run(directory, 'delete', 'app', 'lifecycle', '--yes');
     expect(await seenIn(directory, /hello/)).toBe('seeded\nhello\n');
+  });
+
+  test.skipIf(!isDocker)('restarts a server without a restart policy that Docker has stopped', async () => {
+    const directory = join(lab.directory, 'stopped');
+    const web = { image, command: ['sh', '-c', 'trap "exit 0" TERM; sleep 9999 & wait'] };
+    mkdirSync(directory);
+    writeFileSync(join(directory, 'compose.yaml'), JSON.stringify({ services: { web } }));
+    await deploy(directory);
+    const { engine } = await nodeOf('stopped-web');
+    const find = (): string => engine.cli('ps', '-q', '--filter', 'name=stopped-web').trim();
+    const first = find();
+    engine.cli('stop', first);
+    expect(await lab.cluster.until('it runs again', () => find() || undefined)).not.toBe(first);
   });
 
   test('keeps a loopback port and an unpublished one closed to other machines', async () => {

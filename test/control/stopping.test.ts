@@ -1,8 +1,10 @@
 // Services that are stopped and started: what remains of them, and what an apply, a scale or a rollout makes of them meanwhile.
 
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/model/objects.ts';
+import type { Assignment, ServiceSpec } from '../../src/model/objects.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
+import { assignedSet } from '../../src/server/dispatcher/assigned.ts';
+import { reorderedBy, withDependencies } from '../../src/server/dispatcher/dependencies.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 
@@ -60,6 +62,18 @@ test('a service does not wait for dependents that keep running', async () => {
   world.run(stop('db'));
   await world.settle();
   expect([world.replicas('db').length, world.replicas('web').length]).toEqual([0, 1]);
+});
+
+test('agents get the indirect dependencies of a replica, and again when they change', async () => {
+  const services = { db: {}, api: {}, web: { dependsOn: ['api'] } };
+  const world = await worldWith(services);
+  world.lab.raiseLevel(4);
+  const { state } = world.lab;
+  const resent: Assignment[] = [];
+  world.onChanges = (changes) => resent.push(...reorderedBy(changes, state));
+  world.run(applying('shop', { ...services, api: { dependsOn: ['db'] } }));
+  const sent = assignedSet(resent).map((one) => [one.service, withDependencies(one, state).dependencies]);
+  expect(Object.fromEntries(sent)).toEqual({ api: ['db'], web: ['api', 'db'] });
 });
 
 test('a repeated stop or start changes nothing', async () => {
