@@ -44,6 +44,7 @@ import type {
   SecurityRow,
 } from './security/security.ts';
 import type { Session } from './security/sessions.ts';
+import type { Fallback } from './services/fallback-schema.ts';
 import type { HookEnd } from './services/hooks.ts';
 import type { StopCause } from './services/stop-cause.ts';
 
@@ -58,6 +59,8 @@ export interface NewReplica {
   readonly held?: true | undefined;
   /** From level 3 on: the move is recorded in `spreadAttempts` of the replica that it replaces. */
   readonly spreads?: true | undefined;
+  /** From level 4 on: it runs this revision, the last complete one, instead of the current one. */
+  readonly fallback?: number | undefined;
 }
 
 /** The rollout that a controller planned for. */
@@ -390,6 +393,8 @@ export type CommandBody =
    */
   | (Fenced &
       PlannedOn & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
+  /** Sets or removes `status.fallback`. Refused when its generation or revision has moved. */
+  | (Fenced & PlannedOn & { readonly kind: 'rollout.fallback'; readonly fallback?: Fallback })
   | (Fenced & JobControlCommand)
   /** Gives a run of a hook to the agent of this replica. Refused when it has a node already. */
   | (Fenced & {
@@ -559,6 +564,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'service.autoscale': 2,
   'rollout.promote': 2,
   'rollout.revert': 2,
+  'rollout.fallback': 4,
   'node.state': 1,
   'node.unreachable': 3,
   'event.record': 1,

@@ -38,6 +38,7 @@ import {
 } from './services/container-schema.ts';
 import { bindingsSchema, leftDataSchema, replicaDataSchema } from './services/data-schema.ts';
 import { dockerfileSchema } from './services/dockerfile-schema.ts';
+import { fallbackSchema } from './services/fallback-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
 import { replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
@@ -322,6 +323,7 @@ export const serviceSchema = z.strictObject({
         })
         .optional()
         .describe('Actions requested for the current rollout, if any.'),
+      fallback: fallbackSchema.optional(),
       hooks: z
         .array(hookRunSchema)
         .optional()
@@ -526,6 +528,12 @@ const assignmentSchema = z.strictObject({
         .string()
         .optional()
         .describe('The assignment that replaces it: this one stops once that one is ready.'),
+      tentative: z
+        .literal(true)
+        .optional()
+        .describe(
+          'The replica that it replaces has returned with its node. The first of them that serves stays.',
+        ),
       spreadAttempts: z
         .record(z.string(), timestampSchema)
         .optional()

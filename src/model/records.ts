@@ -105,6 +105,8 @@ export interface RevisionRow {
   readonly kept?: KeptValues;
   /** The values that differ from those of the revision before, such as `setting/mode`. From level 4 on. */
   readonly changedValues?: readonly string[];
+  /** The indexes on whose data a later revision has run while this one was the last complete one. From level 4 on. */
+  readonly laterWriters?: readonly number[];
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -46,8 +46,8 @@ export class AppWorld extends DataWorld {
   readonly created: string[] = [];
   readonly splits: string[] = [];
 
-  constructor() {
-    super();
+  constructor(level?: number) {
+    super(level);
     const validate = this.onChanges;
     this.onChanges = (changes) => {
       validate(changes);

@@ -33,7 +33,8 @@ export class World {
   /** What the ready check of a replica that runs says; undefined: its agent does not check. */
   readiness: (assignment: Assignment) => boolean | undefined = () => undefined;
   /** What keeps a replica from starting on its node, as its agent reports it. */
-  nodeFault: (assignment: Assignment) => { reason: string; message: string } | undefined = () => undefined;
+  nodeFault: (assignment: Assignment) => { reason: string; message: string; exitCode?: number } | undefined =
+    () => undefined;
   /** Whether the agent has finished the image or files of a held replica. */
   isPrepared: (assignment: Assignment) => boolean = () => true;
   /** The data that the agent reports of a replica that has started. */

@@ -4,6 +4,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { ReadyLoad } from './ready-load.ts';
@@ -89,7 +91,7 @@ test('rollouts during which a leader and an agent are killed go on, and no reque
   expect([...load.answers].toSorted()).toEqual(['v0', 'v1', 'v2', 'v3']);
 });
 
-test('a stop-first rollout keeps the old replica through a failed build, and outlasts its deadline during a slow one', async () => {
+test('a stop-first rollout keeps the old replica through a failed or slow build, and brings it back after a crash', async () => {
   cluster = await Cluster.start({ peers: 1, agents: 1 });
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
@@ -119,4 +121,15 @@ test('a stop-first rollout keeps the old replica through a failed build, and out
   expect(slow.exitCode).toBe(0);
   const revisions = await cluster.get<{ items: RevisionView[] }>('/api/services/app/revisions');
   expect(revisions.body.items.map(({ result }) => result)).toEqual(['complete', 'failed', 'complete']);
+
+  writeFileSync(join(source, 'main.js'), 'console.error("no such table"); process.exit(1)');
+  expect(await deploy('true')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('no such table'),
+  });
+  await cluster.until('the last good version runs again', async () => {
+    const { items } = (await cluster.get<{ items: Assignment[] }>('/api/assignments')).body;
+    return items.length === 1 && items.every((one) => isReady(one) && one.spec.revision === 3);
+  });
+  expect((await shell.run('why', 'app')).stdout).toMatch(/no such table.*orion restart app/s);
 });

@@ -40,7 +40,14 @@ const serviceOf = (row: Service | Job): Service => (row.kind === 'Job' ? asServi
 
 export function placeVolumes(overlay: Overlay): void {
   if (!concernsVolumes(overlay)) return;
-  const owners = [...overlay.services(), ...overlay.jobs()].filter(hasVolumes);
+  // The fallback of a failed rollout may mount volumes that its service no longer names.
+  const hasMounts = ({ kind, metadata }: Service | Job): boolean =>
+    overlay.level >= 4 &&
+    kind === 'Service' &&
+    overlay.assignmentsOfService(metadata.name).some(({ spec }) => spec.workload.volumes !== undefined);
+  const owners = [...overlay.services(), ...overlay.jobs()].filter(
+    (one) => hasVolumes(one) || hasMounts(one),
+  );
   const users = new Map<string, Service[]>();
   for (const service of owners.map(serviceOf)) {
     for (const name of volumeNamesOf(service.spec)) users.set(name, [...(users.get(name) ?? []), service]);

@@ -118,6 +118,12 @@ function isBroken(member: Service): boolean {
   return reason === 'ReplicaFailed' || (reason === 'DeadlineExceeded' && !lacksNode);
 }
 
+/** Whether a missing replica of `service` could start with `revision`. */
+export const canStartAgain = (
+  { status: { revision: current, fallback } }: Service,
+  revision: number,
+): boolean => revision === current || (revision === fallback?.revision && fallback.hasNewerData !== true);
+
 /** Why the replicas that `app` has on other nodes than `node` must not be stopped now. */
 export function obstacleToMove({ members, replicas }: App, node: string): string | undefined {
   const leaving = replicas.filter((one) => isActiveReplica(one) && one.spec.node !== node);
@@ -126,10 +132,10 @@ export function obstacleToMove({ members, replicas }: App, node: string): string
     return `${once.spec.service} runs only once, and has not ended on ${once.spec.node}`;
   const haltedReasons = new Set(['Paused', 'Canary', ...(members.some(isBroken) ? [dependencyFailed] : [])]);
   for (const member of members) {
-    const { metadata, status } = member;
+    const { metadata } = member;
     const progressing = conditionOf(member, progressingType);
     if (progressing === undefined || !(isBroken(member) || haltedReasons.has(progressing.reason))) continue;
-    if (leaving.some(({ spec }) => spec.service === metadata.name && spec.revision !== status.revision))
+    if (leaving.some(({ spec }) => spec.service === metadata.name && !canStartAgain(member, spec.revision)))
       return `the rollout of ${metadata.name} has halted: ${progressing.message}`;
   }
   return undefined;

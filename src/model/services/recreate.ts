@@ -11,6 +11,10 @@ import { volumeNamesOf, writesVolume } from './volumes.ts';
 export const isRecreated = (service: Service | undefined): boolean =>
   service?.spec.rollout?.strategy === 'recreate';
 
+/** Whether a replica stops before the one that replaces it starts. */
+export const runsAlone = (service: Service): boolean =>
+  isRecreated(service) || service.spec.rollout?.surge === 0;
+
 /**
  * The replicas that must exit before replica `index` of `service` may start. `siblings`: all assignments with
  * its service name. A replica on a down node is not waited for, because its agent stops it before starting

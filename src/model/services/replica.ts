@@ -1,7 +1,7 @@
 // Facts about a replica, read from its assignment. Apply, the controllers, the CLI and the terminal UI all use these functions, so
 // that they agree.
 
-import type { Assignment, Service, ServiceSpec, Workload } from '../objects.ts';
+import type { Assignment, Node, Service, ServiceSpec, Workload } from '../objects.ts';
 
 /** Its program exited and will not be restarted. It keeps its slot, but reserves nothing. */
 export function isEnded({ spec, status }: Assignment): boolean {
@@ -68,6 +68,14 @@ export function isLive({ spec, status }: Assignment): boolean {
  */
 export const isReady = (assignment: Assignment): boolean =>
   isLive(assignment) && assignment.status.state === 'running' && assignment.status.ready !== false;
+
+/** It is ready, and so is `node`, on which it runs. */
+export const isServing = (assignment: Assignment, node: Node | undefined): boolean =>
+  isReady(assignment) && node?.status.state === 'ready';
+
+/** It serves and has never crashed, or has completed. */
+export const isWorking = (assignment: Assignment, node: Node | undefined): boolean =>
+  (isServing(assignment, node) && assignment.status.restarts === 0) || isCompleted(assignment);
 
 /** It is ready, or fails its ready check after its start period or first success, as an overloaded replica does. */
 export function isPastStartup(assignment: Assignment): boolean {

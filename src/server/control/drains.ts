@@ -10,13 +10,14 @@
 import type { ConditionUpdate } from '../../model/conditions.ts';
 import { hasYetToLeave, sharedAddressIn } from '../../model/network/shared-address.ts';
 import type { Assignment, Node, Service, Volume } from '../../model/objects.ts';
-import { appOf, runsOnce } from '../../model/scheduling/app.ts';
+import { appOf, canStartAgain, runsOnce } from '../../model/scheduling/app.ts';
 import { blockedReason, drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
 import { boundNode, unbindHint } from '../../model/services/binding.ts';
 import { progressingType } from '../../model/services/progress.ts';
 import { isLive, isReserving } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
 import { usersAsApp, usersOf } from '../../model/volumes/operations.ts';
+import { lastGoodOf } from '../state/last-good.ts';
 import { rowsOf } from '../state/rows.ts';
 import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
@@ -135,7 +136,9 @@ function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining
   }
   if (boundNode(service, spec.index) === spec.node)
     return `its data is on this node: ${unbindHint(service, node)}`;
-  const { revision, conditions } = service.status;
+  const fallsBack = spec.revision !== service.status.revision && canStartAgain(service, spec.revision);
+  const version = (fallsBack ? lastGoodOf(service, rowsOf(view))?.service : undefined) ?? service;
+  const { revision, conditions } = version.status;
   const successor = view
     .assignmentsOfService(spec.service)
     .find((one) => one.spec.index === spec.index && one.spec.revision === revision && one !== assignment);
@@ -150,9 +153,9 @@ function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining
   }
   const isHeldBack = progressing?.reason === 'Paused' || progressing?.reason === 'Canary';
   if (spec.revision !== revision && isHeldBack) return progressing.message;
-  const placement = pass().wouldPlace(service, spec.index, [assignment]);
+  const placement = pass().wouldPlace(version, spec.index, [assignment]);
   if (placement.kind === 'placed' || placement.isProvisional) return undefined;
-  const labels = labelsNowhereElse(service, node, view);
+  const labels = labelsNowhereElse(version, node, view);
   return labels.length > 0
     ? `no other node has the label${labels.length > 1 ? 's' : ''} ${labels.join(' ')}`
     : `no other node takes it: ${placement.explanation}`;

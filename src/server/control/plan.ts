@@ -20,7 +20,7 @@ export type DrainCommand = Of<'node.evict' | 'node.drained'>;
 
 export type HookCommand = Of<'hook.give' | 'hook.lose'>;
 
-export type RolloutCommand = Of<'rollout.promote' | 'rollout.revert'>;
+export type RolloutCommand = Of<'rollout.promote' | 'rollout.revert' | 'rollout.fallback'>;
 
 export type TickCommand = Of<'job.tick'>;
 
@@ -49,7 +49,10 @@ export function batched(commands: readonly ControlCommand[], level: number): rea
   const result: ControlCommand[] = [];
   let replicas: NewReplica[] | undefined;
   for (const command of commands) {
-    if (command.kind !== 'assignment.create' || command.held === true || command.spreads === true) {
+    if (
+      command.kind !== 'assignment.create' ||
+      (command.held ?? command.spreads ?? command.fallback) !== undefined
+    ) {
       result.push(command);
       replicas = undefined;
       continue;

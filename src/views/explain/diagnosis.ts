@@ -17,7 +17,7 @@ import { plural } from '../model/wording.ts';
 import { objectOf, type World } from '../model/world.ts';
 import { withLocalTimes } from '../time.ts';
 import { failureLine, failureOf, parseFailure } from './failure.ts';
-import { stepAfter, stepInQueue, stepToFit } from './next-step.ts';
+import { stepAfter, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
 import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
 import { type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
@@ -70,8 +70,21 @@ export const diagnose = (object: Service | Assignment, objects: WhyObjects): Dia
   object.kind === 'Service' ? diagnoseService(object, objects) : diagnoseReplica(object, objects);
 
 function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
-  const diagnosis = fromService(service, objects);
+  const diagnosis = withFallback(fromService(service, objects), service);
   return diagnosis.state === 'stopped' ? diagnosis : withVolumeStep(diagnosis, service, objects);
+}
+
+function withFallback(diagnosis: Diagnosis, service: Service): Diagnosis {
+  const { fallback } = service.status;
+  if (fallback === undefined || diagnosis.state === 'stopped') return diagnosis;
+  const { revision, hasNewerData, failure } = fallback;
+  if (hasNewerData === true)
+    return diagnosis.state === 'paused'
+      ? diagnosis
+      : { ...diagnosis, next: stepWithNewerData(service, revision) };
+  const retry = `; \`orion restart ${service.metadata.name}\` tries revision ${service.status.revision} again`;
+  const note = `missing replicas start with revision ${revision}${failure === undefined ? '' : retry}`;
+  return { ...diagnosis, notes: [note, ...diagnosis.notes] };
 }
 
 /** A step that has been checked against the volumes takes the place of the general hints about data. */

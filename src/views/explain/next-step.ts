@@ -1,5 +1,6 @@
 // What a user should do about a failed replica, or one that fits no node.
 
+import type { Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import type { ReplicaReason } from '../../model/services/replica.ts';
 import { type Failure, isExit } from './failure.ts';
@@ -38,6 +39,18 @@ export function stepAfter(failure: Failure): string | undefined {
   return output.length === 0
     ? 'It wrote nothing. Check its command, arguments and variables.'
     : 'Fix the error in its output, and deploy again.';
+}
+
+/** The choices when the last complete `revision` of a failed rollout does not start by itself. */
+export function stepWithNewerData({ metadata: { name }, status }: Service, revision: number): string {
+  const volume = status.volumes?.[0]?.name;
+  return [
+    `Revision ${revision} does not start by itself, because a later one has run on its data and may have migrated it.`,
+    `Deploy a fix, try again with \`orion restart ${name}\`, or go back with \`orion rollout undo ${name} --to-revision ${revision}\`.`,
+    ...(volume === undefined
+      ? []
+      : [`\`orion volume history ${volume}\` lists the earlier data that you can restore.`]),
+  ].join(' ');
 }
 
 export const stepInQueue =

@@ -15,7 +15,7 @@ export class AgentStartCommand extends OrionCommand {
     details:
       'SIGTERM and SIGINT stop the agent; its services continue, and the next start finds them again. ' +
       'SIGUSR2 signals a machine shutdown, like `agent stop --services`. ' +
-      'After 10 seconds without an agent, other nodes start its replicas. When it returns, it stops the surplus ones.',
+      'After 10 seconds without an agent, other nodes start its replicas. When it returns, its replicas stay unless their replacements already serve.',
     examples: [
       [
         'Start a worker node',

@@ -41,7 +41,7 @@ export class RolloutPauseCommand extends RolloutActionCommand {
     category: 'Services',
     description: 'Pause a rollout: no further replica is replaced.',
     details:
-      'Missing replicas are still started. The pause ends with `rollout resume`, or with the next revision.',
+      'Missing replicas start with the last complete revision. The pause ends with `rollout resume`, or with the next revision.',
     examples: [['Pause to inspect the new replicas', '$0 rollout pause hello']] as [string, string][],
   };
 

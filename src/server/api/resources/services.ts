@@ -77,6 +77,7 @@ function revisionView(row: RevisionRow): RevisionView {
     pushed: _pushed,
     overridesImageSignal: _overrides,
     kept: _kept,
+    laterWriters: _writers,
     image,
     ...view
   } = row;

@@ -6,8 +6,11 @@
 // W3. A dependency in the app that has failed makes its dependents fail, until it recovers or is replaced.
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 // W5. Nothing starts while an operation of its volume suspends it.
+// W6. From level 4 on, a revision that has completed does not wait for the failed rollouts of others: any revision of a dependency
+//     will do, and a later revision of a step may have failed.
 
 import type { Service } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
 import { isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import {
@@ -40,7 +43,7 @@ export function awaited(service: Service, view: View): Wait | undefined {
   const waits = dependenciesOf(service.spec).flatMap(({ name }): Wait | [] => {
     const dependency = view.services.get(name);
     if (app !== undefined && dependency?.spec.app === app)
-      return hasCurrentReplica(service, view) ? [] : (waitInApp(dependency, view) ?? []);
+      return hasCurrentReplica(service, view) ? [] : (waitInAppFor(service, dependency, view) ?? []);
     return isAvailable(dependency) || hasStarted(service, view) ? [] : { subject: `the service ${name}` };
   });
   return waits.find(({ failure }) => failure !== undefined) ?? waits[0] ?? waitForData(service, view);
@@ -64,6 +67,19 @@ function hasCurrentReplica(service: Service, view: View): boolean {
   const slots = slotsOf(service, replicas);
   return slots.length === 0 || (currentOf(slots).length > 0 && !replicas.every(isHeld));
 }
+
+/** W2, W6. */
+function waitInAppFor(service: Service, dependency: Service, view: View): Wait | undefined {
+  const wait = waitInApp(dependency, view);
+  const own = revisionOf(service, view);
+  if (wait === undefined || view.level < 4 || own?.result !== 'complete') return wait;
+  if (!isStep(dependency.spec)) return isAvailable(dependency) ? undefined : wait;
+  const isLater = (revisionOf(dependency, view)?.index ?? 0) > own.index;
+  return isLater && wait.failure !== undefined ? undefined : wait;
+}
+
+const revisionOf = ({ metadata, status }: Service, view: View): RevisionRow | undefined =>
+  view.revisionsOf(metadata.name).find(({ revision }) => revision === status.revision);
 
 /** Says whether a dependency in the same app is still awaited, or has failed (W2, W3). */
 function waitInApp(dependency: Service, view: View): Wait | undefined {

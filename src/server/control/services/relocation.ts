@@ -14,7 +14,7 @@
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { meetsPlacement } from '../../../model/scheduling/fit.ts';
 import { boundNode, isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
-import { isEnded, isReady } from '../../../model/services/replica.ts';
+import { isEnded, isServing } from '../../../model/services/replica.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import type { View } from '../../state/view.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
@@ -50,11 +50,14 @@ export function idleOf({ service, misplaced, pass }: Omit<Relocating, 'view'>): 
   );
 }
 
-/** M5: replicas of earlier revisions whose replacements are ready. */
-export const replacedOf = (slots: readonly Slot[]): readonly Assignment[] =>
-  slots.flatMap(({ old }) =>
-    old.filter(({ spec }) => old.some((one) => one.metadata.name === spec.successor && isReady(one))),
-  );
+/** M5: replicas of earlier revisions whose replacements serve. The fallback of a failed rollout replaces all before it. */
+export function replacedOf({ status }: Service, slots: readonly Slot[], view: View): readonly Assignment[] {
+  const replaces = (one: Assignment, { spec }: Assignment): boolean =>
+    (one.metadata.name === spec.successor ||
+      (one.spec.revision === status.fallback?.revision && one.spec.revision > spec.revision)) &&
+    isServing(one, view.nodes.get(one.spec.node));
+  return slots.flatMap(({ old }) => old.filter((row) => old.some((one) => replaces(one, row))));
+}
 
 interface Relocating {
   readonly service: Service;
@@ -97,7 +100,7 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
 function missingOf({ metadata, spec }: Service, view: View): number {
   const serving = view
     .assignmentsOfService(metadata.name)
-    .filter((one) => isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready')
+    .filter((one) => isServing(one, view.nodes.get(one.spec.node)))
     .filter((one) => one.spec.index < spec.replicas);
   return spec.replicas - new Set(serving.map((one) => one.spec.index)).size;
 }

@@ -1,6 +1,6 @@
 // The next steps of a service towards its spec: missing replicas start, and a new revision replaces the
 // previous one.
-// S1. An empty slot gets exactly one replica, whatever blocks the rollout.
+// S1. An empty slot gets exactly one replica, whatever blocks the rollout, unless fallback.ts has taken the slot.
 // S2. An old replica stops once the new one of its index is healthy. At most `surge` new replicas run next to
 //     the old ones that they replace, and at most `unavailable` indexes lack a healthy replica because their
 //     old one stopped first.
@@ -18,7 +18,7 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
-import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
+import { isHeld, isLive, isReady, isServing } from '../../../model/services/replica.ts';
 import type { StopCause } from '../../../model/services/stop-cause.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
@@ -29,16 +29,20 @@ import type { RolloutProgress } from './rollout-progress.ts';
 import type { Obstacle, Slot } from './slots.ts';
 import { outlook, nodeBeingFreed } from './swap-deadlock.ts';
 
-export interface Planning {
+/** What every part of a service's plan reads. */
+export interface Situation {
   readonly service: Service;
   readonly slots: readonly Slot[];
   readonly rollout: RolloutProgress;
+  readonly view: View;
+  readonly pass: SchedulingPass;
+}
+
+interface Planning extends Situation {
   /** A new replica has failed permanently: old replicas stay (S4). */
   readonly hasFailed: boolean;
   /** Old replicas whose successors already exist. */
   readonly succeeded: readonly Assignment[];
-  readonly view: View;
-  readonly pass: SchedulingPass;
 }
 
 export interface Steps {
@@ -79,7 +83,11 @@ export function stepsFor(planning: Planning): Steps {
     if (commands.length >= controlLimits.controlCommandsMax) break; // the rest follow once these settle
     if (slot.current !== undefined) {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
-      else if (rollout.hold !== 'paused' && !isOnWrongNode(slot, service))
+      else if (
+        rollout.hold !== 'paused' &&
+        !isOnWrongNode(slot, service) &&
+        !isSilent(slot.current, planning)
+      )
         take(stops(slot.old, service, 'replaced')); // S2
       if (isOnWrongNode(slot, service) && !isHeld(slot.current))
         take(stops([slot.current], service, 'data-elsewhere'));
@@ -119,6 +127,10 @@ const isOnWrongNode = ({ current, old }: Slot, service: Service): boolean =>
   isBoundElsewhere(service, current.spec) &&
   old.some((one) => isLive(one) && !isBoundElsewhere(service, one.spec));
 
+/** Its last report says that it is ready, but its node has lost contact since. */
+const isSilent = (replica: Assignment, { view }: Planning): boolean =>
+  isReady(replica) && !isServing(replica, view.nodes.get(replica.spec.node));
+
 const isHeldCreation = (command: ControlCommand): boolean =>
   command.kind === 'assignment.create' && command.held === true;
 
@@ -147,10 +159,9 @@ function fill(slot: Slot, planning: Planning): Step {
 function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Planning): Step {
   const { slots, rollout, view } = planning;
   const { surge, unavailable, canary } = rollout.rules;
-  const isServing = (one: Assignment): boolean =>
-    isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready';
   const isServed = ({ current, old }: Slot): boolean =>
-    (current !== undefined && rollout.isHealthy(current)) || old.some(isServing);
+    (current !== undefined && rollout.isHealthy(current)) ||
+    old.some((one) => isServing(one, view.nodes.get(one.spec.node)));
   let surging = slots.filter(
     ({ current, old }) => current !== undefined && !isHeld(current) && old.some(isLive),
   ).length;

@@ -23,7 +23,8 @@ interface Turning {
 export function turnOf({ service, rollout, failed, view }: Turning): RolloutCommand | undefined {
   const { rules, revision, isOver, hold, delay } = rollout;
   const [first] = failed;
-  const message = first === undefined ? delay : failureText(first);
+  const message =
+    first === undefined ? (delay ?? service.status.fallback?.failure?.message) : failureText(first);
   if (message === undefined) {
     return hold === 'proven' ? { kind: 'rollout.promote', ...rolloutKey(service) } : undefined;
   }

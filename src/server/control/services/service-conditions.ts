@@ -139,6 +139,9 @@ function progressing(
       message: failureOf(failed, isUnknown(failed) ? 'is unknown' : 'failed'),
     };
   }
+  const { failure } = service.status.fallback ?? {};
+  if (failure !== undefined)
+    return { type, status: 'False', reason: failure.reason, message: failure.message };
   if (rollout.delay !== undefined) {
     return { type, status: 'False', reason: 'DeadlineExceeded', message: rollout.delay };
   }

@@ -17,11 +17,13 @@
 //     as observed, and readers would mistake the previous spec's conditions for those of this one.
 // V10. Replicas that share a node are spread again after a node has returned (spreading.ts).
 // V11. Models that do not fit together take turns (model-queue.ts).
+// V12. A replica that serves does not stop for one that is only planned: after its node has returned (returns.ts), or
+//      after a scale-down (excess.ts).
+// V13. While a rollout has failed or is paused, missing replicas start with the last good version (fallback.ts).
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { failureOf, nodesUsable, nodesUsableType } from '../../../model/scheduling/avoidance.ts';
-import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isEnded, isFaultOfNode, isLive } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
@@ -31,11 +33,14 @@ import { preempt } from '../scheduler/preemption.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import type { Claim } from '../scheduler/standings.ts';
 import { awaited } from './dependencies.ts';
+import { excessOf } from './excess.ts';
+import { planFallback, recordFallback } from './fallback.ts';
 import { hookSteps } from './hooks.ts';
 import { waitForTurn } from './model-queue.ts';
 import { idleOf, isMisplaced, relocate, replacedOf } from './relocation.ts';
+import { awaitsReport, endOverlaps } from './returns.ts';
 import { progressOf } from './rollout-progress.ts';
-import { type Steps, stepsFor } from './rollout-steps.ts';
+import { type Situation, type Steps, stepsFor } from './rollout-steps.ts';
 import { failureBefore, turnOf } from './rollout-turn.ts';
 import { type Findings, reportOn, reportQueued, reportStop, reportWait } from './service-conditions.ts';
 import { currentOf, type Slot, slotsOf } from './slots.ts';
@@ -69,8 +74,11 @@ export function reconcileService(
   const service = view.services.get(name);
   if (service === undefined) return { commands: [], unplaced: false };
   const assignments = view.assignmentsOfService(name);
+  const slots = slotsOf(service, assignments);
+  const unwanted = (): readonly ControlCommand[] =>
+    excessOf({ service, slots, view, pass }).map((one) => stopping(one, service, 'unwanted'));
   if (service.spec.stopped === true) {
-    const stops = excessOf(service, assignments).map((one) => stopping(one, service, 'unwanted'));
+    const stops = unwanted();
     if (stops.length > 0 && awaitsDependents(service, view, pass.wallMs))
       return {
         commands: reportStop(service),
@@ -79,39 +87,50 @@ export function reconcileService(
       };
     return { commands: [...stops, ...reportStop(service)], unplaced: false };
   }
-  const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of scale-to-zero.ts
-  const wait = planWait(service, view, pass.wallMs);
-  if (wait !== undefined) {
-    const stops = excess.map((one) => stopping(one, service, 'unwanted'));
-    return { ...wait, commands: [...stops, ...wait.commands] };
-  }
-  const slots = slotsOf(service, assignments);
+  if (awaitsReport(assignments, view)) return { commands: [], unplaced: true }; // V12
+  const overlaps = endOverlaps(service, assignments, view);
+  if (overlaps.length > 0) return { commands: overlaps, unplaced: false };
+  const excess = isAsleep(service.spec) ? [] : unwanted(); // Z3 of scale-to-zero.ts
+  const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs });
+  const situation = { service, slots, rollout, view, pass };
+  const wait = planWait(situation);
+  if (wait !== undefined) return { ...wait, commands: [...excess, ...wait.commands] };
+  return planReplicas(situation, excess);
+}
+
+/** The plan of a service whose replicas may start. `excess`: the stops of those that it does not ask for. */
+function planReplicas(situation: Situation, excess: readonly ControlCommand[]): ServicePlan {
+  const { service, slots, rollout, view, pass } = situation;
   const current = currentOf(slots);
   const retried = retriesElsewhere(service, current.filter(isFaultOfNode), pass);
   const changing = slots.filter(({ old }) => old.length > 0);
-  const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs });
   const { requeueAtMs } = rollout;
   const failed = current.filter((one) => hasFailed(one) && !retried.includes(one));
-  const spreading = { service, slots, rollout, view, pass };
-  const turn = abandonSpread(spreading) ?? turnOf({ service, rollout, failed, view });
+  const turn =
+    abandonSpread(situation) ??
+    turnOf({ service, rollout, failed, view }) ??
+    recordFallback(situation, { retried });
   if (turn !== undefined) return { commands: [turn], unplaced: false, requeueAtMs };
   const crowded = crowdedOf(service, current);
   const misplaced = current.filter(
     (one) => !retried.includes(one) && (crowded.includes(one) || isMisplaced(service, one, view)),
   );
   const succeeded = changing.flatMap(({ current, old }) => (current === undefined ? [] : old.filter(isLive)));
-  const rolling = stepsFor({ service, slots, rollout, hasFailed: failed.length > 0, succeeded, view, pass });
-  const move = rolling.isSteady ? relocate({ service, misplaced, view, pass }) : undefined; // V6
-  const spread = planSpread(spreading, excess.length + misplaced.length === 0); // V10
+  const fallback = planFallback(situation); // V13
+  const isFailed = failed.length > 0 || service.status.fallback?.failure !== undefined;
+  const rolling = stepsFor({ ...situation, slots: fallback.slots, hasFailed: isFailed, succeeded });
+  const isSteady = rolling.isSteady && fallback.slots.length === slots.length;
+  const move = isSteady ? relocate({ service, misplaced, view, pass }) : undefined; // V6
+  const spread = planSpread(situation, excess.length + misplaced.length === 0); // V10
   const planned = {
-    commands: [...rolling.commands, ...(move?.commands ?? []), ...spread.commands],
+    commands: [...fallback.commands, ...rolling.commands, ...(move?.commands ?? []), ...spread.commands],
     obstacles: [...rolling.obstacles, ...(move?.obstacle === undefined ? [] : [move.obstacle])],
     isWaiting: rolling.isWaiting,
   };
   const steps = withPreemption(service, slots, { steps: planned, view, pass });
   const hooks = hookSteps(service, view);
   const conditions = reportOn(service, slots, {
-    obstacle: steps.obstacles[0],
+    obstacle: fallback.obstacles[0] ?? steps.obstacles[0],
     misplaced,
     nodes: view.nodes,
     retried,
@@ -123,23 +142,31 @@ export function reconcileService(
   });
   const idle = [...retried, ...idleOf({ service, misplaced, pass })]; // V5, V6
   const stops = [
-    ...excess.map((one) => stopping(one, service, 'unwanted')),
+    ...excess,
     ...idle.map((one) => stopping(one, service, 'not-serving')),
-    ...replacedOf(changing).map((one) => stopping(one, service, 'replaced')),
+    ...replacedOf(service, changing, view).map((one) => stopping(one, service, 'replaced')),
   ];
   const commands = inOrder(service, { stops, steps: steps.commands, conditions }, retried.length > 0);
   return {
     commands: [...commands, ...hooks.commands],
-    unplaced: steps.obstacles.length > 0 || steps.isWaiting,
+    unplaced: steps.obstacles.length > 0 || steps.isWaiting || service.status.fallback !== undefined,
     requeueAtMs,
     claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
   };
 }
 
 /** V8, V11. Undefined if replicas may start. */
-function planWait(service: Service, view: View, wallMs: number): ServicePlan | undefined {
+function planWait(situation: Situation): ServicePlan | undefined {
+  const { service, slots, view } = situation;
+  const { wallMs } = situation.pass;
   const wait = awaited(service, view);
-  if (wait !== undefined) return { commands: reportWait(service, wait), unplaced: true };
+  if (wait !== undefined) {
+    const turn = recordFallback(situation, { isBlocked: wait.failure !== undefined });
+    if (turn !== undefined) return { commands: [turn], unplaced: true };
+    const fallback = service.status.fallback === undefined ? [] : planFallback(situation).commands; // V13
+    const replaced = replacedOf(service, slots, view).map((one) => stopping(one, service, 'replaced'));
+    return { commands: [...reportWait(service, wait), ...replaced, ...fallback], unplaced: true };
+  }
   const message = waitForTurn(service, view, wallMs);
   if (message === undefined) return undefined;
   // The queue also moves when no capacity is freed, such as when a model ahead is deleted.
@@ -200,17 +227,6 @@ function claimOf(
 function replacedIn(slots: readonly Slot[], index: number): readonly Assignment[] {
   const slot = slots.find((one) => one.index === index);
   return [...(slot?.current === undefined ? [] : [slot.current]), ...(slot?.old ?? [])].filter(isLive);
-}
-
-/**
- * Replicas beyond the desired ones, and held ones that a later revision has overtaken, highest index first.
- */
-function excessOf(service: Service, assignments: readonly Assignment[]): Assignment[] {
-  const { revision } = service.status;
-  return assignments
-    .filter(({ spec }) => spec.desired === 'running')
-    .filter(({ spec }) => !isAskedFor(service, spec) || (spec.held === true && spec.revision !== revision))
-    .sort((a, b) => b.spec.index - a.spec.index);
 }
 
 /** V5: the failed replicas that fit another node. */

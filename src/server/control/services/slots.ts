@@ -68,9 +68,13 @@ export function isSettled(assignment: Assignment): boolean {
   return isReady(assignment) || (assignment.status.state === 'exited' && isEnded(assignment));
 }
 
+/** It has failed, or its ready check is overdue. */
+export const isStuck = (assignment: Assignment): boolean =>
+  hasFailed(assignment) || assignment.status.reason === 'NOT_READY';
+
 /**
  * Whether an assignment will release its capacity without intervention. `service` is the current one of that
- * name, and `siblings` all assignments with that name. A failed rollout replaces nothing more.
+ * name, and `siblings` all assignments with that name. A failed or paused rollout replaces nothing more.
  */
 export function isLeaving(
   assignment: Assignment,
@@ -84,5 +88,6 @@ export function isLeaving(
   if (!isAskedFor(service, spec)) return true;
   const { revision } = service.status;
   if (spec.revision === revision && spec.successor === undefined) return false;
+  if (service.status.fallback !== undefined) return false;
   return !siblings().some((row) => row.spec.revision === revision && isLive(row) && hasFailed(row));
 }

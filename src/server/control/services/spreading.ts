@@ -19,10 +19,8 @@ import { isEnded, isLive, isReady } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { controlLimits } from '../limits.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
-import type { Planning } from './rollout-steps.ts';
+import type { Situation } from './rollout-steps.ts';
 import { currentOf, isSettled, type Slot } from './slots.ts';
-
-type Spreading = Pick<Planning, 'service' | 'slots' | 'rollout' | 'view' | 'pass'>;
 
 interface Move {
   readonly replica: Assignment;
@@ -39,7 +37,7 @@ interface SpreadPlan {
 }
 
 /** `isIdle`: the reconciler has no other plans for the service. */
-export function planSpread(spreading: Spreading, isIdle: boolean): SpreadPlan {
+export function planSpread(spreading: Situation, isIdle: boolean): SpreadPlan {
   const { service, slots, rollout, pass } = spreading;
   const moving = moveInProgress(slots);
   if (moving !== undefined) {
@@ -79,7 +77,7 @@ export function planSpread(spreading: Spreading, isIdle: boolean): SpreadPlan {
 }
 
 /** E4: the command that gives up the move in progress, if it has failed. */
-export function abandonSpread({ service, slots, rollout, pass }: Spreading): ControlCommand | undefined {
+export function abandonSpread({ service, slots, rollout, pass }: Situation): ControlCommand | undefined {
   const moving = moveInProgress(slots);
   if (moving === undefined || !isReady(moving.replica) || isSettled(moving.successor)) return undefined;
   const { metadata, status } = moving.successor;
@@ -118,7 +116,7 @@ const wasTried = ({ to, returnedAt }: Move, slots: readonly Slot[]): boolean =>
   slots.some(({ current }) => Date.parse(current?.spec.spreadAttempts?.[to] ?? '') >= Date.parse(returnedAt));
 
 /** A replica moves only while all replicas of its service are ready (E3). */
-const isStable = ({ slots, rollout, view }: Spreading): boolean =>
+const isStable = ({ slots, rollout, view }: Situation): boolean =>
   rollout.isOver &&
   slots.every(
     ({ current, old, isVacating }) =>
@@ -137,7 +135,7 @@ const wantsSpread = ({ spec: { replicas, app, restart, placement } }: Service): 
   placement.plugin === undefined;
 
 /** E1, E2: at most one move to each returned node, the best first. Includes those that are not due yet. */
-function possibleMoves({ service, slots, view }: Spreading): readonly Move[] {
+function possibleMoves({ service, slots, view }: Situation): readonly Move[] {
   if (!wantsSpread(service)) return [];
   const replicas = currentOf(slots).filter((one) => !isEnded(one));
   const byNode = groupBy(replicas, ({ spec }) => spec.node);

@@ -10,6 +10,7 @@ import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
 import { recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
+import { maybeRecordWriter } from './later-writers.ts';
 import type { CommandOf } from './validate.ts';
 
 export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): ApplyResult {
@@ -25,6 +26,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
       continue;
     }
     if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
+    maybeRecordWriter(overlay, reported);
     const isOver = report.state === 'exited' || report.state === 'failed';
     // A3: the report of a crash may be in flight when the replica is asked to stop.
     const isStopped =

@@ -17,6 +17,7 @@
 // A10. A replica of an app is placed only on the node of the app, and is moved and preempted only with all others
 //      (app.ts).
 // A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
+// A12. A replica runs the current revision, or from level 4 on the last good one (../last-good.ts).
 
 import { assert } from '../../../lib/assert.ts';
 import type { ApplyResult, NewReplica } from '../../../model/command.ts';
@@ -29,13 +30,14 @@ import { assignGpus, gpuCountOf } from '../../../model/scheduling/gpus.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import {
   formerWriter,
-  isRecreated,
   lacksCapacity,
   mustEndFirst,
   predecessorsOf,
+  runsAlone,
 } from '../../../model/services/recreate.ts';
 import { holdsSlot, isHeld, isLive, priorityOf } from '../../../model/services/replica.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
+import { lastGoodOf } from '../last-good.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
 import { evictApp, moveApp } from './app.ts';
@@ -53,13 +55,26 @@ import { succeed } from './succession.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): ApplyResult {
-  const service = plannedService(overlay, command);
-  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const planned = plannedService(overlay, command);
+  const service = planned && versionFor(overlay, planned, command);
+  if (planned === undefined || service === undefined)
+    return stale(`service "${command.service}" has changed`);
   const obstacle = obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command);
   if (obstacle !== undefined) return stale(obstacle);
-  markObserved(overlay, service);
+  markObserved(overlay, planned);
   if (command.spreads === true) recordSpreadAttempt(overlay, command);
   return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
+}
+
+/** `service` at the revision that `replica` runs. Undefined if that revision must not start (A12). */
+function versionFor(
+  overlay: Overlay,
+  service: Service,
+  { index, fallback }: NewReplica,
+): Service | undefined {
+  if (fallback === undefined) return service;
+  const good = lastGoodOf(service, overlay);
+  return good?.service.status.revision === fallback && !good.hasNewerData(index) ? good.service : undefined;
 }
 
 /**
@@ -205,10 +220,8 @@ export function moveReplica(
 }
 
 function obstacleToMove(service: Service, moving: Assignment | undefined): Reason | undefined {
-  const { restart, rollout } = service.spec;
   if (moving === undefined) return ['replica-not-running'];
-  const runsAlone = restart === 'never' || isRecreated(service) || rollout?.surge === 0;
-  return runsAlone ? ['replica-runs-alone'] : undefined;
+  return service.spec.restart === 'never' || runsAlone(service) ? ['replica-runs-alone'] : undefined;
 }
 
 function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica): Reason | undefined {

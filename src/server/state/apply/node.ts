@@ -3,7 +3,7 @@
 //     stop are removed.
 // N2. A replica that has exited permanently stays as reported, whatever happens to its node: it is not run a
 //     second time.
-// N3. A lost replica returns only if its slot is free; otherwise it is dropped, and its agent stops it.
+// N3. A lost replica that still runs returns by the rules of returning.ts; otherwise it is dropped, and its agent stops it.
 // N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node
 //     returns without it, because a replacement would run it again. Its agent is asked to stop it, and
 //     reports how it ended.
@@ -23,18 +23,17 @@ import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
-import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
-import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
 import { isEnded, isInterrupted, isUnknown } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
-import { slotHolder } from './assignment.ts';
 import { bindAssumed } from './binding.ts';
 import { recordEvent } from './event.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
+import { maybeRecordWriter } from './later-writers.ts';
+import { isWanted, readmit, returnApps } from './returning.ts';
 import { expelMachine } from './security.ts';
 import { withdrawn } from './succession.ts';
 import { defaultTrustOf } from './trust.ts';
@@ -96,14 +95,14 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   };
   overlay.put('node', node);
   const running = new Set(command.running);
+  returnApps(overlay, name, running);
   for (const assignment of overlay.assignmentsOfNode(name)) {
     const stillRuns = running.has(assignment.metadata.name);
     if (isAttempt(assignment)) resumeAttempt(overlay, assignment, stillRuns);
     else if (assignment.status.state === 'lost') {
       const hasLeft = hasAppLeft(overlay.get('service', assignment.spec.service), name); // N8
-      if (!isWanted(overlay, assignment)) overlay.delete(assignment); // N3
-      else if (stillRuns && !hasLeft) revive(overlay, assignment);
-      else if (overlay.level >= 2 && isUnknown(assignment)) {
+      if (stillRuns && !hasLeft) readmit(overlay, assignment); // N3
+      else if (overlay.level >= 2 && isUnknown(assignment) && isWanted(overlay, assignment)) {
         const event = stillRuns ? 'returned after its app had left' : 'returned without it';
         const { spec, ...rest } = withoutOutcome(assignment, event);
         overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
@@ -131,32 +130,6 @@ const statusOfMachine = ({
   runtimeVersions: runtimes,
   ...(disks.length > 0 && { disks }),
 });
-
-/** A replica of an older revision is wanted only while no other replica, of any revision, has its index. */
-function isWanted(overlay: Overlay, assignment: Assignment): boolean {
-  const { spec } = assignment;
-  const service = overlay.get('service', spec.service);
-  if (service?.metadata.uid !== spec.serviceUid || !isAskedFor(service, spec)) return false;
-  if (isBoundElsewhere(service, spec) && !isUnknown(assignment)) return false;
-  const { service: name, serviceUid, index, revision } = spec;
-  const isCurrent = revision === service.status.revision;
-  const slot = { service: name, serviceUid, index, ...(isCurrent && { revision }) };
-  return slotHolder(overlay, slot) === undefined;
-}
-
-/**
- * Its agent repeats all reports in a new session, so any next report counts. Until then it is only starting.
- */
-function revive(overlay: Overlay, assignment: Assignment): void {
-  const {
-    reason: _reason,
-    message: _message,
-    ready: _ready,
-    readySince: _since,
-    ...status
-  } = assignment.status;
-  overlay.put('assignment', withSequenceReset({ ...assignment, status: { ...status, state: 'starting' } }));
-}
 
 const withSequenceReset = (assignment: Assignment): Assignment => ({
   ...assignment,
@@ -198,6 +171,7 @@ export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreac
 function lose(overlay: Overlay, assignment: Assignment): void {
   if (!isEnded(assignment)) bindAssumed(overlay, assignment);
   if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
+  maybeRecordWriter(overlay, assignment, true);
   if (assignment.spec.desired === 'stopped') return overlay.delete(assignment); // N1
   if (isEnded(assignment) && !(overlay.level >= 4 && isInterrupted(assignment))) return; // N2
   const { pid: _pid, ready: _ready, readySince: _readySince, ...status } = assignment.status;

@@ -73,7 +73,11 @@ export function beginRevision(
   const wakes = revision > 1 && isAsleep(service.spec); // R7
   const spec = wakes ? { ...service.spec, replicas: 1 } : service.spec;
   if (wakes) recordScaling(overlay, service, 1, `revision ${revision} is rolled out`);
-  const { rollout: _rollout, ...status } = statusInApp(overlay, spec.app, withCommit(service.status, commit));
+  const {
+    rollout: _rollout,
+    fallback: _fallback,
+    ...status
+  } = statusInApp(overlay, spec.app, withCommit(service.status, commit));
   const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
   overlay.put('service', {
     ...service,

@@ -17,6 +17,7 @@ import { revertTarget } from '../../../model/services/revert.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { withField } from '../with-field.ts';
 import { updateSupervision } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
 import { pinFor, pinForReturn, runsImageOf } from './image-pin.ts';
@@ -94,6 +95,13 @@ export function promoteRollout(overlay: Overlay, command: CommandOf<'rollout.pro
   const service = plannedFor(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   return updateRollout(overlay, service, { ...service.status.rollout, promoted: true });
+}
+
+export function setFallback(overlay: Overlay, command: CommandOf<'rollout.fallback'>): ApplyResult {
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  overlay.put('service', { ...service, status: withField(service.status, 'fallback', command.fallback) });
+  return { kind: 'done' };
 }
 
 export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.revert'>): ApplyResult {

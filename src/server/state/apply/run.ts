@@ -24,7 +24,7 @@ import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState, setUnreachable } from './node.ts';
 import { setProxy } from './proxy.ts';
 import { applyFeatureCommand, sectionAppliers } from './registry.ts';
-import { controlRollout, promoteRollout, revertRollout } from './rollout.ts';
+import { controlRollout, promoteRollout, revertRollout, setFallback } from './rollout.ts';
 import { deleteRoute } from './route.ts';
 import { autoscaleService } from './scaling.ts';
 import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
@@ -80,6 +80,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Ap
       return autoscaleService(overlay, command);
     case 'rollout.promote':
       return promoteRollout(overlay, command);
+    case 'rollout.fallback':
+      return setFallback(overlay, command);
     case 'rollout.revert':
       return revertRollout(overlay, command);
     case 'job.run':

@@ -1,0 +1,38 @@
+// The replicas that a service no longer asks for.
+// Q1. After a scale-down, one surplus replica that serves stays for each remaining index that does not.
+// Q2. It does not stay if that index needs its data, port or capacity.
+
+import type { Assignment } from '../../../model/objects.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
+import { mustEndFirst } from '../../../model/services/recreate.ts';
+import { isEnded, isServing } from '../../../model/services/replica.ts';
+import type { Situation } from './rollout-steps.ts';
+import type { Slot } from './slots.ts';
+
+/** The replicas to stop now: those beyond the desired ones, and held ones that a later revision has overtaken. Highest index first. */
+export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollout'>): Assignment[] {
+  const { revision } = service.status;
+  const excess = view
+    .assignmentsOfService(service.metadata.name)
+    .filter(({ spec }) => spec.desired === 'running')
+    .filter(({ spec }) => !isAskedFor(service, spec) || (spec.held === true && spec.revision !== revision))
+    .sort((a, b) => b.spec.index - a.spec.index);
+  if (excess.length === 0 || view.level < 4 || service.spec.everyNode === true) return excess;
+  const serves = (one: Assignment): boolean => isServing(one, view.nodes.get(one.spec.node));
+  const unserved = slots.filter(
+    ({ current, old }) =>
+      !old.some(serves) && (current === undefined || !(serves(current) || isEnded(current))),
+  );
+  const blocks = (one: Assignment, { index, current }: Slot): boolean =>
+    mustEndFirst(service, index, [one], view.level).length > 0 ||
+    (current === undefined &&
+      pass.wouldPlace(service, index, []).kind === 'unplaced' &&
+      pass.wouldPlace(service, index, [one]).kind === 'placed');
+  const [first] = unserved;
+  if (first === undefined) return excess;
+  const useful = excess.filter(
+    (one) => serves(one) && one.spec.workload.restart !== 'never' && !blocks(one, first),
+  ); // Q2
+  const kept = new Set(useful.slice(-unserved.length)); // Q1
+  return excess.filter((one) => !kept.has(one));
+}

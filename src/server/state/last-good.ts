@@ -1,0 +1,88 @@
+// The last good version of a service whose current revision has not completed. Apply and the controllers share it, so that they agree.
+// G1. It is the last complete revision, if all that it uses still exists. A program that runs at most once has none.
+// G2. It never starts on data on which a later revision has run: that one may have migrated it.
+
+import type { Service, ServiceSpec } from '../../model/objects.ts';
+import type { RevisionRow } from '../../model/records.ts';
+import { secretsOf } from '../../model/security/secret-references.ts';
+import { bindingOf } from '../../model/services/binding.ts';
+import { commonData } from '../../model/services/recreate.ts';
+import { settingsOf } from '../../model/services/references.ts';
+import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
+import { withCommit } from './apply/commit.ts';
+import { withPushed } from './apply/stored-images.ts';
+import type { Rows } from './rows.ts';
+import { withField } from './with-field.ts';
+
+export interface LastGood {
+  /** The service as it would be at that revision. It is never stored. */
+  readonly service: Service;
+  /** The current revision runs the same program with the same values, as after a restart. */
+  readonly isRepeated: boolean;
+  /** G2: whether a later revision has run on the data of replica `index`. */
+  readonly hasNewerData: (index: number) => boolean;
+}
+
+export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
+  const revisions = rows.revisionsOf(service.metadata.name);
+  const row = revisions.findLast(({ result }) => result === 'complete');
+  const current = revisions.at(-1);
+  if (rows.level < 4 || row === undefined || current === undefined || row === current) return undefined;
+  if (!canRun(row.spec, service, rows)) return undefined;
+  const earlier = serviceAt(row, service, rows);
+  const { laterWriters = [] } = row;
+  // Below level 4, nothing recorded which replicas have run.
+  const unrecorded = revisions.filter(
+    (one) => one.revision > row.revision && (one.level ?? 0) < 4 && !repeats(one, row),
+  );
+  return {
+    service: earlier,
+    isRepeated: repeats(current, row),
+    hasNewerData: (index) =>
+      laterWriters.includes(index) ||
+      (laterWriters.length > 0 && row.spec.volumes !== undefined) ||
+      unrecorded.some(({ spec }) => (commonData(row.spec, spec) ?? bindingOf(earlier, index)) !== undefined),
+  };
+}
+
+/** Whether `later` runs the program of `row` again. With `pull: always`, a restart may get another image. */
+export const repeats = (later: RevisionRow, row: RevisionRow): boolean =>
+  later.repeats === (row.repeats ?? row.revision) &&
+  (row.image === undefined || later.image?.id === row.image.id);
+
+/** G1. A volume that the service no longer mounts may have another writer by now. */
+function canRun(earlier: ServiceSpec, { spec }: Service, rows: Rows): boolean {
+  return (
+    earlier.restart !== 'never' &&
+    spec.restart !== 'never' &&
+    earlier.app === spec.app &&
+    [...settingsOf(earlier)].every((name) => rows.get('setting', name) !== undefined) &&
+    [...secretsOf(earlier)].every((name) => rows.get('secret', name) !== undefined) &&
+    volumeNamesOf(earlier).every(
+      (name) => mountsVolume(spec, name) || rows.get('volume', name)?.status.usedBy.length === 0,
+    )
+  );
+}
+
+/** The number of replicas, and the rules that keep them apart, stay as they are now. */
+function serviceAt(row: RevisionRow, service: Service, rows: Rows): Service {
+  const { replicas, everyNode, rollout, onIsolation } = service.spec;
+  const { everyNode: _everyNode, dependsOn = [], ...earlier } = row.spec;
+  const existing = dependsOn.filter((name) => rows.get('service', name) !== undefined);
+  const volumes = volumeNamesOf(earlier).flatMap((name) => {
+    const node = rows.get('volume', name)?.status.node;
+    return node === undefined ? [] : { name, node };
+  });
+  const status = withPushed(withCommit(service.status, row.commit), row.pushed);
+  return {
+    ...service,
+    spec: {
+      ...withField<ServiceSpec, 'dependsOn'>(earlier, 'dependsOn', existing),
+      replicas,
+      ...(everyNode !== undefined && { everyNode }),
+      ...(rollout !== undefined && { rollout }),
+      ...(onIsolation !== undefined && { onIsolation }),
+    },
+    status: { ...withField(status, 'volumes', volumes), revision: row.revision },
+  };
+}

@@ -1,0 +1,287 @@
+// The last good version keeps running: when a node returns, after a scale-down, and while a rollout has failed.
+
+import { describe, expect, test } from 'vitest';
+import type { Assignment, ServiceSpec } from '../../src/model/objects.ts';
+import { diagnose } from '../../src/views/explain/diagnosis.ts';
+import { AppWorld, type Members } from './app-world.ts';
+import { DataWorld, mount, nodes } from './data-world.ts';
+
+const recreate = { rollout: { strategy: 'recreate' } } as const;
+
+/** The node is cut off until it is down. Its processes keep running. */
+async function cutOff(world: DataWorld, node: string): Promise<void> {
+  const processes = [...world.processesOf(node)];
+  await world.pullPlug(node);
+  for (const id of processes) world.processesOf(node).add(id);
+}
+
+async function reconnect(world: DataWorld, node: string): Promise<void> {
+  world.connect(node);
+  await world.settle();
+  expect(world.errors).toEqual([]);
+}
+
+async function reboot(world: DataWorld, node: string): Promise<void> {
+  world.run({ kind: 'node.evict', fence: world.lab.fence, node, cause: 'shutdown' });
+  await world.settle();
+  await world.pullPlug(node);
+  await reconnect(world, node);
+}
+
+/** Only the replicas that exist now are ready. */
+function slowDown(world: DataWorld): void {
+  const known = new Set([...world.lab.state.assignments.values()].map(({ metadata }) => metadata.name));
+  world.readiness = ({ metadata }) => known.has(metadata.name);
+}
+
+const namesOf = (rows: readonly Assignment[]): string[] => rows.map(({ metadata }) => metadata.name).sort();
+
+async function running(spec: Partial<ServiceSpec> = {}): Promise<DataWorld> {
+  const world = new DataWorld(4);
+  world.nodeFault = ({ spec: { workload, held } }) => {
+    if (workload.image === 'missing') return { reason: 'IMAGE_FAILED', message: 'no such image' };
+    const crashes = workload.image?.startsWith('broken') === true && held !== true;
+    return crashes ? { reason: 'CRASH_LOOP', message: 'exited with code 1', exitCode: 1 } : undefined;
+  };
+  await world.deploy(spec);
+  return world;
+}
+
+async function runningApp(members: Members): Promise<AppWorld> {
+  const world = new AppWorld(4);
+  await world.deployApp(members);
+  return world;
+}
+
+describe('a node returns', () => {
+  test.for([{}, recreate, { replicas: 3 }])(
+    'its replica stays if the replacement is not ready: %j',
+    async (spec) => {
+      const world = await running(spec);
+      const before = namesOf(world.rows());
+      slowDown(world);
+      await cutOff(world, 'n1');
+      expect(world.rows()).toHaveLength(before.length + 1);
+      world.newTerm(['n2', 'n3']);
+      await reconnect(world, 'n1');
+      expect(namesOf(world.rows())).toEqual(before);
+      expect(world.condition('db', 'Progressing')).toMatch(/^True Complete/);
+    },
+  );
+
+  test('its replica stops if the replacement serves', async () => {
+    const world = await running();
+    await cutOff(world, 'n1');
+    await reconnect(world, 'n1');
+    expect(world.processList()).toEqual(['0@n2:1']);
+    expect(world.processesOf('n1').size).toBe(0);
+  });
+
+  test.for(['n1', 'n2'])('if neither is ready, the first one stays: %s', async (node) => {
+    const world = await running();
+    world.readiness = () => false;
+    await cutOff(world, 'n1');
+    await reconnect(world, 'n1');
+    expect(world.processList()).toEqual(['0@n1:1', '0@n2:1']);
+    world.readiness = ({ spec }) => spec.node === node;
+    await world.settle();
+    expect(world.processList()).toEqual([`0@${node}:1`]);
+  });
+
+  test.for(['rollout', 'drain'])(
+    'during a %s, its replica serves until the successor is ready',
+    async (kind) => {
+      const world = await running();
+      slowDown(world);
+      await cutOff(world, 'n1');
+      if (kind === 'rollout') await world.deploy({ image: 'db:2' });
+      else world.run({ kind: 'node.drain', name: 'n1' });
+      await reconnect(world, 'n1');
+      expect(world.processList()).toContain('0@n1:1');
+      world.readiness = () => true;
+      await world.settle();
+      expect(world.processList()).toEqual([expect.stringMatching(kind === 'rollout' ? /:2$/ : /@n2:1$/)]);
+    },
+  );
+
+  test('a replica whose data was given up never writes again', async () => {
+    const world = await running({ mounts: [mount] });
+    slowDown(world);
+    await cutOff(world, 'n1');
+    world.run({ kind: 'service.unbind', name: 'db' });
+    await world.settle();
+    await reconnect(world, 'n1');
+    expect(world.processList()).toEqual(['0@n2:1']);
+    expect(world.processesOf('n1').size).toBe(0);
+  });
+
+  test('an app moves back if it does not serve on its new node yet', async () => {
+    const world = await runningApp({ cache: {}, web: { dependsOn: ['cache'] } });
+    const before = namesOf(world.rows('web'));
+    world.readiness = ({ spec }) => spec.node === 'n1' || spec.service === 'cache';
+    await cutOff(world, 'n1');
+    expect(world.where()).toContain('web@n2');
+    await reconnect(world, 'n1');
+    expect(world.where()).toEqual(['cache@n1', 'web@n1']);
+    expect(namesOf(world.rows('web'))).toEqual(before);
+  });
+});
+
+test('a scale-down keeps the replica that serves until the remaining one does', async () => {
+  const world = await running({ replicas: 3 });
+  world.readiness = ({ spec }) => spec.index > 0;
+  await world.settle();
+  await world.deploy({ replicas: 1 });
+  expect(world.processList()).toEqual(['0@n1:1', '1@n2:1']);
+  world.readiness = () => true;
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n1:1']);
+});
+
+describe('while a rollout has failed', () => {
+  const revisions = (world: DataWorld, name = 'db'): number[] =>
+    world.running(name).map(({ spec }) => spec.revision);
+  const nodeOf = (world: DataWorld): string => world.running('db')[0]?.spec.node ?? '';
+  const events: Readonly<Record<string, (world: DataWorld) => Promise<unknown>>> = {
+    reboot: async (world) => {
+      for (const node of nodes) await reboot(world, node);
+    },
+    'lost node': (world) => world.pullPlug(nodeOf(world)),
+    drain: async (world) => {
+      const name = nodeOf(world);
+      world.run({ kind: 'node.drain', name });
+      await world.settle();
+      expect(nodeOf(world)).not.toBe(name);
+    },
+    'stop and start': async (world) => {
+      world.run({ kind: 'service.stop', name: 'db' });
+      await world.settle();
+      world.newTerm(nodes);
+      world.run({ kind: 'service.start', name: 'db' });
+      await world.settle();
+    },
+  };
+  const cases = Object.keys(events).flatMap((event) =>
+    ['broken', 'missing'].flatMap((image) => [{}, recreate].map((spec) => ({ event, image, spec }))),
+  );
+
+  test.for(cases)(
+    'the last good version survives a $event: $image, $spec',
+    async ({ event, image, spec }) => {
+      const world = await running(spec);
+      await world.deploy({ ...spec, image });
+      expect(revisions(world)).toEqual([1]);
+      await events[event]?.(world);
+      expect(revisions(world)).toEqual([1]);
+      expect(world.condition('db', 'Progressing')).toMatch(/^False ReplicaFailed/);
+      await world.deploy({ ...spec, image: 'db:3' });
+      expect(revisions(world)).toEqual([3]);
+      expect(world.lab.service('db').status.fallback).toBeUndefined();
+      expect(world.errors).toEqual([]);
+    },
+  );
+
+  test('a scale-up starts the last good version, also after several failures', async () => {
+    const world = await running();
+    await world.deploy({ image: 'broken:1' });
+    await world.deploy({ image: 'broken:2' });
+    await world.deploy({ image: 'broken:2', replicas: 2 });
+    expect(revisions(world)).toEqual([1, 1]);
+  });
+
+  test('a successor that is not ready by the deadline gives way, and a changed check tries it again', async () => {
+    const rollout = { ...recreate.rollout, deadlineSeconds: 10 };
+    const world = await running({ rollout });
+    world.readiness = ({ spec }) => spec.revision === 1 || spec.health !== undefined;
+    await world.deploy({ rollout, image: 'db:2' });
+    for (let round = 0; round < 4; round += 1) await world.settle();
+    expect(revisions(world)).toEqual([1]);
+    expect(world.condition('db', 'Progressing')).toMatch(/^False DeadlineExceeded/);
+    await world.deploy({ rollout, image: 'db:2', health: { startSeconds: 5 } });
+    expect(revisions(world)).toEqual([3]);
+  });
+
+  test('a revision that fits no node, or is paused, leaves missing replicas to the last good one', async () => {
+    const world = await running();
+    await world.deploy({ resources: { cpu: 64, memory: 0 } });
+    await world.pullPlug('n1');
+    expect(revisions(world)).toEqual([1]);
+    world.apply({ image: 'db:3' });
+    world.run({ kind: 'service.rollout', name: 'db', action: 'pause' });
+    await world.pullPlug('n2');
+    expect(revisions(world)).toEqual([1]);
+    world.run({ kind: 'service.rollout', name: 'db', action: 'resume' });
+    await world.settle();
+    expect(revisions(world)).toEqual([3]);
+  });
+
+  test('the rollout continues if its replica recovers', async () => {
+    const world = await running({ replicas: 2 });
+    await world.deploy({ replicas: 2, image: 'broken' });
+    world.nodeFault = () => undefined;
+    for (const { metadata, status } of world.rows())
+      if (status.state === 'failed') world.run(world.lab.reporting(metadata.name, 'starting'));
+    await world.settle();
+    await world.settle();
+    expect(revisions(world)).toEqual([2, 2]);
+  });
+
+  test('onFailure: revert still reverts', async () => {
+    const rollout = { ...recreate.rollout, onFailure: 'revert' } as const;
+    const world = await running({ rollout });
+    await world.deploy({ rollout, image: 'broken' });
+    expect(revisions(world)).toEqual([3]);
+  });
+
+  test.for([{ mounts: [mount] }, { volumes: [{ volume: 'data', target: '/data' }] }])(
+    'the last good version starts on its data only until a later one has run on it: %j',
+    async (data) => {
+      const world = await running(data);
+      await world.deploy({ ...data, image: 'missing' });
+      await reboot(world, 'n1');
+      expect(revisions(world)).toEqual([1]);
+
+      await world.deploy({ ...data, image: 'broken' });
+      await world.deploy({ ...data, image: 'missing' });
+      await reboot(world, 'n1');
+      expect(world.rows()).toEqual([]);
+      const { state } = world.lab;
+      const { next } = diagnose(world.lab.service('db'), {
+        services: [...state.services.values()],
+        nodes: [...state.nodes.values()],
+        jobs: [],
+        assignments: [],
+        events: [],
+        wallMs: world.lab.time,
+      });
+      expect(next).toMatch(/orion restart db.*orion rollout undo db --to-revision 1/);
+      world.run({ kind: 'service.undo', name: 'db', revision: 1 });
+      await world.settle();
+      expect(revisions(world)).toEqual([5]);
+    },
+  );
+
+  test('an app whose migration has failed starts again as it was, and moves as it was', async () => {
+    const shop = (version: string): Members => ({
+      db: {},
+      migrate: { restart: 'never', dependsOn: ['db'], args: [version] },
+      web: { ...recreate, dependsOn: ['db', 'migrate'], args: [version] },
+      worker: { dependsOn: ['migrate'] },
+      proxy: { dependsOn: ['web'] },
+    });
+    const on = (node: string): string[] => ['db', 'proxy', 'web', 'worker'].map((name) => `${name}@${node}`);
+    const world = await runningApp(shop('1'));
+    await world.exit('migrate');
+    await world.deployApp(shop('2'));
+    await world.exit('migrate', 1);
+    await reboot(world, 'n1');
+    expect(world.where()).toEqual(on('n2'));
+    await world.submit({ kind: 'node.drain', name: 'n2' });
+    expect(world.where()).toEqual(on('n1'));
+    expect(revisions(world, 'web')).toEqual([1]);
+
+    await world.submit({ kind: 'service.restart', name: 'migrate' });
+    await world.exit('migrate');
+    expect(revisions(world, 'web')).toEqual([2]);
+  });
+});
