@@ -8,8 +8,10 @@ import { setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
+import { MiB } from '../../src/lib/limits.ts';
 import { Engine, isStatus } from '../../src/platform/engine/engine.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
+import { memoryKills } from '../runtimes/containers/container-run.ts';
 import { readMark } from '../runtimes/process/process-table.ts';
 import { mask } from '../secrets/mask.ts';
 import { openAll, readRequest } from '../secrets/opened.ts';
@@ -21,6 +23,12 @@ import { buildLimits } from './limits.ts';
 const niceness = 15;
 const scanMs = 1_000;
 const killMs = 100;
+/** How an engine fails if the kernel, or its user, lacks the cgroup controller for a limit. */
+const refusals = {
+  'CPU weight': /cpu\.(weight|shares)|set cpu limit|controller .cpu\b|cgroup.*(permission denied|read-only)/i,
+  'memory limit':
+    /memory\.(max|swap\.max|(memsw\.)?limit_in_bytes).*(no such file|permission denied)|set memory limit|controller .memory\b|cgroup.*(permission denied|read-only)/i,
+};
 
 const input = createInterface(process.stdin);
 const request = JSON.parse(String(await once(input, 'line'))) as BuildRequest;
@@ -28,8 +36,8 @@ const engine = new Engine(() => request.socket);
 const secrets = new Map<string, Buffer>();
 /** The last line of output, until it is complete: a secret may arrive in pieces. */
 let pending = '';
-/** The kernel or a rootless engine has no CPU controller. */
-let refusesCpuWeight = false;
+/** The keys of `refusals` that the engine has reported. */
+const refused = new Set<string>();
 
 process.stdout.on('error', () => {}); // The agent is gone.
 input.once('close', () => void cancel());
@@ -50,30 +58,38 @@ async function build(): Promise<BuildEnd> {
   }
   const context = await BuildContext.open(archive);
   const options = { ...request, engine, context, file: dockerfile.file, secrets, onOutput };
-  let result = await buildInEngine({ ...options, hasCpuWeight: true });
-  if ('error' in result && (refusesCpuWeight || isAboutCpuWeight(result.error))) {
-    onOutput('\n[orion] this engine cannot set a CPU weight: building without one\n');
-    result = await buildInEngine({ ...options, hasCpuWeight: false });
+  for (;;) {
+    const known = refused.size;
+    const killsBefore = memoryKills();
+    const memoryBytes = refused.has('memory limit') ? undefined : request.memoryBytes;
+    const result = await buildInEngine({ ...options, hasCpuWeight: !refused.has('CPU weight'), memoryBytes });
+    if ('id' in result) return result;
+    noteRefusals(result.error);
+    const wasKilled = memoryKills() > killsBefore || /(code:?|status) 137\b/.test(result.error);
+    if (wasKilled || refused.size === known) {
+      const error = masked(result.error.slice(-buildLimits.lineCharsMax));
+      const cause = wasKilled ? memoryHint(memoryBytes) : '';
+      return { error: error + cause, isFaultOfNode: /no space left/i.test(result.error) };
+    }
+    onOutput(`\n[orion] this engine cannot set a ${[...refused].join(' or a ')}: building without one\n`);
   }
-  return 'id' in result
-    ? result
-    : {
-        error: masked(result.error.slice(-buildLimits.lineCharsMax)),
-        isFaultOfNode: /no space left/i.test(result.error),
-      };
 }
 
-function isAboutCpuWeight(text: string): boolean {
-  return /cpu\.(weight|shares)|set cpu limit|controller .cpu\b|cgroup.*(permission denied|read-only)/i.test(
-    text,
-  );
+function noteRefusals(text: string): void {
+  for (const [limit, pattern] of Object.entries(refusals)) if (pattern.test(text)) refused.add(limit);
+}
+
+/** The kernel does not say whose process it has killed, and a step whose child is killed may exit with any status. */
+function memoryHint(limitBytes: number | undefined): string {
+  if (limitBytes === undefined) return ' (a step was killed, probably because the node ran out of memory)';
+  return ` (a step was killed, probably at its memory limit of ${limitBytes / MiB}Mi: to raise it, set a higher resources.limits.memory, or mem_limit in a Compose file)`;
 }
 
 function onOutput(text: string): void {
   const lines = (pending + text).split(/[\r\n]/);
   pending = (lines.at(-1) ?? '').length < buildLimits.lineCharsMax ? (lines.pop() ?? '') : '';
   for (const line of lines.map((one) => stripVTControlCharacters(one))) {
-    refusesCpuWeight ||= isAboutCpuWeight(line);
+    noteRefusals(line);
     for (let at = 0; at < line.length; at += buildLimits.lineCharsMax)
       send({ line: masked(line.slice(at, at + buildLimits.lineCharsMax)) });
   }

@@ -8,7 +8,10 @@ import { helperPath } from '../../src/platform/helper-programs.ts';
 import type { EngineBuild } from './engine-build.ts';
 import { buildLimits } from './limits.ts';
 
-export interface BuildRequest extends Pick<EngineBuild, 'recipe' | 'mark' | 'ulimits' | 'usesCache'> {
+export interface BuildRequest extends Pick<
+  EngineBuild,
+  'recipe' | 'mark' | 'ulimits' | 'usesCache' | 'memoryBytes'
+> {
   readonly socket: string;
   /** Path of the source archive. */
   readonly archive: string;

@@ -1,6 +1,6 @@
 // Carries out the leader's build orders. Owns the queue of builds, their output and their results.
 //
-// B1. One build runs at a time, and the cache is pruned only between builds.
+// B1. Previews have a lane of their own. Each lane runs one build at a time, and the cache is pruned only while both are idle.
 // B2. A build outlives a change of leader. It ends when the leader drops it, or no leader has polled it for a while.
 
 import { mkdirSync } from 'node:fs';
@@ -15,7 +15,7 @@ import {
   type BuildState,
 } from '../../src/protocol/agent/builds.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
-import { buildImage, type BuildTools } from './image-build.ts';
+import { buildImage, type BuildTools, type Lane } from './image-build.ts';
 import { LayerCache } from './layer-cache.ts';
 import { buildLimits } from './limits.ts';
 
@@ -25,6 +25,7 @@ export interface BuilderOptions extends BuildTools {
 }
 
 interface Build {
+  readonly lane: Lane;
   state: BuildState;
   /** Not yet reported. */
   output: string;
@@ -39,7 +40,10 @@ export class Builder {
   /** By the name of the image. */
   readonly #builds = new Map<string, Build>();
   readonly #pruning: NodeJS.Timeout;
-  #queue = Promise.resolve();
+  /** Each resolves when the builds of its lane have ended. */
+  readonly #queues: Record<Lane, Promise<void>> = { build: Promise.resolve(), preview: Promise.resolve() };
+  #unfinished = 0;
+  #pruned = Promise.resolve();
 
   constructor(options: BuilderOptions) {
     this.#options = options;
@@ -53,7 +57,8 @@ export class Builder {
     const build = this.#builds.get(image);
     if (build === undefined) {
       const cachedAtMs = order.kind === 'poll' ? this.#cache.builtAtMs(order.service) : 0;
-      return { state: { kind: 'absent', cachedAtMs, queued: this.#builds.size }, output: '' };
+      const queued = order.kind === 'drop' ? 0 : this.#runningIn(laneOf(order));
+      return { state: { kind: 'absent', cachedAtMs, queued }, output: '' };
     }
     const { state, output } = build;
     build.output = '';
@@ -62,23 +67,37 @@ export class Builder {
   }
 
   /** Cancels all builds, and resolves when they have ended. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     clearInterval(this.#pruning);
     for (const image of this.#builds.keys()) this.#drop(image);
-    return this.#queue;
+    await Promise.all(Object.values(this.#queues));
+    await this.#pruned;
+  }
+
+  #runningIn(lane: Lane): number {
+    return [...this.#builds.values()].filter((one) => one.lane === lane && one.state.kind === 'running')
+      .length;
   }
 
   #start(image: string, start: BuildStart): void {
+    const lane = laneOf(start);
     const build: Build = {
+      lane,
       state: { kind: 'running' },
       output: '',
       cancel: new AbortController(),
       orphaned: setTimeout(() => this.#drop(image), buildLimits.orphanMs).unref(),
     };
-    if (this.#builds.size > 0) write(build, `[orion] waiting for other builds on ${this.#options.nodeId}`);
+    if (this.#runningIn(lane) > 0)
+      write(build, `[orion] waiting for other builds on ${this.#options.nodeId}`);
     this.#builds.set(image, build);
-    this.#queue = this.#queue.then(() => this.#run(build, start));
-    this.#prune();
+    this.#unfinished += 1;
+    this.#queues[lane] = Promise.all([this.#queues[lane], this.#pruned])
+      .then(() => this.#run(build, start))
+      .finally(() => {
+        this.#unfinished -= 1;
+        this.#prune();
+      });
   }
 
   #drop(image: string): void {
@@ -89,7 +108,8 @@ export class Builder {
   }
 
   #prune(): void {
-    this.#queue = this.#queue
+    if (this.#unfinished > 0) return;
+    this.#pruned = this.#pruned
       .then(() => this.#cache.prune())
       .catch((error: unknown) =>
         this.#options.log({ error: messageOf(error) }, 'failed to prune the build cache'),
@@ -115,7 +135,16 @@ export class Builder {
         problem: new Error('its disk is full'),
       };
       const image = await withinFreeSpace(bounds, (signal) =>
-        buildImage({ ...this.#options, cache: this.#cache, assigned, pushed, isPrivileged, onLine, signal }),
+        buildImage({
+          ...this.#options,
+          cache: this.#cache,
+          lane: build.lane,
+          assigned,
+          pushed,
+          isPrivileged,
+          onLine,
+          signal,
+        }),
       );
       write(build, `[orion] built the image in ${((performance.now() - startMs) / 1_000).toFixed(1)} s`);
       build.state = { kind: 'built', image };
@@ -134,6 +163,8 @@ export class Builder {
     }
   }
 }
+
+const laneOf = ({ isPreview }: Pick<BuildStart, 'isPreview'>): Lane => (isPreview ? 'preview' : 'build');
 
 function write(build: Build, line: string): void {
   build.output += `${line}\n`;

@@ -23,6 +23,8 @@ export interface EngineBuild {
   readonly ulimits: readonly Ulimit[];
   readonly usesCache: boolean;
   readonly hasCpuWeight: boolean;
+  /** The limit of each step. */
+  readonly memoryBytes: number | undefined;
   readonly onOutput: (text: string) => void;
 }
 
@@ -64,13 +66,14 @@ const pathOf = (id: string): string => `${addedPrefix}secret-${id}`;
 async function requestOf(
   build: EngineBuild,
 ): Promise<{ query: URLSearchParams; added: ReadonlyMap<string, Buffer> }> {
-  const { engine, recipe, secrets, mark, ulimits, usesCache, hasCpuWeight } = build;
+  const { engine, recipe, secrets, mark, ulimits, usesCache, hasCpuWeight, memoryBytes } = build;
   const dockerfile = `${addedPrefix}file`;
   const added = new Map<string, Buffer>([[dockerfile, Buffer.from(recipe.text)]]);
   const query = new URLSearchParams({ dockerfile, buildargs: JSON.stringify(recipe.args), forcerm: '1' });
   const marking = { Name: 'locks', Soft: mark, Hard: mark };
   if (!usesCache) query.set('nocache', '1');
   if (hasCpuWeight) query.set('cpushares', String(buildLimits.cpuShares));
+  if (memoryBytes !== undefined) query.set('memory', String(memoryBytes));
   if (await engine.isPodman()) {
     const texts = [marking, ...ulimits].map(({ Name, Soft, Hard }) => `${Name}=${Soft}:${Hard}`);
     query.set('ulimits', JSON.stringify(texts));

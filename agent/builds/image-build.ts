@@ -1,10 +1,13 @@
 // One build on this node: fetches the source and the base images, builds, and stores the image on the peers.
 
 import { rm } from 'node:fs/promises';
+import os from 'node:os';
 import { join } from 'node:path';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
+import { MiB } from '../../src/lib/limits.ts';
+import type { Workload } from '../../src/model/objects.ts';
 import { mayUseLayerCache } from '../../src/model/security/privileges.ts';
 import { engineNameOf, type StoredImage } from '../../src/model/services/stored-image.ts';
 import { invalid } from '../../src/platform/engine/dockerfile.ts';
@@ -19,6 +22,7 @@ import { type BaseOptions, obtainBase } from './base-images.ts';
 import { runBuildProcess } from './build-process.ts';
 import { BuildContext } from './context.ts';
 import { shortId } from './layer-cache.ts';
+import { buildLimits } from './limits.ts';
 import { type Base, recipeOf } from './recipe.ts';
 
 export interface BuildTools {
@@ -30,16 +34,17 @@ export interface BuildTools {
   readonly secrets: SecretOpening;
 }
 
-type ImageBuild = BuildTools & BaseOptions;
+/** A lane runs one build at a time, which takes its name as an id. No replica has such an id. */
+export type Lane = 'build' | 'preview';
 
-/** A node runs one build at a time. No replica has this id. */
-const assignmentId = 'build';
+type ImageBuild = BuildTools & BaseOptions & { readonly lane: Lane };
+
 const stepsMax = 4_096;
 
 /** Throws INVALID if the Dockerfile or the source is at fault. */
 export async function buildImage(build: ImageBuild): Promise<StoredImage> {
-  const { directory, engine, archives, secrets, onLine, signal } = build;
-  const archive = join(directory, 'source.tar');
+  const { directory, engine, archives, secrets, onLine, signal, lane: assignmentId } = build;
+  const archive = join(directory, assignmentId === 'build' ? 'source.tar' : 'preview-source.tar');
   try {
     await rm(archive, { force: true });
     const id = await buildFrom(archive, { ...build, assigned: { ...build.assigned, assignmentId } });
@@ -86,9 +91,20 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
     Array.from(obtained.values(), ({ id }) => id),
   );
   const opening = build.secrets.writeRequest(assigned);
-  const mark = markOf(build.agentId, assignmentId);
+  const mark = markOf(build.agentId, build.lane);
+  const memoryBytes = recipe.needsBuildKit ? undefined : memoryLimitOf(workload);
   const end = await runBuildProcess(
-    { socket: engine.socket, archive, dockerfile, recipe, opening, mark, ulimits: ownUlimits(), usesCache },
+    {
+      socket: engine.socket,
+      archive,
+      dockerfile,
+      recipe,
+      opening,
+      mark,
+      ulimits: ownUlimits(),
+      usesCache,
+      memoryBytes,
+    },
     onLine,
     signal,
   );
@@ -96,6 +112,13 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
   await record(used, 'id' in end);
   if ('id' in end) return end.id;
   throw end.isFaultOfNode ? new Error(end.error) : new OrionError('INVALID', end.error + hintFor(end.error));
+}
+
+/** A whole number of MiB. BuildKit ignores a limit. */
+function memoryLimitOf({ resources }: Workload): number {
+  const { memoryShare, memoryBytesMin } = buildLimits;
+  const bytes = Math.max(os.totalmem() * memoryShare, memoryBytesMin, resources.limits?.memory ?? 0);
+  return Math.ceil(bytes / MiB) * MiB;
 }
 
 function hintFor(error: string): string {

@@ -1,6 +1,6 @@
 // Bounds of Dockerfile builds on a node, each named with its unit.
 
-import { KiB } from '../../src/lib/limits.ts';
+import { KiB, MiB } from '../../src/lib/limits.ts';
 
 export const buildLimits = {
   /** Timeout of one build, from its download to its upload. */
@@ -19,6 +19,9 @@ export const buildLimits = {
   lastLinesMax: 15,
   /** CPU weight of build steps. Containers have 1024. */
   cpuShares: 64,
+  /** The memory of a step: this share of the node's, but at least these bytes, or the memory limit of the service. */
+  memoryShare: 0.5,
+  memoryBytesMin: 512 * MiB,
   /** Services whose layers stay in the engine, and for how long after their last build. */
   cachedServicesMax: 20,
   cacheMs: 14 * 86_400_000,

@@ -59,6 +59,11 @@ export class RepositoryClient {
     return this.#connection.json(this.#post('retry', options));
   }
 
+  /** Lets the next poll deploy a commit with the losses that `id` names. Throws CONFLICT if it has others by now. */
+  async accept(id: string, options: WriteOptions = {}): Promise<Repository> {
+    return this.#connection.json(this.#post(`retry?accept=${encodeURIComponent(id)}`, options));
+  }
+
   /** Starts a poll. Throws CONFLICT if the repository is paused. */
   async poll(): Promise<void> {
     await this.#connection.text(this.#post('sync', {}));

@@ -132,6 +132,8 @@ export interface CommitContent {
   readonly secrets: readonly SealedSecret[];
   readonly settings: readonly { readonly name: string; readonly data: string }[];
   readonly notes: readonly string[];
+  /** From level 4 on: the files that define the deployment. */
+  readonly files?: readonly string[];
 }
 
 /** Applies a commit. No feature can declare a command with manifests, because their sections come from all features. */

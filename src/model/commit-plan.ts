@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import { limits } from '../lib/limits.ts';
 import { dataFactsOf, dataFactsSchema, type DataSources } from './data-facts.ts';
+import { definingFilesSchema } from './defining-files.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
 import { stackFactsOf, stackFactsSchema, type StackSource } from './network/stack-facts.ts';
@@ -14,7 +15,26 @@ import { sourceSchema } from './services/source-schema.ts';
 /** The planner exits with this status, EX_TEMPFAIL, if its machine is at fault and not the commit. */
 export const machineFaultStatus = 75;
 
-export const planLimits = { archivesMax: 256, valuesMax: 256, notesMax: 64, noteCharsMax: 1_000 } as const;
+export const planLimits = {
+  archivesMax: 256,
+  valuesMax: 256,
+  notesMax: 64,
+  noteCharsMax: 1_000,
+  unsetMax: 4_096,
+} as const;
+
+/** A value of a Compose service that depends on variables which are not set, or an `env_file` that is missing. */
+const unsetUseSchema = z.strictObject({
+  program: z.string(),
+  field: z.enum(['env', 'env_file', 'image', 'command', 'mount']),
+  /** The name of the value in `env`, the file, or the target of the mount. */
+  key: z.string(),
+  variables: z.array(z.string()),
+  /** One of them has no default. */
+  isEmpty: z.boolean(),
+});
+
+export type UnsetUse = z.infer<typeof unsetUseSchema>;
 
 export const clusterFactsSchema = z.object({
   isSecure: z.boolean(),
@@ -54,6 +74,9 @@ export const commitPlanSchema = z.strictObject({
   notes: z.array(z.string().max(planLimits.noteCharsMax)).max(planLimits.notesMax),
   /** What the plan was made from. Absent for an orion.yaml, a Procfile or a PM2 file. */
   basis: z.enum(['compose', 'detected']).optional(),
+  /** Both only if the request has `files`, because earlier releases refuse them. */
+  files: definingFilesSchema.optional(),
+  unset: z.array(unsetUseSchema).max(planLimits.unsetMax).optional(),
 });
 
 export type CommitPlan = z.infer<typeof commitPlanSchema>;

@@ -140,6 +140,7 @@ const runInputLevel = 3;
 const emptiedLevel = 4;
 const bindToLevel = 4;
 export const stagedLevel = 4;
+const repositoryFilesLevel = 4;
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
@@ -150,6 +151,7 @@ export function levelOf(body: CommandBody): number {
   if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
   if ('staged' in body) return stagedLevel;
   if ('emptied' in body) return emptiedLevel;
+  if (body.kind === 'repository.put' && body.spec.files !== undefined) return repositoryFilesLevel;
   if (body.kind === 'deployment.start')
     return Math.max(
       ofKind,

@@ -1,4 +1,4 @@
-// Plans the deployment of a commit: by its orion.yaml, else by its Compose file, else as `orion start` would.
+// Plans the deployment of a commit: by the given files, else by its orion.yaml, else by its Compose file, else as `orion start` would.
 //
 // D1. It reads nothing outside the checkout (checkout.ts), and no environment.
 // D2. The plan does not depend on the path of the checkout, which is temporary and on no node.
@@ -6,27 +6,29 @@
 // D4. The app owns everything, whatever `metadata.name` says, so a commit cannot change another app.
 
 import { readdirSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative as relativePath } from 'node:path';
 import { Readable } from 'node:stream';
 import { remoteCluster } from '../importing/compose/translate/app.ts';
 import { defaultPortOf } from '../importing/default-port.ts';
 import { documentOfDraft, editsOf, type ManifestDraft, programsOf, summaryOf } from '../importing/draft.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import type { Manifest } from '../model/command.ts';
-import { type ClusterFacts, type CommitPlan, planLimits, type StoredValue } from '../model/commit-plan.ts';
+import {
+  type ClusterFacts,
+  type CommitPlan,
+  planLimits,
+  type StoredValue,
+  type UnsetUse,
+} from '../model/commit-plan.ts';
 import type { Commit } from '../model/commit.ts';
-import { manifestNames } from '../model/manifest/file-names.ts';
 import { renderManifests } from '../model/manifest/manifest.ts';
 import { ownedManifest } from '../model/manifest/owned.ts';
 import { isHttpPort } from '../model/network/port-schemes.ts';
 import { assertInCheckout, inCheckout } from './checkout.ts';
-import { chooseProgram } from './detect/dockerfile.ts';
+import { type Definition, definitionBy, detectDefinition } from './definition.ts';
 import { labelAsImported } from './detect/origin.ts';
-import { detectedIn } from './detect/paths.ts';
-import { processFileAt } from './detect/process-files.ts';
 import { isContainer, type Program } from './detect/program.ts';
 import { type PublishedPort, startedService } from './detect/service.ts';
-import { composeFileIn } from './import/compose/file-names.ts';
 import { ManifestFiles } from './manifest-file.ts';
 import type { UploadedArchive } from './mounted-archives.ts';
 
@@ -40,6 +42,8 @@ export interface PlanRequest {
   readonly cluster: ClusterFacts;
   /** For a Compose file. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** For a followed repository: the files to deploy from, relative to `path`. Empty: they are detected. */
+  readonly files?: readonly string[] | undefined;
   /** As `orion start --port`. */
   readonly publish?: PublishedPort | undefined;
   /** As `orion start --yes`. */
@@ -52,14 +56,18 @@ export interface PlannedCommit {
   readonly files: ManifestFiles;
   /** The content of `plan.archives`. */
   readonly archives: readonly UploadedArchive[];
+  readonly unset: readonly UnsetUse[];
 }
 
-interface Project {
+interface Content {
   readonly files: ManifestFiles;
   readonly notes: readonly string[];
   readonly values?: readonly StoredValue[];
   readonly basis?: CommitPlan['basis'];
+  readonly unset?: readonly UnsetUse[];
 }
+
+type Project = Content & { readonly definedBy: readonly string[] };
 
 const context = { stdin: Readable.from([]), stderr: process.stderr, env: {} };
 
@@ -70,7 +78,7 @@ export async function planCommit(request: PlanRequest): Promise<PlannedCommit> {
   let project: Project | undefined;
   try {
     project = await inCheckout(root, () => projectIn(join(root, request.path, '.'), request));
-    const { notes, values = [], basis } = project;
+    const { notes, values = [], basis, unset = [], definedBy } = project;
     const files = project.files.map(({ manifest, file }) => ({
       manifest: ownedManifest(manifest, request.app, request.commit), // D4
       file: relative(file),
@@ -86,11 +94,12 @@ export async function planCommit(request: PlanRequest): Promise<PlannedCommit> {
       archives: archives.map(({ source: { digest, bytes } }) => ({ digest, bytes })),
       values: [...values],
       ...(basis && { basis }),
+      ...(request.files && { files: [...definedBy], unset: [...unset] }),
       notes: notes
         .slice(-planLimits.notesMax) // The urgent ones are last.
         .map((note) => relative(note).slice(0, planLimits.noteCharsMax)),
     };
-    return { plan, files, archives };
+    return { plan, files, archives, unset };
   } catch (error) {
     project?.files.release();
     throw isOrionError(error) ? new OrionError(error.code, relative(error.message), { cause: error }) : error;
@@ -101,48 +110,86 @@ async function projectIn(directory: string, request: PlanRequest): Promise<Proje
   assertInCheckout(directory);
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new OrionError('USAGE', `the commit has no directory ${directory}`);
-  const names = readdirSync(directory).filter((name) => name !== '.git');
-  if (names.length === 0) throw new OrionError('USAGE', 'the commit has no files');
-  const manifest = manifestNames.find((name) => names.includes(name));
-  const file = manifest ?? composeFileIn(directory) ?? processFileAt(directory);
-  if (file === undefined) return detected(directory, request);
-  if (request.publish !== undefined)
-    throw new OrionError('USAGE', `${file} decides the ports: publish the port there`);
-  if (manifest !== undefined)
-    return { files: await ManifestFiles.read([join(directory, manifest)], context), notes: [] };
-  const { app, cluster, variables } = request;
-  const options = { name: app, profiles: [], env: {}, variables, environment: undefined };
-  if (file !== composeFileIn(directory)) {
-    const { draftOfFile } = await import('./import/importing.ts');
-    return imported(await draftOfFile(file, options), file, request);
-  }
-  const { importCompose } = await import('./import/compose/compose.ts');
-  const draft = importCompose([directory], options, remoteCluster(cluster));
-  return { ...(await imported(draft, file, request)), values: draft.stored, basis: 'compose' };
+  if (readdirSync(directory).every((name) => name === '.git'))
+    throw new OrionError('USAGE', 'the commit has no files');
+  const { app, cluster, files: kept = [] } = request;
+  const command = `orion git follow ${app}`;
+  if (kept.length === 0) return projectBy(detectDefinition(directory, cluster), directory, request);
+  const definition = definitionBy(kept, directory, `choose another file with ${command} --file FILE`);
+  const project = await projectBy(definition, directory, request);
+  const found = detectQuietly(directory, cluster);
+  if (found.every((file) => kept.includes(file))) return project;
+  const options = found.map((file) => `--file ${file}`).join(' ');
+  const note = `it is deployed from ${kept.join(', ')}. To use ${found.join(', ')} instead: ${command} ${options}`;
+  return { ...project, notes: [...project.notes, note] };
 }
 
-async function imported(draft: ManifestDraft, file: string, request: PlanRequest): Promise<Project> {
+/** A file that is not deployed must not fail the commit. */
+function detectQuietly(directory: string, cluster: ClusterFacts): readonly string[] {
+  try {
+    return detectDefinition(directory, cluster)?.files ?? [];
+  } catch (error) {
+    if (isOrionError(error)) return [];
+    throw error;
+  }
+}
+
+async function projectBy(
+  definition: Definition | undefined,
+  directory: string,
+  request: PlanRequest,
+): Promise<Project> {
+  if (definition === undefined) {
+    throw new OrionError(
+      'USAGE',
+      'orion does not know how to run this commit: add an orion.yaml (orion init writes one), a Compose file, a Dockerfile or a Procfile',
+    );
+  }
+  const definedBy = definition.files;
+  if (definition.kind === 'program') return { ...(await started(definition.program, request)), definedBy };
+  const paths = definedBy.map((name) => join(directory, name));
+  const [file = ''] = paths;
+  if (request.publish !== undefined)
+    throw new OrionError('USAGE', `${file} decides the ports: publish the port there`);
+  if (definition.kind === 'manifest')
+    return { files: await ManifestFiles.read(paths, context), notes: [], definedBy };
+  const { app, cluster, variables, files: kept = [] } = request;
+  const options = { name: app, profiles: [], env: {}, variables, environment: undefined };
+  if (definition.kind === 'processes') {
+    const { draftOfFile } = await import('./import/importing.ts');
+    return { ...(await imported(await draftOfFile(file, options), file, request)), definedBy };
+  }
+  const { importCompose } = await import('./import/compose/compose.ts');
+  // At first, COMPOSE_FILE may name other files.
+  const files = kept.length > 0 ? paths : undefined;
+  const draft = importCompose([directory], { ...options, files }, remoteCluster(cluster));
+  return {
+    ...(await imported(draft, file, request)),
+    values: draft.stored,
+    basis: 'compose',
+    unset: draft.unset,
+    definedBy: draft.files.map((one) => relativePath(directory, one)),
+  };
+}
+
+async function imported(draft: ManifestDraft, file: string, request: PlanRequest): Promise<Content> {
   const notes = summaryOf(draft);
   const edits = editsOf(draft);
   // A deployment keeps only the beginning of a long message.
   const refusal = (reason: string): OrionError =>
     new OrionError('USAGE', [reason, ...(edits.length > 0 ? edits : notes)].join('\n  '));
   if (programsOf(draft).length === 0) throw refusal(`nothing in ${file} can be started`);
-  if (request.ignoresEdits !== true && edits.length > 0)
-    throw refusal(`${file} needs an edit: change it, or commit the result of orion import as orion.yaml`);
+  if (request.ignoresEdits !== true && edits.length > 0) {
+    const choice = request.files?.length ? `, and run orion git follow ${request.app} --file orion.yaml` : '';
+    throw refusal(
+      `${file} needs an edit: change it, or commit the result of orion import as orion.yaml${choice}`,
+    );
+  }
   labelAsImported(draft);
   return { files: await ManifestFiles.of(documentOfDraft(draft), context), notes };
 }
 
-async function detected(directory: string, { app, cluster, publish }: PlanRequest): Promise<Project> {
-  const found = detectedIn(directory);
-  const program = found && chooseProgram(found, cluster.service, cluster.lacksEngine !== true);
-  if (program === undefined) {
-    throw new OrionError(
-      'USAGE',
-      'orion does not know how to run this commit: add an orion.yaml (orion init writes one), a Compose file, a Dockerfile or a Procfile',
-    );
-  }
+async function started(program: Program, { app, cluster, publish }: PlanRequest): Promise<Content> {
   // The first commits of a server may not listen yet.
   const detectsPort = (cluster.service?.spec.ports.length ?? 0) === 0;
   const port = publish ?? (detectsPort ? defaultPort(program, app, cluster) : undefined);

@@ -2,6 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
+import os from 'node:os';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -17,7 +18,7 @@ import { namesIn } from '../../src/platform/fs/directories.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import { packSource } from '../../src/platform/tar/packed-source.ts';
-import type { BuildState } from '../../src/protocol/agent/builds.ts';
+import type { BuildReport, BuildState } from '../../src/protocol/agent/builds.ts';
 import { assigned, script } from '../agent/rig.ts';
 import { canRunApps } from '../apps/app-lab.ts';
 import { isDocker } from '../apps/engine-name.ts';
@@ -64,6 +65,7 @@ class Rig {
     files: Record<string, string>,
     fields: Partial<Workload> = {},
     texts: Record<string, string> = {},
+    key: 'image' | 'preview' = 'image',
   ): Promise<this> {
     const root = fs.mkdtempSync(join(engine.directory, 'source-'));
     for (const [path, content] of Object.entries(files)) {
@@ -83,9 +85,10 @@ class Rig {
     const usedSecrets = { env: {}, files: [], versions, bytes: 0 };
     const workload = script('', { source, dockerfile: { file: 'Dockerfile' }, usedSecrets, ...fields });
     this.#read = read;
-    this.builder.onOrder('image', { kind: 'drop' });
-    this.output = this.builder.onOrder('image', {
+    this.builder.onOrder(key, { kind: 'drop' });
+    this.output = this.builder.onOrder(key, {
       kind: 'start',
+      ...(key === 'preview' && { isPreview: true }),
       pushed: [],
       assigned: { ...assigned('web-0', workload), secrets },
     }).output;
@@ -207,6 +210,31 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     expect(rig.pids.filter((pid) => procFile(pid, 'environ').includes(token))).toEqual([]);
     await rig.builder.close();
     await until('nothing is left', () => rig.pids.length === 0 && containers() === '');
+  });
+
+  test('a preview that hangs delays no other build', async () => {
+    const rig = await new Rig().start(
+      { Dockerfile: from('RUN echo waiting && sleep 3600') },
+      {},
+      {},
+      'preview',
+    );
+    const poll = (): BuildReport =>
+      rig.builder.onOrder('preview', { kind: 'poll', service: 'web', isPreview: true });
+    await until('its step runs', () => /^waiting$/m.test(poll().output), 300_000);
+    const polling = setInterval(poll, 1_000);
+    onTestFinished(() => clearInterval(polling));
+    expect(run(await rig.build({ Dockerfile: from('RUN echo fixed > /word') }), 'cat /word')).toBe('fixed');
+    expect(poll().state.kind).toBe('running');
+    await rig.builder.close();
+    await until('nothing is left', () => containers() === '');
+  });
+
+  test('a step that exceeds its memory limit is killed, and the failure says how to raise it', async () => {
+    const total = vi.spyOn(os, 'totalmem').mockReturnValue(0);
+    onTestFinished(() => total.mockRestore());
+    const Dockerfile = from('RUN a=x; while test ${#a} -lt 400000000; do a=$a$a; done');
+    await expect(new Rig().build({ Dockerfile })).rejects.toThrow(/512Mi.*resources\.limits\.memory/);
   });
 
   test('mounts see changed files, cannot write the context, and only the last layers stay in the engine', async () => {

@@ -227,6 +227,7 @@ journey('a cluster gives every response of its document', (step) => {
     for (const verb of ['retry', 'resume', 'pause'])
       await ask(`post /api/repositories/{name}/${verb}`, '200');
     await ask('post /api/repositories/{name}/sync', '409 CONFLICT');
+    await ask('post /api/repositories/{name}/retry', '409 CONFLICT', { query: 'accept=none' });
     for (const name of contract.answering(412)) {
       await ask(name, '412 PRECONDITION_FAILED', { headers: { 'if-match': '"1"' } });
     }

@@ -9,6 +9,7 @@ import { parseManifests, renderManifests } from '../../src/model/manifest/manife
 import { levelOf } from '../../src/model/spec-level.ts';
 import { type BuildReport, type BuildState, orderBuild } from '../../src/protocol/agent/builds.ts';
 import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
+import { applying as applyingApp } from '../git/follow-rig.ts';
 import { applying as applyingSpecs, Lab, ownCapabilities } from '../state/lab.ts';
 import { lockedLab } from '../state/locked-lab.ts';
 import { asDeveloper, secure } from '../state/roles.ts';
@@ -60,6 +61,7 @@ function cluster(
   }
   lab.run(applying());
   const builds = new Map<string, BuildState>();
+  const images = new Map<string, string>();
   const bases: string[][] = [];
   const uncached: boolean[] = [];
   const obstacles: (string | undefined)[] = [];
@@ -67,14 +69,16 @@ function cluster(
     {
       view: lab.state,
       agents: fakeAgents((node) => ({
-        calls: serving(orderBuild, ({ order }): BuildReport => {
+        calls: serving(orderBuild, ({ image, order }): BuildReport => {
           const { kind } = order;
           if (kind === 'start') bases.push(order.pushed.map(({ reference }) => reference));
           if (kind === 'start') uncached.push(order.isPrivileged === true);
           if (kind === 'start') builds.set(node, { kind: 'running' });
           if (kind === 'drop') builds.delete(node);
+          if (kind === 'start') images.set(node, image);
+          const state = images.get(node) === image ? builds.get(node) : undefined;
           return {
-            state: builds.get(node) ?? { kind: 'absent', cachedAtMs: Number(node === 'cached'), queued: 0 },
+            state: state ?? { kind: 'absent', cachedAtMs: Number(node === 'cached'), queued: 0 },
             output: '',
           };
         }),
@@ -253,4 +257,29 @@ test.each([
   lab.place('web', 0, 'a');
   await settle();
   expect(bases).toEqual([expected]);
+});
+
+test('a build takes an idle node, or else waits for the first that becomes idle', async () => {
+  const { lab, builds, bases, settle } = cluster();
+  const services = ['one', 'two', 'three'].map((name) => ({
+    name,
+    source: blob,
+    dockerfile: { target: name },
+  }));
+  lab.run(applyingApp('other', { services }));
+  const ids = services.map(({ name }) => lab.place(name, 0, 'a'));
+  expect(await settle()).toEqual(['a', 'cached']);
+  expect(bases).toHaveLength(2);
+  builds.set('a', built('x64'));
+  await settle();
+  expect(bases).toHaveLength(3);
+  expect(ids.map((id) => lab.assignment(id).spec.storedImage !== undefined)).toEqual([false, true, false]);
+});
+
+test('a newer revision cancels the build of the one that it replaces', async () => {
+  const { lab, settle } = cluster();
+  lab.place('web', 0, 'a');
+  expect(await settle()).toEqual(['cached']);
+  lab.run(applying({ dockerfile: { target: 'fixed' } }));
+  expect(await settle()).toEqual([]);
 });

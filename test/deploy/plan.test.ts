@@ -142,3 +142,33 @@ test('a URL names an app, and perhaps a context', () => {
   expect(parseRemoteUrl('orion:///shop.git')).toEqual({ context: undefined, app: 'shop' });
   expect(() => parseRemoteUrl('orion://shop')).toThrow('names no app');
 });
+
+const override = { 'compose.override.yaml': 'services: { web: { image: dev } }' };
+
+test.each<[Files, Files, string[]]>([
+  [node, compose(''), ['package.json']],
+  [node, dockerfile, ['package.json']],
+  [{ 'index.html': '' }, node, ['index.html']],
+  [dockerfile, service(''), ['Dockerfile']],
+  [compose(''), override, ['compose.yaml']],
+  [{ ...compose(''), ...override }, service(''), ['compose.yaml', 'compose.override.yaml']],
+  [{ Procfile: 'web: python3 a.py $PORT', 'a.py': '' }, compose(''), ['Procfile']],
+])('%j stays what is deployed when a commit adds %j', async (first, added, files) => {
+  const withoutSource = ({ plan }: PlannedCommit): object[] =>
+    parseManifests(plan.manifests, 'json')[0]!.services.map(
+      ({ name, spec: { source: _source, ...rest } }) => ({ name, rest }),
+    );
+  const before = await planIn(folderWith(first), { files: [] });
+  expect(before.plan.files).toEqual(files);
+  const after = await planIn(folderWith({ ...first, ...added }), { files });
+  expect(withoutSource(after)).toEqual(withoutSource(before));
+  expect(after.plan.notes.at(-1)).toContain('orion git follow shop --file');
+});
+
+test.each([['compose.yaml'], ['Dockerfile'], ['package.json'], ['orion.yaml']])(
+  'a commit without %s, from which the app is deployed, is rejected',
+  async (file) => {
+    const root = folderWith({ 'docker-compose.yml': 'services: { db: { image: db } }' });
+    await expect(planIn(root, { files: [file] })).rejects.toThrow(/the commit has no .* --file FILE/);
+  },
+);

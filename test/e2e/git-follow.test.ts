@@ -210,7 +210,7 @@ journey('a repository is followed until it is removed', (step) => {
   });
 });
 
-test('--env fills the variables of a Compose file, and a later follow keeps them', async () => {
+test('--env fills the variables of a Compose file, a later follow keeps them, and only consent empties one', async () => {
   commitFiles(join(cluster.directory, 'stack'), {
     'compose.yaml':
       'services: { greeter: { image: localhost/greeter, environment: ["GREETING=${WORD:?}"] } }',
@@ -222,6 +222,21 @@ test('--env fills the variables of a Compose file, and a later follow keeps them
     (await cluster.list<Service>('services')).find(({ metadata }) => metadata.owner === 'stack'),
   );
   expect(spec.env).toMatchObject({ GREETING: 'a=b c' });
+  commitFiles(join(cluster.directory, 'stack'), {
+    'compose.yaml':
+      'services: { greeter: { image: localhost/greeter, environment: ["GREETING=${PHRASE}"] } }',
+  });
+  await shell.run('git', 'sync', 'stack', '--timeout', '1s');
+  const { message = '' } = await cluster.until('the renamed variable needs consent', async () =>
+    (await cluster.get<Repository>('/api/repositories/stack')).body.status.deployments.find(
+      ({ losses }) => losses,
+    ),
+  );
+  expect(message).toContain('orion git follow stack --env PHRASE=VALUE');
+  await shell.run('git', 'sync', 'stack', '--accept', message.split(' ').at(-1)!, '--timeout', '1s');
+  await cluster.until('it is applied', async () =>
+    (await cluster.list<Service>('services')).some((one) => one.spec.env['GREETING'] === ''),
+  );
   await shell.json('git', 'pause', 'stack'); // so that no poll runs when the cluster stops
   expect((await followStack()).spec).toMatchObject({ variables: { WORD: 'a=b c' }, paused: true });
 });

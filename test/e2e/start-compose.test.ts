@@ -72,6 +72,15 @@ test('a secure cluster gets the passwords as secrets, and a second start changes
   const changed = Object.entries(await versions()).filter(([name, version]) => first[name] !== version);
   expect(changed.map(([name]) => name)).toEqual(['shop-db-postgres-password', 'shop-web-database-url']);
 
+  const held = await versions();
+  writeFileSync(join(directory, '.env'), '');
+  expect(await orion(['start', directory, '--no-wait'], env)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('POSTGRES_PASSWORD would be empty, because PASSWORD is not set'),
+  });
+  expect(await versions()).toEqual(held);
+  writeFileSync(join(directory, '.env'), 'PASSWORD=battery-staple\n');
+
   const start = async (text: string, name: string): Promise<Outcome> =>
     orion(['start', folderWith({ 'compose.yaml': text }, name), '--no-wait'], env);
   const withPassword = (service: string, variable: string): string =>

@@ -138,10 +138,14 @@ export class FollowRig {
   /** Pushes a commit whose manifest is named `other`, and returns the deployment of its branch after one poll. */
   async push(
     spec: object,
-    { branch = 'main', values = [] }: { branch?: string; values?: StoredValue[] } = {},
+    {
+      branch = 'main',
+      values = [],
+      files = ['orion.yaml'],
+    }: { branch?: string; values?: StoredValue[]; files?: string[] } = {},
   ): Promise<Deployment | undefined> {
     const id = createHash('sha1').update(String(this.#plans.size)).digest('hex');
-    this.#plans.set(id, { manifests: manifestText('other', spec), archives: [], values, notes: [] });
+    this.#plans.set(id, { manifests: manifestText('other', spec), archives: [], values, notes: [], files });
     this.heads.set(branch, id);
     await this.pass();
     return this.shop.status.deployments.find((one) => one.branch === branch);

@@ -2,6 +2,7 @@
 
 import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
+import { lossesText } from '../../importing/losses.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { type ClusterFacts, clusterFactsOf } from '../../model/commit-plan.ts';
 import { clusterSizeOf } from '../../model/data-facts.ts';
@@ -9,8 +10,10 @@ import type { Service } from '../../model/objects.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
 import type { PlannedCommit } from '../../project/plan.ts';
 import type { ApplyResponse } from '../../protocol/api/api.ts';
+import { printable } from '../../views/text.ts';
 import { findObject } from '../commands/inspect/observe.ts';
 import { applyFiles } from '../commands/services/apply.ts';
+import { readLosses } from '../commands/services/read-losses.ts';
 import { ownerOf, programsIn } from '../commands/services/start-owner.ts';
 import { type Reporting, storeValues } from '../commands/services/stored-values.ts';
 import { listIfKnown } from '../connection/endpoints.ts';
@@ -52,6 +55,24 @@ interface ApplyOptions extends Reporting {
   readonly app: string;
   readonly prune: boolean;
   readonly stderr: Writable;
+}
+
+/** Throws `CONFLICT` if the commit would empty a value or replace a mount, unless that `isAccepted`. */
+export async function checkLosses(
+  client: OrionClient,
+  { plan, files, unset }: PlannedCommit,
+  { app, env, say, isAccepted }: Reporting & { readonly app: string; readonly isAccepted: boolean },
+): Promise<void> {
+  const losses = await readLosses(
+    client,
+    { app, stored: plan.values, manifests: files.manifests, unset },
+    env,
+  );
+  if (losses.length === 0) return;
+  const text = lossesText(losses).split('\n').map(printable).join('\n');
+  if (!isAccepted)
+    throw new OrionError('CONFLICT', `${text}\nPush a fix, or push again with -o yes to deploy it as shown.`);
+  say(`warning: ${text}`);
 }
 
 /** `changed`: the services with a new revision. */

@@ -23,7 +23,13 @@ import { interruptible } from '../interruptible.ts';
 import { renderDryRun } from '../output/dry-run.ts';
 import { replicaUrl } from '../project/replica-url.ts';
 import { uploadFiles } from '../project/upload.ts';
-import { applyCommit, assertNotFollowed, dryRunCommit, readClusterFacts } from './apply-commit.ts';
+import {
+  applyCommit,
+  assertNotFollowed,
+  checkLosses,
+  dryRunCommit,
+  readClusterFacts,
+} from './apply-commit.ts';
 import { type GitOptions, type RefUpdate, serveGit } from './helper-protocol.ts';
 import { LocalRepository } from './local-repository.ts';
 import {
@@ -150,12 +156,13 @@ export class RemoteHelperCommand extends FollowCommand {
 
   async #rollOut(
     planned: PlannedCommit,
-    { commit, ref, lock, signal, prune, timeout }: Push,
+    { commit, ref, lock, signal, prune, timeout, ignoresEdits }: Push,
   ): Promise<Rejection> {
     const { files } = planned;
     const client = this.client();
     const { env, stderr } = this.context;
     const options = { app: this.#app, prune, env, stderr, say: (text: string) => this.say(text) };
+    await checkLosses(client, planned, { ...options, isAccepted: ignoresEdits });
     if (lock === undefined) {
       const response = await dryRunCommit(client, planned, options);
       if (response !== undefined) this.say(renderDryRun(response, this.tableStyle('table')).trimEnd());

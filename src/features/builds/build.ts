@@ -2,17 +2,19 @@
 //
 // B1. The state names the builder only so that peers let it download. Before a leader starts a build, it polls every candidate, and so finds the build that an
 //     earlier leader started.
-// B2. Candidates are the nodes that could run a waiting replica, since the builder gets its secrets. The node that built the
-//     service last is preferred for its cache, then an idle one, then that of a replica.
+// B2. Candidates are the nodes that could run a waiting replica, since the builder gets its secrets. The build waits on the
+//     leader for the first idle one. The node that built the service last is preferred for its cache, then that of a replica.
 // B3. Another node takes over if the builder is down, or fails for a reason of its own.
 // B4. The image of a privileged service or job has no base image that a developer pushed, and no cached layer. Any other build is
 //     marked, also one that an earlier leader started, and is repeated once a privileged replica needs it.
 // B5. Such an image is built on a trusted node, even one outside the placement.
+// B6. A node runs one build for previews next to one for everything else, so a preview never delays production.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment, Node } from '../../model/objects.ts';
+import { isOfPreview } from '../../model/preview-mark.ts';
 import { meetsPlacement } from '../../model/scheduling/fit.ts';
 import { diskProblem, isSchedulable } from '../../model/scheduling/node.ts';
 import { mayEntrust, restrictsNodes, trustHint } from '../../model/security/node-trust.ts';
@@ -60,10 +62,16 @@ export class Build {
   #obstacle: string | undefined;
   /** B4. The node on which this leader started it for a privileged replica. */
   #privilegedOn: string | undefined;
+  /** All builds of this leader. An agent's response does not count one that is about to start. */
+  readonly #all: () => Iterable<Build>;
+  /** B6: on its builder. */
+  #isPreview = false;
+  #hasWaited = false;
 
-  constructor(host: BuildHost, target: Target) {
+  constructor(host: BuildHost, target: Target, all: () => Iterable<Build>) {
     this.#host = host;
     this.#target = target;
+    this.#all = all;
   }
 
   /** Resolves with true once the result is committed. */
@@ -96,7 +104,7 @@ export class Build {
   }
 
   async #choose(waiting: Waiting): Promise<boolean> {
-    const { view, withSecrets } = this.#host;
+    const { view } = this.#host;
     const isPrivileged = this.#isPrivileged(waiting);
     const needsTrust = isPrivileged && restrictsNodes(view);
     const able = [...view.nodes.values()]
@@ -118,26 +126,63 @@ export class Build {
       candidates.map(async (node) => ({ node, state: await this.#poll(node, waiting) })),
     );
     this.#builder = polled.find(({ state }) => state !== undefined && state.kind !== 'absent')?.node; // B1
-    const idle = polled.flatMap(({ node, state }) => (state?.kind === 'absent' ? [{ node, ...state }] : []));
+    if (this.#builder !== undefined) this.#isPreview = this.#runsAsPreview(this.#builder, waiting);
+    const absent = polled.flatMap(({ node, state }) =>
+      state?.kind === 'absent' ? [{ node, ...state }] : [],
+    );
+    if (absent.length === 0 || absent.length < candidates.length) return false;
+    const idle = absent.filter(({ node, queued }) => queued === 0 && !this.#isTaken(node, waiting));
     const hasReplica = (node: string): number => Number(waiting.some(({ spec }) => spec.node === node));
     const [best] = idle.toSorted(
-      (a, b) => b.cachedAtMs - a.cachedAtMs || a.queued - b.queued || hasReplica(b.node) - hasReplica(a.node),
+      (a, b) => b.cachedAtMs - a.cachedAtMs || hasReplica(b.node) - hasReplica(a.node),
     );
-    if (best === undefined || idle.length < candidates.length) return false;
-    await this.#record(best.node, waiting);
-    this.#builder = best.node;
-    this.#starts.push(best.node);
-    const assigned = withSecrets(best.node, forBuilder(waiting[0]));
-    this.#privilegedOn = isPrivileged ? best.node : undefined;
-    const isUnderstood = agentSupports(view.nodes.get(best.node), 'level4');
-    const report = await this.#order(best.node, {
+    if (best !== undefined) await this.#start(best.node, waiting, isPrivileged);
+    else
+      this.#relay(
+        waiting,
+        this.#hasWaited ? '' : `[orion] waiting for other builds on ${candidates.join(', ')}\n`,
+      );
+    this.#hasWaited = best === undefined;
+    return false;
+  }
+
+  async #start(node: string, waiting: Waiting, isPrivileged: boolean): Promise<void> {
+    const { view, withSecrets } = this.#host;
+    this.#builder = node;
+    this.#isPreview = this.#runsAsPreview(node, waiting);
+    await this.#record(node, waiting).catch((error: unknown) => {
+      this.#builder = undefined;
+      throw error;
+    });
+    this.#starts.push(node);
+    const assigned = withSecrets(node, forBuilder(waiting[0]));
+    this.#privilegedOn = isPrivileged ? node : undefined;
+    const isUnderstood = agentSupports(view.nodes.get(node), 'level4');
+    const report = await this.#order(node, {
       kind: 'start',
       assigned,
       pushed: this.#pushedBases(isPrivileged),
       ...(isPrivileged && isUnderstood && { isPrivileged }),
+      ...(this.#isPreview && { isPreview: true }),
     });
     this.#relay(waiting, report?.output ?? '');
-    return false;
+  }
+
+  /** B6. Older agents run one build at a time. */
+  #runsAsPreview(node: string, waiting: Waiting): boolean {
+    const { view } = this.#host;
+    return (
+      agentSupports(view.nodes.get(node), 'level4') &&
+      waiting.every(({ spec }) => {
+        const owner = view.services.get(spec.service) ?? view.table('job').get(jobNameOf(spec.service) ?? '');
+        return owner !== undefined && isOfPreview(owner);
+      })
+    );
+  }
+
+  #isTaken(node: string, waiting: Waiting): boolean {
+    const isPreview = this.#runsAsPreview(node, waiting);
+    return [...this.#all()].some((other) => other.#builder === node && other.#isPreview === isPreview);
   }
 
   /** B4. Programs with equal inputs share an image, so the inputs count as well as the programs that wait now. */
@@ -204,7 +249,11 @@ export class Build {
   }
 
   async #poll(node: string, waiting: Waiting): Promise<BuildState | undefined> {
-    const report = await this.#order(node, { kind: 'poll', service: waiting[0].spec.service });
+    const report = await this.#order(node, {
+      kind: 'poll',
+      service: waiting[0].spec.service,
+      ...(this.#runsAsPreview(node, waiting) && { isPreview: true }),
+    });
     if (report !== undefined && report.state.kind !== 'absent') this.#relay(waiting, report.output);
     return report?.state;
   }

@@ -3,7 +3,7 @@
 import type { Assignment } from '../../model/objects.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import { unusedBuilds } from '../../server/state/apply/built-images.ts';
+import { builtImageName, unusedBuilds } from '../../server/state/apply/built-images.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import { Build, type BuildHost } from './build.ts';
 
@@ -38,10 +38,12 @@ export class BuildController extends LeaderLoop {
     const builds = this.#builds;
     const wanted = new Map<string, [Assignment, ...Assignment[]]>();
     for (const replica of [...this.#host.view.assignments.values()].filter(isWaiting)) {
+      if (this.#isSuperseded(replica)) continue;
       const { image = '' } = replica.spec.workload;
       const arch = this.#host.view.nodes.get(replica.spec.node)?.status.arch ?? '';
       const key = `${image} ${arch}`;
-      if (!builds.has(key)) builds.set(key, new Build(this.#host, { fence, image, arch }));
+      if (!builds.has(key))
+        builds.set(key, new Build(this.#host, { fence, image, arch }, () => builds.values()));
       if (wanted.has(key)) wanted.get(key)?.push(replica);
       else wanted.set(key, [replica]);
     }
@@ -55,6 +57,15 @@ export class BuildController extends LeaderLoop {
       await Promise.all([...builds].map(([key, build]) => this.attempt(() => step(key, build))));
       if (prunes) await this.#host.propose({ kind: 'build.prune', fence });
     };
+  }
+
+  /** Whether a revision with another image has replaced that of the replica before its rollout was complete. */
+  #isSuperseded({ spec }: Assignment): boolean {
+    const { view } = this.#host;
+    const service = view.services.get(spec.service);
+    if (service === undefined || builtImageName(service.spec) === spec.workload.image) return false;
+    const own = view.revisionsOf(spec.service).find(({ revision }) => revision === spec.revision);
+    return spec.revision < service.status.revision && own?.result !== 'complete';
   }
 
   #hasUnused(): boolean {

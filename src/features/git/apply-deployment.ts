@@ -38,7 +38,7 @@ export function startDeployment(
     putValues(overlay, { owner, manifests }, content) ??
     (preview ? refusedPreview(overlay, owner, manifests) : undefined);
   if (refusal !== undefined) return refusal;
-  const { candidates = [], fileKeys = [], notes } = content;
+  const { candidates = [], fileKeys = [], notes, files } = content;
   const prune = preview || repository.spec.prune;
   const result = applyManifests(
     overlay,
@@ -54,6 +54,7 @@ export function startDeployment(
     startedAt: overlay.time,
     rollouts: rolloutsOf(overlay, result.changes),
     ...(notes.length > 0 && { notes: [...notes] }),
+    ...(files && { files: [...files] }),
   });
   return result;
 }
@@ -95,10 +96,19 @@ function rolloutsOf(overlay: Overlay, changes: readonly ObjectChange[]): Record<
 export function rejectCommit(
   overlay: Overlay,
   repository: Repository,
-  { target, message }: CommandOf<'deployment.reject'>,
+  { target, message, losses }: CommandOf<'deployment.reject'>,
 ): ApplyResult {
   if (wasTried(repository, target.owner, target.commit.id)) return stale(['commit-tried']);
-  return record(overlay, repository, { ...target, state: 'failed', startedAt: overlay.time, message });
+  const { files, accepted } = deploymentOf(repository, target.owner) ?? {};
+  return record(overlay, repository, {
+    ...target,
+    state: 'failed',
+    startedAt: overlay.time,
+    message,
+    ...(files && { files }),
+    ...(accepted && { accepted }),
+    ...(losses && { losses: [...losses] }),
+  });
 }
 
 export function finishDeployments(overlay: Overlay, { metadata, status }: Repository): ApplyResult {

@@ -1,4 +1,4 @@
-// The commands of followed repositories (G1 to G5 of schema.ts).
+// The commands of followed repositories (G1 to G7 of schema.ts).
 
 import type { ApplyResult, DeploymentStart } from '../../model/command.ts';
 import type { Preconditions } from '../../model/preconditions.ts';
@@ -24,6 +24,7 @@ import {
 import { deletePreviewWorkloads, previewWithOwner } from './apply-ownership.ts';
 import { gitLimits } from './limits.ts';
 import type { Deployment, GitCommand, PlannedFor, Repository } from './schema.ts';
+import { consentId } from './state/deployments.ts';
 
 type RepositoryApplier<Command> = (
   overlay: Overlay,
@@ -38,6 +39,7 @@ export const gitState = {
     'repository.put': putRepository,
     'repository.pause': byUser(pause),
     'repository.retry': byUser(retry),
+    'repository.accept': byUser(accept),
     'repository.delete': byUser(deleteRepository),
     'repository.trust': byLeader(trustHost),
     'repository.reported': byLeader(forgetReport),
@@ -50,6 +52,7 @@ export const gitState = {
     'repository.put': { name: 'developer', spec: reasonForSpec },
     'repository.pause': { name: 'developer', paused: 'developer' },
     'repository.retry': { name: 'developer' },
+    'repository.accept': { name: 'developer', id: 'developer' },
     'repository.delete': { name: 'developer' },
     'deployment.start': {
       name: 'developer',
@@ -86,7 +89,7 @@ const sameIn = (fields: readonly (keyof Spec)[], before: Spec | undefined, after
 /** They decide which server gets the credentials. */
 const accessFields = ['url', 'credentials', 'knownHosts', 'ca', 'forge', 'forgeUrl'] as const;
 /** A change of any of these fields ends an admin's grant (G4 of schema.ts). */
-const grantFields = [...accessFields, 'branch', 'path', 'variables', 'prune'] as const;
+const grantFields = [...accessFields, 'branch', 'path', 'files', 'variables', 'prune'] as const;
 
 function reasonForSpec(
   { name, spec }: Pick<CommandOf<'repository.put'>, 'name' | 'spec'>,
@@ -117,7 +120,8 @@ function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): 
     kind: 'Repository',
     metadata: existing?.metadata ?? overlay.metadata({ name, labels: {} }),
     spec,
-    status: existing === undefined ? { deployments: [], unreported: [] } : statusFor(existing, spec),
+    status:
+      existing === undefined ? { deployments: [], unreported: [] } : statusFor(existing, spec, overlay.level),
   });
 }
 
@@ -138,11 +142,15 @@ function refusedCredentials(overlay: Overlay, { credentials }: Spec): ApplyResul
 }
 
 /** Another source is always deployed. A failed commit gets another try if `spec` may have fixed it. */
-function statusFor({ spec: before, status }: Repository, spec: Spec): Repository['status'] {
-  const isNewSource = !sameIn(['url', 'branch', 'path', 'variables'], before, spec);
+function statusFor({ spec: before, status }: Repository, spec: Spec, level: number): Repository['status'] {
+  const isNewSource = !sameIn(['url', 'branch', 'path', 'files', 'variables'], before, spec);
   const mayFix = !sameIn([...grantFields, 'role'], before, spec);
-  const deployments = withRetry(status.deployments, ({ state }) =>
-    state === 'failed' ? mayFix : isNewSource && state !== 'expired',
+  const choosesFiles =
+    level >= 4 &&
+    (before.path !== spec.path || before.variables?.['COMPOSE_FILE'] !== spec.variables?.['COMPOSE_FILE']);
+  const deployments = withRetry(
+    choosesFiles ? status.deployments.map((one) => ({ ...one, files: [] })) : status.deployments,
+    ({ state }) => (state === 'failed' ? mayFix : isNewSource && state !== 'expired'),
   );
   return before.url === spec.url ? { ...status, deployments } : { deployments, unreported: [] };
 }
@@ -161,6 +169,25 @@ function pause(
 function retry(overlay: Overlay, repository: Repository): ApplyResult {
   const deployments = withRetry(repository.status.deployments, ({ state }) => state === 'failed');
   return written(overlay, { ...repository, status: { ...repository.status, deployments } });
+}
+
+function accept(
+  overlay: Overlay,
+  repository: Repository,
+  { id }: CommandOf<'repository.accept'>,
+): ApplyResult {
+  const { metadata, status } = repository;
+  const held = status.deployments.find(({ losses }) => losses !== undefined && consentId(losses) === id);
+  if (held === undefined) return refused('CONFLICT', ['losses-changed', metadata.name]);
+  const accepted = [...new Set([...(held.accepted ?? []), ...(held.losses ?? [])])].slice(
+    -gitLimits.acceptedMax,
+  );
+  const deployments = status.deployments.with(status.deployments.indexOf(held), {
+    ...held,
+    accepted,
+    retry: true,
+  });
+  return written(overlay, { ...repository, status: { ...status, deployments } });
 }
 
 /** Previews stop, because nothing would expire them. All else stays, including their volumes. */

@@ -74,8 +74,17 @@ export class GitCalls {
     preparation: Preparation,
     signal: AbortSignal,
   ): Promise<PrepareResult> {
+    const { files, ...released } = preparation;
+    const isCurrent = this.#options.agents.supports(node, 'level4');
+    if (!isCurrent && files !== undefined && files.length > 0)
+      return Promise.resolve({ kind: 'failed', message: 'the agent is older than 0.4.0: upgrade it' });
     return this.#call(node, remote, (agents, access) =>
-      agents.call(node, prepareGitCommit, { ...access, preparation }, { signal }),
+      agents.call(
+        node,
+        prepareGitCommit,
+        { ...access, preparation: isCurrent ? preparation : released },
+        { signal },
+      ),
     );
   }
 

@@ -17,7 +17,6 @@ import { commitUse } from '../../model/security/secret-uses.ts';
 import { archivesIn } from '../../server/api/resources/apply.ts';
 import { sealFileKeys } from '../../server/api/resources/file-keys.ts';
 import { candidatesFor } from '../../server/api/resources/secrets.ts';
-import type { View } from '../../server/state/view.ts';
 import { gitLimits } from './limits.ts';
 import { previewOf } from './preview-plan.ts';
 import type { Repository, Target } from './schema.ts';
@@ -38,14 +37,18 @@ export function factsFor({ host, planned }: Scope, { preview }: Pick<Target, 'pr
     stacks:
       preview === true
         ? undefined
-        : stackSourceIn(view, view.table('repository').get(planned.name)?.spec.role),
+        : stackSourceIn(host, view.table('repository').get(planned.name)?.spec.role),
   });
 }
 
-export const stackSourceIn = (view: View, role?: Repository['spec']['role']): StackSource => ({
-  level: view.level,
-  isAdmin: role === 'admin' || view.security.cluster?.mode !== 'locked',
-  routes: [...view.table('route').values()],
+export const stackSourceIn = (
+  { peer }: GitHost,
+  role: Repository['spec']['role'] | undefined,
+): StackSource => ({
+  level: peer.view.level,
+  isAdmin: role === 'admin' || peer.view.security.cluster?.mode !== 'locked',
+  routes: [...peer.view.table('route').values()],
+  peers: peer.cluster().peers,
 });
 
 /** Resolves once a majority has the archives. Throws as `POST /api/apply` does. */
@@ -77,6 +80,7 @@ export async function contentOf(
     ...candidatesFor(host.peer.view, host.registrar, manifests),
     ...fileKeys,
     ...changed,
+    ...(plan.files && host.peer.view.level >= 4 && { files: plan.files }),
     notes: boundedMessage([...notes, ...(preview?.notes ?? []), ...plan.notes].join('\n'))
       .split('\n')
       .filter((line) => line !== ''),

@@ -21,6 +21,11 @@ export const gitLimits = {
   copyMs: 300_000,
   /** Of the reason for a failure, and of all notes of a deployment. */
   messageCharsMax: 2_048,
+  /** The losses that one consent covers, and the length of each. Further ones are shown afterwards. */
+  lossesMax: 64,
+  lossCharsMax: 400,
+  /** The losses that are accepted for one deployment. The oldest is dropped. */
+  acceptedMax: 1_024,
   /** Commit statuses that wait for the forge. The oldest is dropped. */
   unreportedMax: 32,
   /** Of one repository, including expired previews. */

@@ -32,7 +32,7 @@ export class RepositoryPlanner {
 
   async #onAnyNode(app: string, body: PlanBody): Promise<RepositoryPlan> {
     const signal = AbortSignal.timeout(gitLimits.planMs);
-    const work = { credentials: body.token === undefined ? body.credentials : app };
+    const work = { credentials: body.token === undefined ? body.credentials : app, role: body.role };
     let problem = whyNoGitNode(this.#host);
     for (const node of gitNodesOf(this.#host, work).slice(0, gitLimits.nodesTriedMax)) {
       try {
@@ -67,7 +67,7 @@ export class RepositoryPlanner {
       services: [...view.services.values()].filter(({ metadata }) => metadata.owner !== app),
       settings: [...view.settings.values()],
       volumes: [...view.table('volume').values()],
-      stacks: stackSourceIn(view),
+      stacks: stackSourceIn(this.#host, body.role),
     });
     const trusted = { ...remote, knownHosts: remote.knownHosts ?? listed.knownHosts };
     const prepared = await git.prepare(node, trusted, { commit, path, app, cluster, variables }, signal);

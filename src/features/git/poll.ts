@@ -3,12 +3,15 @@
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
 import type { DeploymentStart, Origin } from '../../model/command.ts';
+import type { GitFailure, PrepareResult } from '../../protocol/agent/git.ts';
 import { accepted } from '../../server/api/context.ts';
+import { consentFor } from './consent.ts';
 import { contentOf, factsFor } from './content.ts';
+import { keptFiles } from './kept-files.ts';
 import { gitLimits } from './limits.ts';
 import { planPreviews } from './preview-branches.ts';
 import type { GitCommand, Target } from './schema.ts';
-import { GitError, type Scope } from './scope.ts';
+import { GitError, InterruptedError, type Scope } from './scope.ts';
 import { boundedMessage, wasTried } from './state/deployments.ts';
 
 interface Head {
@@ -110,22 +113,39 @@ const removePreview = (scope: Scope, owner: string, expired: boolean): Promise<v
 async function deploy(scope: Scope, head: Head & Pick<Target, 'owner' | 'preview'>): Promise<void> {
   const { host, planned } = scope;
   const { path = '.', role, variables } = scope.repository.spec;
-  const preparation = {
-    commit: head.commit,
-    path,
-    app: planned.name,
-    cluster: factsFor(scope, head),
-    ...(head.preview !== true && { variables }),
+  const prepare = (
+    commit: string,
+    of: Pick<Target, 'preview'>,
+    files: readonly string[] | undefined,
+  ): Promise<Exclude<PrepareResult, GitFailure>> => {
+    const preparation = {
+      commit,
+      path,
+      app: planned.name,
+      cluster: factsFor(scope, of),
+      ...(of.preview !== true && { variables }),
+      ...(files && { files: [...files] }),
+    };
+    return scope.onNode((node, remote) => host.git.prepare(node, remote, preparation, scope.signal));
   };
-  const prepared = await scope.onNode((node, remote) =>
-    host.git.prepare(node, remote, preparation, scope.signal),
-  );
+  const detectIn = async (commit: string): Promise<readonly string[] | undefined> => {
+    const earlier = await prepare(commit, {}, []).catch((error: unknown) => {
+      if (error instanceof InterruptedError || !(error instanceof GitError)) throw error;
+      return undefined; // A forced push may have removed it.
+    });
+    return earlier?.kind === 'prepared' ? earlier.plan.files : undefined;
+  };
+  const files = host.peer.view.level >= 4 ? await keptFiles(scope, head.owner, detectIn) : undefined;
+  const prepared = await prepare(head.commit, head, files);
   const target = { ...head, commit: { author: '', message: '', ...prepared.commit, id: head.commit } };
   const reject = (message: string): Promise<void> =>
     scope.propose({ kind: 'deployment.reject', ...planned, target, message: boundedMessage(message) });
   if (prepared.kind === 'rejected') return reject(prepared.message);
   try {
     const content = await contentOf(scope, target, prepared.plan);
+    const consent = consentFor(scope, target, prepared.plan, content);
+    if (consent !== undefined)
+      return await scope.propose({ kind: 'deployment.reject', ...planned, target, ...consent });
     const isAdmin = role === 'admin' && target.preview !== true;
     await submit(
       scope,

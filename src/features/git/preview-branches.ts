@@ -5,6 +5,7 @@
 // B3. Without a list of branches, no preview is removed or expires: its branch may have a new commit.
 // B4. At the limit, new branches wait. They never displace a preview.
 
+import { matchesGlob } from '../../lib/branch-glob.ts';
 import { previewOwner } from './preview-names.ts';
 import type { Deployment, Repository } from './schema.ts';
 
@@ -82,17 +83,3 @@ export function planPreviews({
 
 const branchesOf = (deployments: readonly Deployment[]): readonly string[] =>
   deployments.map(({ branch }) => branch);
-
-/** `*` matches any text, also with slashes, as in `git branch --list`. A regular expression could take exponential time. */
-function matchesGlob(glob: string, branch: string): boolean {
-  const [first = '', ...rest] = glob.split('*');
-  const last = rest.pop();
-  if (last === undefined) return branch === first;
-  let end = first.length;
-  for (const part of rest) {
-    const at = branch.indexOf(part, end);
-    if (at === -1) return false;
-    end = at + part.length;
-  }
-  return branch.startsWith(first) && branch.slice(end).endsWith(last);
-}

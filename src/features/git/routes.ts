@@ -34,7 +34,10 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
 
   handleUpdate(gitSpec.pause, ({ params: { name } }) => ({ kind: 'repository.pause', paused: true, name })),
   handleUpdate(gitSpec.resume, ({ params: { name } }) => ({ kind: 'repository.pause', paused: false, name })),
-  handleUpdate(gitSpec.retry, ({ params: { name } }) => ({ kind: 'repository.retry', name })),
+  handleUpdate(gitSpec.retry, ({ params: { name }, readQuery }) => {
+    const id = readQuery()['accept'];
+    return id === undefined ? { kind: 'repository.retry', name } : { kind: 'repository.accept', name, id };
+  }),
 
   handle(gitSpec.sync, async ({ context, reply, params: { name }, view, isLeader, forward }) => {
     await context.controlPlane.readBarrier();

@@ -5,11 +5,14 @@
 // G3. A deployment changes only objects of its owner, whatever its manifests say.
 // G4. An admin's grant covers one source. It ends with any change of the spec, except of the interval and the previews.
 // G5. The entry that ends a deployment also queues its commit status, which stays until the forge has it.
+// G6. Each commit is deployed from the same files as the one before, until the user names others.
+// G7. A commit that would empty a value or replace a mount fails. Consent covers the losses that were shown, for one deployment.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { commitIdSchema, commitSchema } from '../../model/commit.ts';
 import { composeVariablesSchema } from '../../model/compose-variables.ts';
+import { definingFilesSchema } from '../../model/defining-files.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { gitRemoteSchema } from '../../model/git-remote.ts';
 import { objectHead, timestampSchema } from '../../model/metadata.ts';
@@ -38,6 +41,8 @@ const previewsSchema = z.strictObject({
     .describe('A preview is removed after this long without a new commit.'),
 });
 
+const isInside = (path: string): boolean => /^(?!\/)\P{C}+$/u.test(path) && !path.split('/').includes('..');
+
 export const repositoryBodySchema = gitRemoteSchema.extend({
   branch: z
     .string()
@@ -47,12 +52,16 @@ export const repositoryBodySchema = gitRemoteSchema.extend({
   path: z
     .string()
     .max(1_024)
-    .refine(
-      (path) => /^(?!\/)\P{C}+$/u.test(path) && !path.split('/').includes('..'),
-      'must be a relative path inside the repository',
-    )
+    .refine(isInside, 'must be a relative path inside the repository')
     .optional()
     .describe('The directory to deploy. Default: the root.'),
+  files: definingFilesSchema
+    .min(1)
+    .refine((files) => files.every(isInside), 'must be relative paths inside the directory to deploy')
+    .optional()
+    .describe(
+      'The files to deploy from, relative to `path`. Default: those of the last deployment, else they are detected.',
+    ),
   variables: composeVariablesSchema
     .optional()
     .describe('Variables for the Compose file of the followed branch. Values can contain ${secrets.NAME}.'),
@@ -84,6 +93,7 @@ const planBodySchema = repositoryBodySchema
     branch: true,
     path: true,
     variables: true,
+    role: true,
   })
   .extend({
     token: z
@@ -103,6 +113,17 @@ const deploymentSchema = z.strictObject({
   startedAt: timestampSchema.describe('When the commit was applied or refused.'),
   message: z.string().optional().describe('Why it failed.'),
   notes: z.array(z.string()).optional().describe('What was changed or left out of its configuration.'),
+  files: definingFilesSchema
+    .optional()
+    .describe('The files of the last commit that was applied. Empty: the next commit decides.'),
+  losses: z
+    .array(z.string())
+    .optional()
+    .describe('What the commit would take from the running app. It needs consent.'),
+  accepted: z
+    .array(z.string())
+    .optional()
+    .describe('The losses that a user has accepted for the next deployment.'),
   rollouts: z
     .record(z.string(), z.int())
     .optional()
@@ -174,11 +195,18 @@ export type GitCommand =
   | (Named & { readonly kind: 'repository.pause'; readonly paused: boolean })
   /** Lets the next poll try the failed commits again. */
   | (Named & { readonly kind: 'repository.retry' })
+  /** Tries the commit with these losses again, and lets it cause them. */
+  | (Named & { readonly kind: 'repository.accept'; readonly id: string })
   | (Named & { readonly kind: 'repository.delete' })
   | (PlannedFor & { readonly kind: 'repository.trust'; readonly knownHosts: string })
   | (PlannedFor & { readonly kind: 'repository.reported'; readonly report: Report })
   /** Records a commit that cannot be applied. */
-  | (PlannedFor & { readonly kind: 'deployment.reject'; readonly target: Target; readonly message: string })
+  | (PlannedFor & {
+      readonly kind: 'deployment.reject';
+      readonly target: Target;
+      readonly message: string;
+      readonly losses?: readonly string[];
+    })
   /** Records the result of each deployment whose rollouts have ended. */
   | (PlannedFor & { readonly kind: 'deployment.finish' })
   /** Deletes the objects of a preview. An expired one stays listed, so that only a new commit brings it back. */
@@ -189,6 +217,7 @@ export const gitModel = {
     'repository.put': 3,
     'repository.pause': 3,
     'repository.retry': 3,
+    'repository.accept': 4,
     'repository.delete': 3,
     'repository.trust': 3,
     'repository.reported': 3,
@@ -216,6 +245,8 @@ export const gitModel = {
     'value-not-owned': (kind: string, name: string, owner: string) =>
       `The ${toNoun(kind)} "${name}" does not belong to "${owner}".`,
     'repository-changed': (name: string) => `the repository "${name}" has changed`,
+    'losses-changed': (name: string) =>
+      `No commit of "${name}" waits for this consent: \`orion git sync ${name}\` shows its state.`,
     'commit-tried': () => 'the commit was tried before',
     'preview-gone': () => 'the preview is gone',
   },

@@ -8,6 +8,7 @@ import {
   objectResponse,
   type Spec,
   submitting,
+  textParameter,
   unavailable,
 } from '../../server/api/spec/route.ts';
 
@@ -32,7 +33,16 @@ export const gitSpec = {
   }),
   pause: command('pause', 'Stop polling a repository'),
   resume: command('resume', 'Poll a paused repository again'),
-  retry: command('retry', 'Let the next poll try the failed commits again'),
+  retry: {
+    ...command('retry', 'Let the next poll try the failed commits again'),
+    query: [
+      textParameter(
+        'accept',
+        'the id in the failure of a commit that would empty values or replace mounts; allows these losses',
+      ),
+    ],
+    errors: ['NOT_FOUND', 'CONFLICT', 'PRECONDITION_FAILED', ...submitting],
+  },
   sync: {
     ...command('sync', 'Poll a repository now'),
     description: '`status.poll` is absent until that poll has ended.',

@@ -117,6 +117,8 @@ export const repositoryView: KindView<Repository> = {
       { title: 'URL', value: spec.url },
       { title: 'Branch', value: branchOf(repository) },
       { title: 'Path', value: spec.path ?? '' },
+      { title: 'Files', value: (spec.files ?? main?.files ?? []).join(', ') },
+      { title: 'Variables', value: Object.keys(spec.variables ?? {}).join(', ') },
       { title: 'State', value: stateOf(repository), tone: toneOf(repository) },
       { title: 'Commit', value: main === undefined ? '' : commitText(main.commit) },
       { title: 'Failure', value: main?.message ?? '', tone: 'bad' },

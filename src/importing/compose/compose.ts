@@ -6,7 +6,7 @@
 // C3. The manifest is valid, or an urgent comment says what to edit.
 
 import { basename, dirname } from '../../lib/posix-path.ts';
-import type { StoredValue } from '../../model/commit-plan.ts';
+import type { StoredValue, UnsetUse } from '../../model/commit-plan.ts';
 import { protectLabel } from '../../model/volumes/conversion.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
@@ -37,11 +37,15 @@ import { setProgram } from './translate/program.ts';
 import { setNetworks } from './translate/shared-networks.ts';
 import { type DataReport, Storage } from './translate/storage.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
+import { unsetUsesOf } from './translate/unset-uses.ts';
 import { volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
 
 export interface ComposeDraft extends ManifestDraft {
   readonly stored: readonly StoredValue[];
   readonly data: DataReport;
+  /** Those that were merged, in their order. */
+  readonly files: readonly string[];
+  readonly unset: readonly UnsetUse[];
 }
 
 /** `paths`: files, or one directory. Throws `USAGE`, MALFORMED or INVALID, with file and line. */
@@ -95,6 +99,8 @@ export function convertCompose(
     notes: findings.all,
     data: dataReportOf(app.storage, listed),
     stored: [...app.stored.values()],
+    files: project.files,
+    unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
 }
 
@@ -105,6 +111,7 @@ const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataRe
   isOpen: storage.hasLevel4 && !storage.isProtected && storage.extension.protect === undefined,
   paths: storage.paths,
   volumes: new Set([...storage.volumeByKey.values()].filter((volume) => volume !== undefined)),
+  converted: storage.volumeByKey,
   engineVolumes: storage.engineVolumes,
   sent: [...storage.sent],
   hasCopies: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).copies !== 0,

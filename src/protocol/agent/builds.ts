@@ -7,6 +7,9 @@ import { agentCall, agentMessage, type ResultOf } from './declare.ts';
 
 export const buildFailureCharsMax = 4_000;
 
+/** For agents with `level4`: only previews need the image. Such builds run next to the others, and so never delay them. */
+const isPreview = z.literal(true).optional();
+
 const orderSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('start'),
@@ -16,15 +19,16 @@ const orderSchema = z.discriminatedUnion('kind', [
     pushed: z.array(z.strictObject({ reference: z.string(), image: storedImageSchema })),
     /** For agents with `level4`: a privileged service or job needs the image, so the build uses no cached layers. */
     isPrivileged: z.literal(true).optional(),
+    isPreview,
   }),
   /** Keeps the build alive. `service`: the one whose layer cache would help. */
-  z.strictObject({ kind: z.literal('poll'), service: z.string() }),
+  z.strictObject({ kind: z.literal('poll'), service: z.string(), isPreview }),
   /** Cancels the build, or discards its result. */
   z.strictObject({ kind: z.literal('drop') }),
 ]);
 
 const stateSchema = z.discriminatedUnion('kind', [
-  /** `cachedAtMs`: when it last built the service, or 0. `queued`: the number of its other builds. */
+  /** `cachedAtMs`: when it last built the service, or 0. `queued`: the number of builds that this one would wait for. */
   z.strictObject({ kind: z.literal('absent'), cachedAtMs: z.number(), queued: z.int() }),
   z.strictObject({ kind: z.literal('running') }),
   z.strictObject({ kind: z.literal('built'), image: storedImageSchema }),

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { clusterFactsSchema, commitPlanSchema } from '../../model/commit-plan.ts';
 import { commitIdSchema, commitSchema } from '../../model/commit.ts';
 import { composeVariablesSchema } from '../../model/compose-variables.ts';
+import { definingFilesSchema } from '../../model/defining-files.ts';
 import { gitRemoteSchema, knownHostsSchema } from '../../model/git-remote.ts';
 import { deliveredSecretSchema } from './assigned-schema.ts';
 import { agentCall, type RequestOf, type ResultOf } from './declare.ts';
@@ -31,6 +32,8 @@ const preparationSchema = z.strictObject({
   app: z.string(),
   cluster: clusterFactsSchema,
   variables: composeVariablesSchema.optional(),
+  /** For agents with `level4`: the files to deploy from. Empty: the agent detects them. */
+  files: definingFilesSchema.optional(),
 });
 
 const commitStatusSchema = z.strictObject({

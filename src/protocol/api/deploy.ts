@@ -39,9 +39,11 @@ export const deployBodySchema = z.strictObject({
 
 export type DeployBody = z.input<typeof deployBodySchema>;
 
-export const repositoryPlanSchema = commitPlanSchema.omit({ archives: true }).extend({
-  branch: z.string().describe('The branch that was read.'),
-  commit: commitSchema.describe('Its newest commit.'),
-});
+export const repositoryPlanSchema = commitPlanSchema
+  .omit({ archives: true, files: true, unset: true })
+  .extend({
+    branch: z.string().describe('The branch that was read.'),
+    commit: commitSchema.describe('Its newest commit.'),
+  });
 
 export type RepositoryPlan = z.infer<typeof repositoryPlanSchema>;

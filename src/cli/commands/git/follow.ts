@@ -3,14 +3,23 @@
 import { Option } from 'clipanion';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { posix, resolve } from 'node:path';
+import type { OrionClient } from '../../../client/index.ts';
 import { gitLimits } from '../../../features/git/limits.ts';
-import type { RepositoryBody } from '../../../features/git/schema.ts';
+import type { Repository, RepositoryBody } from '../../../features/git/schema.ts';
 import { parseDuration, parseLifetime } from '../../../lib/duration.ts';
-import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { markOf } from '../../../model/preview-mark.ts';
+import { printable } from '../../../views/text.ts';
 import { parseVariables } from '../../arguments.ts';
+import { confirm } from '../../confirm.ts';
+import { listIfKnown } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { findObject } from '../inspect/observe.ts';
+import { type FollowOptions, mergeOptions, previewsEndedBy } from './follow-options.ts';
+
+const attemptsMax = 5;
 
 export class GitFollowCommand extends OutputCommand {
   static override paths = [['git', 'follow']];
@@ -18,25 +27,30 @@ export class GitFollowCommand extends OutputCommand {
     category: 'Services',
     description: 'Deploy each new commit of a git repository.',
     details:
-      'The cluster polls the repository, and deploys a commit by its orion.yaml, else by its Compose file, else as `orion start` would. NAME owns all that it deploys. Run the command again to replace its options.',
+      'The cluster polls the repository, and deploys a commit by its orion.yaml, else by its Compose file, else as `orion start` would; later commits use the same files. NAME owns all that it deploys. Run the command again to change options: those that you omit stay.',
     examples: [
       ['Follow the default branch', '$0 git follow shop https://github.com/acme/shop.git'],
       [
         'A branch of a private repository',
         '$0 git follow shop git@github.com:acme/shop.git#live --credentials shop-key',
       ],
+      ['Poll less often, and turn previews off', '$0 git follow shop --every 5m --unset previews'],
     ] as [string, string][],
   };
 
   name = Option.String({ name: 'NAME' });
-  source = Option.String({ name: 'URL[#BRANCH]' });
+  source = Option.String({ name: 'URL[#BRANCH]', required: false });
   directory = Option.String('--path', { description: 'Directory to deploy (default: the root)' });
-  every = Option.String('--every', '60s', { description: 'Time between polls, at least 2s (default: 60s)' });
+  files = Option.Array('--file', {
+    description:
+      'Manifest, Compose file, Dockerfile, Procfile, package.json or index.html to deploy from; repeatable (default: detected once)',
+  });
+  every = Option.String('--every', { description: 'Time between polls, at least 2s (default: 60s)' });
   credentials = Option.String('--credentials', { description: 'Secret with a token or a private SSH key' });
   variables = Option.Array('--env', {
-    description: 'NAME=VALUE for its Compose file; repeatable (default: the current ones)',
+    description: 'NAME=VALUE for its Compose file; repeatable',
   });
-  prune = Option.Boolean('--prune', false, {
+  prune = Option.Boolean('--prune', {
     description: 'Delete services, jobs and routes that a commit no longer lists',
   });
   previews = Option.String('--previews', {
@@ -57,19 +71,26 @@ export class GitFollowCommand extends OutputCommand {
     description: 'API for commit statuses: github, gitlab, gitea or none (default: detected)',
   });
   forgeUrl = Option.String('--forge-url', { description: 'Home page of the forge (default: from URL)' });
+  unset = Option.Array('--unset', [], {
+    description: 'Reset an option, such as previews, credentials or branch; repeatable',
+  });
+  unsetVariables = Option.Array('--unset-env', [], { description: 'Remove a variable; repeatable' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask before previews are deleted' });
 
   protected override async run(): Promise<void> {
-    const body = await this.#body();
+    const options = await this.#options();
     const client = this.client();
-    const before = (await client.list('repositories')).items.find(
-      ({ metadata }) => metadata.name === this.name,
-    );
-    // Variables may come from the dashboard, and losing one can empty the password of a database.
-    const variables = body.variables ?? before?.spec.variables;
-    const repository = await client.repository(this.name).follow({ ...body, variables });
+    const before = await findObject(client, 'repositories', this.name);
+    const { body, dropped } = mergeOptions(before?.spec, options);
+    if (before !== undefined) await this.#confirmDeletions(client, before, body);
+    const repository = await this.#put(client, before, body);
     const { url, branch, role, paused } = repository.spec;
     const object = objectName('Repository', this.name);
     await this.showOutcome(repository, [object], `follows ${url}${branch === undefined ? '' : `#${branch}`}`);
+    if (dropped.length > 0)
+      this.say(
+        `warning: the URL names another server, so this drops --${dropped.join(', --')}; pass again what that server needs`,
+      );
     if (before?.spec.role === 'admin' && role !== 'admin' && this.role === undefined)
       this.say('warning: this change drops its role admin; an admin can grant it again with --role admin');
     this.say(
@@ -79,38 +100,68 @@ export class GitFollowCommand extends OutputCommand {
     );
   }
 
+  /** Never overwrites options that another user has changed since `before` was read. */
+  async #put(client: OrionClient, before: Repository | undefined, body: RepositoryBody): Promise<Repository> {
+    const repository = client.repository(this.name);
+    if (before === undefined) return repository.follow(body, { ifNoneMatch: true });
+    for (let attempt = 1; ; attempt += 1) {
+      // Each deployment changes the version, but not the generation.
+      const { metadata } = await client.get('repositories', this.name);
+      if (metadata.uid !== before.metadata.uid || metadata.generation !== before.metadata.generation)
+        throw new OrionError(
+          'CONFLICT',
+          `the repository ${this.name} was changed meanwhile: run the command again`,
+        );
+      try {
+        return await repository.follow(body, { ifMatch: metadata.resourceVersion });
+      } catch (error) {
+        if (!isOrionError(error, 'PRECONDITION_FAILED') || attempt === attemptsMax) throw error;
+      }
+    }
+  }
+
+  async #confirmDeletions(client: OrionClient, before: Repository, body: RepositoryBody): Promise<void> {
+    const branches = previewsEndedBy(before, body, Date.now());
+    if (branches.length === 0) return;
+    const marks = new Set(branches.map((branch) => `${this.name}#${branch}`));
+    const volumes = (await listIfKnown(client, 'volumes'))
+      .filter((volume) => marks.has(markOf(volume) ?? ''))
+      .map(({ metadata }) => objectName('Volume', metadata.name));
+    const data = volumes.length === 0 ? '' : `, and the data in ${volumes.join(', ')}`;
+    const consequence = printable(`this deletes the previews of ${branches.join(', ')}${data}`);
+    if (this.yes) this.say(`warning: ${consequence}`);
+    else await confirm(this.context, consequence);
+  }
+
   /** The peer validates the values. */
-  async #body(): Promise<RepositoryBody> {
-    const everySeconds = secondsOf(this.every, '--every');
-    if (everySeconds < gitLimits.everySecondsMin || everySeconds > gitLimits.everySecondsMax)
+  async #options(): Promise<FollowOptions> {
+    const { source, every, previewsMax: max, previewsExpire: expire, unset, unsetVariables } = this;
+    const everySeconds = every === undefined ? undefined : secondsOf(every, '--every');
+    if (
+      everySeconds !== undefined &&
+      (everySeconds < gitLimits.everySecondsMin || everySeconds > gitLimits.everySecondsMax)
+    )
       throw new OrionError('USAGE', '--every must be at least 2s and at most 24h');
-    return {
-      ...parseSource(this.source),
+    const given = {
+      ...(source !== undefined && parseSource(source)),
       path: this.directory,
+      files: this.files?.map((file) => posix.normalize(file)),
       everySeconds,
       variables: this.variables && parseVariables(this.variables, '--env'),
       credentials: this.credentials,
       prune: this.prune,
-      previews: this.#previews(),
       role: this.role as RepositoryBody['role'],
       knownHosts: await textOf(this.knownHosts),
       ca: await textOf(this.serverCa),
       forge: this.forge as RepositoryBody['forge'],
       forgeUrl: this.forgeUrl,
     };
-  }
-
-  #previews(): RepositoryBody['previews'] {
-    const { previews: branches, previewsMax: max, previewsExpire: expire } = this;
-    if (branches === undefined) {
-      if ((max ?? expire) === undefined) return undefined;
-      throw new OrionError('USAGE', '--previews-max and --previews-expire need --previews GLOB');
-    }
-    return {
-      branches,
+    const previews = {
+      branches: this.previews,
       max: max === undefined ? undefined : Number(max),
       expireSeconds: expire === undefined ? undefined : secondsOf(expire, '--previews-expire'),
     };
+    return { given, previews, unset, unsetVariables };
   }
 }
 

@@ -25,6 +25,9 @@ export class GitSyncCommand extends OutputCommand {
 
   name = Option.String({ name: 'NAME' });
   retry = Option.Boolean('--retry', false, { description: 'Try failed commits again' });
+  accept = Option.String('--accept', {
+    description: 'Deploy a commit that empties values or replaces mounts, by the id in its failure',
+  });
   timeout = Option.String('--timeout', '30m', { description: 'How long to wait (default: 30m)' });
 
   #announced: string | undefined;
@@ -34,6 +37,7 @@ export class GitSyncCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const signal = AbortSignal.timeout(parseDuration(this.timeout, '--timeout'));
     const repository = this.client().repository(this.name);
+    if (this.accept !== undefined) await repository.accept(this.accept);
     if (this.retry) await repository.retry();
     try {
       const synced = repository.sync({ signal, onProgress: (one) => this.#announce(one) });
@@ -77,10 +81,10 @@ export class GitSyncCommand extends OutputCommand {
       .map(({ branch, message = '' }) => `preview of ${branch}: ${message.replaceAll(/\s+/g, ' ')}`);
     for (const warning of [...(poll?.warnings ?? []), ...failures])
       this.say(`warning: ${printable(warning)}`);
-    const { commit, state, message } = present(deployments[0], 'a successful poll records a commit');
+    const { commit, state, message, losses } = present(deployments[0], 'a successful poll records a commit');
     if (state === 'failed') {
-      const hint = `Push a fix, or try it again: orion git sync ${this.name} --retry`;
-      return this.#fail(`failed to deploy ${commitText(commit)}\n${message}\n${hint}`);
+      const hint = losses ? '' : `\nPush a fix, or try it again: orion git sync ${this.name} --retry`;
+      return this.#fail(`failed to deploy ${commitText(commit)}\n${message}${hint}`);
     }
     await this.showOutcome(repository, [object], `deployed ${commitText(commit)}`);
   }

@@ -6,7 +6,9 @@ import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
+import { lossesText, variablesFor } from '../../../importing/losses.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import type { Manifest } from '../../../model/command.ts';
 import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
@@ -17,6 +19,7 @@ import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
 import { localDisk } from '../../../project/import/compose/local-disk.ts';
+import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { readStackSource } from '../../connection/stack-source.ts';
@@ -34,6 +37,7 @@ import {
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
+import { readLosses } from './read-losses.ts';
 import { storeValues } from './stored-values.ts';
 
 export interface ComposeRequest {
@@ -125,10 +129,11 @@ export class ComposeStart {
   }
 
   /** Asks for confirmation, stores secrets and settings, and converts the data. `dryRun` throws if the cluster would refuse it. */
-  async prepare(dryRun: () => Promise<unknown>): Promise<void> {
+  async prepare(manifests: readonly Manifest[], dryRun: () => Promise<unknown>): Promise<void> {
     const [client, { context, say, style }] = [this.#client, this.#terminal];
     const { draft } = this;
     const plan = this.#plan;
+    await this.#confirmLosses(manifests);
     if (plan !== undefined && plan.rows.length > 0) {
       say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
       const asks = plan.conversions.length > 0 || (this.#request.protect && plan.hasChoices);
@@ -153,6 +158,23 @@ export class ComposeStart {
       return undefined;
     const automatic = this.#import({ isAutomatic: true });
     return settingsOf(automatic) === settingsOf(this.draft) ? undefined : automatic;
+  }
+
+  async #confirmLosses(manifests: readonly Manifest[]): Promise<void> {
+    const { name: app, stored, unset, data } = this.draft;
+    const { context, say } = this.#terminal;
+    const deployed = { app, stored, manifests, unset, converted: data.converted };
+    const losses = await readLosses(this.#client, deployed, context.env);
+    if (losses.length === 0) return;
+    say(`warning: ${lossesText(losses).split('\n').map(printable).join('\n')}`);
+    if (this.#request.yes) return;
+    const names = variablesFor(losses).map((one) => one.split('=')[0]);
+    say(
+      names.length === 0
+        ? 'To keep them, correct the file, or start it from the directory that has them.'
+        : `To keep them, set ${names.join(', ')} in .env, or name their file with --env-file FILE.`,
+    );
+    await confirm(context, `this changes ${app} as shown`);
   }
 
   #import(decided: Partial<Protection>): ComposeDraft {

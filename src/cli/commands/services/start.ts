@@ -100,7 +100,8 @@ export class StartCommand extends FollowCommand {
     description: 'With --protect: rename directories instead of copying them, where possible',
   });
   yes = Option.Boolean('--yes', false, {
-    description: 'Do not ask: protect as planned, and start an imported file although it needs edits',
+    description:
+      'Do not ask: protect as planned, and start a file that needs edits, empties values or replaces mounts',
   });
 
   protected override async run(): Promise<void> {
@@ -273,7 +274,7 @@ export class StartCommand extends FollowCommand {
     labelAsImported(draft);
     try {
       const files = await ManifestFiles.of(documentOfDraft(draft), this.context);
-      await compose?.prepare(() => applyFiles(client, files, { ...options, dryRun: true }));
+      await compose?.prepare(files.manifests, () => applyFiles(client, files, { ...options, dryRun: true }));
       return await applyFiles(client, files, options);
     } catch (error) {
       if (!isOrionError(error) || error.issues.length === 0) throw error;

@@ -102,29 +102,37 @@ async function storeSetting(
   }
 }
 
-/** Sets a secret, unless the digest that the user keeps shows that it is unchanged (S1). */
-async function storeSecret(
+const digestFileOf = ({ metadata: { name, uid, createdAt } }: Secret, env: Environment): string =>
+  join(dirname(contextFileOf(env)), 'secret-digests', encodeURIComponent(`${name}.${uid}.${createdAt}`));
+
+const digestOf = ({ spec }: Secret, data: string): string =>
+  createHash('sha256').update(`${spec.version} ${data}`).digest('hex');
+
+/** Whether the secret is missing, or the user keeps no digest which shows that it has this value (S1). */
+export async function mayChangeSecret(
   client: OrionClient,
   { name, data }: StoredValue,
+  env: Environment,
+): Promise<boolean> {
+  const known = await findObject(client, 'secrets', name);
+  if (known === undefined) return true;
+  const file = digestFileOf(known, env);
+  return !existsSync(file) || readFileSync(file, 'utf8') !== digestOf(known, data);
+}
+
+async function storeSecret(
+  client: OrionClient,
+  value: StoredValue,
   staged: true | undefined,
   { env, say }: Reporting,
 ): Promise<boolean> {
-  const directory = join(dirname(contextFileOf(env)), 'secret-digests');
-  const fileOf = ({ metadata }: Secret): string =>
-    join(directory, encodeURIComponent(`${name}.${metadata.uid}.${metadata.createdAt}`));
-  const digestOf = ({ spec }: Secret): string =>
-    createHash('sha256').update(`${spec.version} ${data}`).digest('hex');
-  const known = await findObject(client, 'secrets', name);
-  if (
-    known !== undefined &&
-    existsSync(fileOf(known)) &&
-    readFileSync(fileOf(known), 'utf8') === digestOf(known)
-  )
-    return false;
+  if (!(await mayChangeSecret(client, value, env))) return false;
+  const { name, data } = value;
   const secret = await client.putSecret(name, data, { staged });
+  const file = digestFileOf(secret, env);
   try {
-    makeDirectories(directory, 0o700);
-    writeFileSync(fileOf(secret), digestOf(secret), { mode: 0o600 });
+    makeDirectories(dirname(file), 0o700);
+    writeFileSync(file, digestOf(secret, data), { mode: 0o600 });
   } catch (error) {
     say(`warning: the next start will set ${name} again, and replace its replicas: ${messageOf(error)}`);
   }

@@ -1,5 +1,6 @@
 // Derives the state of a followed repository's deployments from its rows. The leader plans with it, and apply checks it again.
 
+import { hash128 } from '../../../lib/hash.ts';
 import { withoutOddCharacters } from '../../../lib/odd-characters.ts';
 import type { Service } from '../../../model/objects.ts';
 import { rolloutOf } from '../../../model/services/rollout.ts';
@@ -19,6 +20,8 @@ export function wasTried(repository: Repository, owner: string, commit: string):
   const last = deploymentOf(repository, owner);
   return last?.commit.id === commit && last.retry !== true;
 }
+
+export const consentId = (losses: readonly string[]): string => hash128(JSON.stringify(losses)).slice(0, 12);
 
 export const reportsStatuses = ({ spec }: Repository): boolean =>
   spec.credentials !== undefined && spec.forge !== 'none';

@@ -60,12 +60,21 @@ export function fieldOf(
     const written = document.writtenAt(path);
     const source = written ?? (typeof value === 'string' ? value : JSON.stringify(value));
     const text = written !== undefined && given === undefined ? plainText(written) : source;
+    const missing = new Map<string, boolean>();
     const filled = interpolate(text, {
-      valueOf: (name) => origin.variables.get(name),
-      whenUnset,
+      valueOf: (name) => {
+        if (!origin.variables.has(name) && !missing.has(name)) missing.set(name, false);
+        return origin.variables.get(name);
+      },
+      whenUnset: (name) => {
+        const standIn = whenUnset(name, (other) => origin.variables.get(other));
+        missing.set(name, standIn === '');
+        return standIn;
+      },
       errorOf: (message) => errorAt(place, message),
     });
-    return new Field(filled, place, { tag, written: written === text ? undefined : written });
+    const unset = [...missing].map(([name, isEmpty]) => ({ name, isEmpty }));
+    return new Field(filled, { ...place, unset }, { tag, written: written === text ? undefined : written });
   };
   const { value } = document;
   return root === undefined ? read(value, []) : read(isRaw(value) ? value[root] : null, [root]);

@@ -25,6 +25,8 @@ export interface Place {
   readonly line: number | undefined;
   /** Such as `services.web.ports[0]`. */
   readonly path: string;
+  /** The variables in its text that are not set. `isEmpty`: nothing stands in for it. */
+  readonly unset?: readonly { readonly name: string; readonly isEmpty: boolean }[];
 }
 
 export type Content = string | null | Field[] | Map<string, Field>;

@@ -24,6 +24,8 @@ export interface LoadOptions {
   readonly name?: string | undefined;
   /** Read only the given files, as with `docker compose -f`. */
   readonly isExact?: boolean | undefined;
+  /** The files of the given directory, instead of those that Compose would choose. */
+  readonly files?: readonly string[] | undefined;
 }
 
 export interface Project {
@@ -68,7 +70,7 @@ export function loadProject(
     [join(directory, '.env')].filter(disk.isFile);
   const start = disk.isFile(first) ? dirname(first) : first;
   const early = envReader.withDotenv(shell, dotenvIn(start));
-  const files = options.isExact === true ? paths : filesFor(disk, first, start, early);
+  const files = options.files ?? (options.isExact === true ? paths : filesFor(disk, first, start, early));
   const directory = disk.absolute(dirname(files[0] ?? first));
   const known = directory === disk.absolute(start) ? early : envReader.withDotenv(early, dotenvIn(directory));
   const template = templateIn(source.textOf(files[0] ?? first), known);

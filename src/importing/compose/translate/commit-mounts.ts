@@ -110,7 +110,9 @@ function dataVolume({ draft }: Member, app: App, source: string, place: Place): 
     const earlier = [...(cluster?.mountSources ?? [])].find((path) =>
       path.endsWith(join('/', top, subPath ?? '')),
     );
-    if (earlier === undefined)
+    // Replacing a mount of this service needs consent (importing/losses.ts), which an edit would preclude.
+    const isOwn = storage.serviceNamed(draft.name)?.mounts.some((mount) => mount.source === earlier) === true;
+    if (earlier === undefined || (isOwn && app.project.disk.kind === 'commit'))
       draft.say(
         `${source} is ${app.project.disk.kind === 'commit' ? 'not in the commit: it is ' : ''}kept in the new volume ${volume}.`,
       );

@@ -61,6 +61,8 @@ export interface DataReport {
   readonly paths: readonly HostPath[];
   /** The volumes that it mounts. */
   readonly volumes: ReadonlySet<string>;
+  /** The volumes that take the place of paths, by path. */
+  readonly converted: ReadonlyMap<string, string | undefined>;
   /** Its named volumes, each with the name that it has in Compose. */
   readonly engineVolumes: ReadonlyMap<string, string>;
   /** The read-only files and directories that travel with it. */

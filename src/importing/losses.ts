@@ -1,0 +1,215 @@
+// Finds what a deployment would take from the running version of an app. Each loss needs the user's consent.
+//
+// L1. A value is lost if a variable that is not set empties it, or replaces its password. An edit of the file is deliberate.
+// L2. A mount is lost if other data takes its place, however that came about.
+// L3. In a takeover, the running version comes from other files, so nothing that is missing counts as deliberate.
+// L4. The text of a loss contains no value.
+
+import type { Manifest, ManifestService } from '../model/command.ts';
+import type { UnsetUse } from '../model/commit-plan.ts';
+import { asService, programsIn } from '../model/jobs/jobs.ts';
+import { importLabel } from '../model/metadata.ts';
+import type { Job, Service, ServiceSpec } from '../model/objects.ts';
+import { normalPath } from '../model/services/binding.ts';
+import { isSystemPath } from './compose/translate/system-paths.ts';
+import { passwordParts } from './variable-values.ts';
+
+export interface Loss {
+  /** One line. Consent is given to this text. */
+  readonly text: string;
+  /** `NAME=VALUE` for each variable that would prevent it. VALUE is a placeholder, a path or a reference to a secret. */
+  readonly variables: readonly string[];
+}
+
+export interface Change {
+  /** The services and jobs of the app. */
+  readonly running: readonly (Service | Job)[];
+  readonly manifests: readonly Manifest[];
+  readonly unset: readonly UnsetUse[];
+  /** The existing secrets that may get another value. */
+  readonly changedSecrets: readonly string[];
+  /** An earlier commit was deployed from the same source, even if it has left some programs unchanged. */
+  readonly isSuccessor?: boolean;
+  /** The volumes that `--protect` fills, by the path that they replace. */
+  readonly converted?: ReadonlyMap<string, string | undefined>;
+}
+
+/** The two versions of one program. */
+interface Versions extends Pick<Change, 'unset' | 'changedSecrets' | 'converted'> {
+  readonly before: ServiceSpec;
+  readonly after: ServiceSpec;
+  readonly isTakeover: boolean;
+}
+
+export function lossesOf(change: Change): readonly Loss[] {
+  const wanted = change.manifests.flatMap(programsIn);
+  const unlisted = change.running.filter(
+    ({ metadata }) => !wanted.some(({ name }) => name === metadata.name),
+  );
+  return wanted.flatMap((program) => {
+    const { name, spec: after } = program;
+    const old =
+      change.running.find(({ metadata }) => metadata.name === name) ??
+      unlisted.find(({ spec }) => spec.image !== undefined && spec.image === after.image); // It was renamed.
+    if (old === undefined) return [];
+    const versions = {
+      ...change,
+      before: (old.kind === 'Job' ? asService(old) : old).spec,
+      after,
+      unset: change.unset.filter((use) => use.program === name),
+      isTakeover: isTakeover(old, program, change),
+    };
+    return [...lostVariables(versions), ...lostWords(versions), ...lostMounts(versions)].map(
+      ({ text, variables }) => ({ text: `${name}: ${text}`, variables }),
+    );
+  });
+}
+
+function isTakeover(
+  { metadata, status }: Service | Job,
+  { labels }: ManifestService,
+  change: Change,
+): boolean {
+  const origin = metadata.labels[importLabel];
+  if (origin !== labels[importLabel]) return true;
+  return origin === undefined && status.commit === undefined && change.isSuccessor !== true;
+}
+
+const useOf = ({ unset }: Versions, field: UnsetUse['field'], key = ''): UnsetUse | undefined =>
+  unset.find((use) => use.field === field && use.key === key);
+
+/** `value`: what to suggest if one variable is missing. */
+function lossOf(text: string, use: UnsetUse | undefined, value = 'VALUE'): Loss {
+  const names = use?.variables ?? [];
+  return {
+    text:
+      names.length === 0
+        ? text
+        : `${text}, because ${names.join(', ')} ${names.length > 1 ? 'are' : 'is'} not set`,
+    variables: names.map((name) => `${name}=${names.length > 1 ? 'VALUE' : value}`),
+  };
+}
+
+const variablesOf = ({ env, secrets }: ServiceSpec): ReadonlyMap<string, string> =>
+  new Map(Object.entries({ ...env, ...secrets?.env }));
+
+function lostVariables(versions: Versions): readonly Loss[] {
+  const [before, after] = [variablesOf(versions.before), variablesOf(versions.after)];
+  const isNewAndEmpty = ({ field, key }: UnsetUse): boolean =>
+    field === 'env' && after.get(key) === '' && !before.has(key);
+  const renamed = versions.unset.find(isNewAndEmpty);
+  const missingFile = versions.unset.find(({ field }) => field === 'env_file');
+  return [...before].flatMap(([name, old]) => {
+    if (old === '') return [];
+    const value = after.get(name);
+    const use = useOf(versions, 'env', name) ?? (value === undefined ? renamed : undefined);
+    const reference = /^\$\{secrets\.[\w-]+\}$/.test(old) ? old : undefined;
+    if (value !== undefined && value !== '')
+      return use !== undefined && isDamaged(name, { old, value }, use, versions)
+        ? lossOf(`${name} would get another value`, use, reference)
+        : [];
+    const text = `${name} would be ${value === undefined ? 'removed' : 'empty'}`;
+    if (use !== undefined) return lossOf(text, use, reference);
+    if (value === undefined && missingFile !== undefined)
+      return { text: `${text}, and ${missingFile.key} is missing`, variables: [] };
+    return versions.isTakeover ? lossOf(text, undefined) : [];
+  });
+}
+
+const textsOf = ({ image = '', command = [], args }: ServiceSpec): Record<'image' | 'command', string> => ({
+  image,
+  command: [...command, ...args].join(' '),
+});
+
+function lostWords(versions: Versions): readonly Loss[] {
+  const [before, after] = [textsOf(versions.before), textsOf(versions.after)];
+  return (['image', 'command'] as const).flatMap((field) => {
+    const use = useOf(versions, field);
+    return use !== undefined && isDamaged(field, { old: before[field], value: after[field] }, use, versions)
+      ? lossOf(`its ${field} would change`, use)
+      : [];
+  });
+}
+
+/** Whether the variables of `use` explain the change of a value, rather than an edit of the text around them (L1). */
+function isDamaged(
+  name: string,
+  { old, value }: { readonly old: string; readonly value: string },
+  use: UnsetUse,
+  { isTakeover, changedSecrets }: Versions,
+): boolean {
+  if (changedSecrets.some((secret) => old.includes(`\${secrets.${secret}}`))) return true;
+  if (old === value) return false;
+  const passwordsIn = (text: string): readonly string[] =>
+    passwordParts(name, text).filter((_, at) => at % 2 === 1);
+  return (
+    isTakeover ||
+    (use.isEmpty && isSubsequence(value, old)) ||
+    passwordsIn(old).some((password) => !passwordsIn(value).includes(password))
+  );
+}
+
+function isSubsequence(part: string, whole: string): boolean {
+  let found = 0;
+  for (let at = 0; at < whole.length; at += 1) if (whole[at] === part[found]) found += 1;
+  return found === part.length;
+}
+
+interface Data {
+  /** Undefined for the volume of a process. */
+  readonly target: string | undefined;
+  /** Identifies the data. */
+  readonly title: string;
+  readonly path?: string;
+  readonly volume?: string;
+  /** It is read-only, or a VOLUME of the image, which returns by itself. */
+  readonly mayGo: boolean;
+}
+
+const dataOf = ({ mounts = [], volumes = [] }: ServiceSpec): readonly Data[] => [
+  ...mounts
+    .filter(({ source }) => !isSystemPath(source))
+    .map(({ source, target, readOnly }) => ({
+      target: normalPath(target),
+      title: normalPath(source),
+      path: source,
+      mayGo: readOnly === true,
+    })),
+  ...volumes.map(({ volume, target, subPath, readOnly, fromImage }) => ({
+    target: target && normalPath(target),
+    title: `${subPath === undefined ? '' : `${subPath} in `}the volume ${volume}`,
+    volume,
+    mayGo: readOnly === true || fromImage === true,
+  })),
+];
+
+function lostMounts(versions: Versions): readonly Loss[] {
+  const { isTakeover, converted } = versions;
+  const [before, after] = [dataOf(versions.before), dataOf(versions.after)];
+  const isSame = (old: Data, next: Data): boolean =>
+    old.title === next.title || (next.volume !== undefined && converted?.get(old.path ?? '') === next.volume);
+  const added = after.find((next) => !next.mayGo && !before.some((old) => isSame(old, next)));
+  return before.flatMap((old) => {
+    const next = after.find(({ target }) => target !== undefined && target === old.target);
+    if (next === undefined) {
+      const isLost =
+        !old.mayGo && (isTakeover || added !== undefined) && !after.some((one) => isSame(old, one));
+      return isLost ? lossOf(`${old.title} would no longer be mounted`, undefined) : [];
+    }
+    const use = useOf(versions, 'mount', old.target);
+    const isOtherFile = old.mayGo && old.path !== undefined && next.path !== undefined;
+    if (isSame(old, next) || (isOtherFile && !isTakeover && use === undefined)) return [];
+    return lossOf(`${old.target} would be ${next.title} instead of ${old.title}`, use, old.path);
+  });
+}
+
+/** For a command that deploys from the user's files, which can simply be corrected. */
+export const lossesText = (losses: readonly Loss[]): string =>
+  ['this would take values or data from the running version:', ...losses.map(({ text }) => `  ${text}`)].join(
+    '\n',
+  );
+
+/** Each variable once. */
+export const variablesFor = (losses: readonly Loss[]): readonly string[] => [
+  ...new Map(losses.flatMap(({ variables }) => variables).map((one) => [one.split('=')[0], one])).values(),
+];

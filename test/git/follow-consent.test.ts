@@ -1,0 +1,70 @@
+// What a commit may take from the running app, and from which files it is deployed.
+
+import { expect, test } from 'vitest';
+import { applying, following, FollowRig } from './follow-rig.ts';
+
+const app = (volume: string, env: object = {}): object => ({
+  services: [{ name: 'web', image: 'web', env, mounts: [{ volume, target: '/data' }] }],
+});
+
+function atLevel4(...body: ConstructorParameters<typeof FollowRig>): FollowRig {
+  const rig = new FollowRig(...body);
+  rig.lab.raiseLevel(4);
+  return rig;
+}
+
+const idIn = (message = ''): string => /--accept (\w+)/.exec(message)?.[1] ?? '';
+
+test('consent covers the losses that were shown, for one deployment', async () => {
+  const rig = atLevel4();
+  const accept = (id: string): string => rig.asDeveloper({ kind: 'repository.accept', name: 'shop', id });
+  rig.run(applying('shop', app('photos', { PASSWORD: 'hunter2' })));
+  const first = await rig.push(app('photos'));
+  expect(first).toMatchObject({ state: 'failed', losses: ['web: PASSWORD would be removed'] });
+  expect(first?.message).not.toContain('hunter2');
+
+  expect(accept(idIn(first?.message))).toBe('OK');
+  const second = await rig.push(app('pictures'));
+  expect(second?.losses).toEqual(['web: /data would be the volume pictures instead of the volume photos']);
+  expect(rig.lab.service('web').status.revision).toBe(1);
+  expect(accept(idIn(first?.message))).toBe('CONFLICT');
+
+  expect(accept(idIn(second?.message))).toBe('OK');
+  await rig.pass();
+  expect(rig.lab.service('web').spec).toMatchObject({ volumes: [{ volume: 'pictures' }] });
+  expect(rig.shop.status.deployments[0]).not.toHaveProperty('accepted');
+});
+
+test('after a takeover that changed nothing, a commit may remove a variable', async () => {
+  const rig = atLevel4();
+  rig.run(applying('shop', app('photos', { MODE: 'fast' })));
+  await rig.push(app('photos', { MODE: 'fast' }));
+  expect(await rig.push(app('photos'))).toMatchObject({ state: 'deploying' });
+});
+
+const askedFiles = (rig: FollowRig): unknown => rig.git.prepare.mock.lastCall?.[2].files;
+
+test('the first files stay, also for previews and after a rejection, until the user changes them', async () => {
+  const previews = { branches: 'feat' };
+  const rig = atLevel4({ previews });
+  await rig.push(app('photos'), { files: ['Dockerfile'] });
+  expect(askedFiles(rig)).toEqual([]);
+  await rig.push({ services: [] });
+  await rig.push(app('photos'), { branch: 'feat', files: ['Dockerfile'] });
+  expect(askedFiles(rig)).toEqual(['Dockerfile']);
+  rig.run(following('shop', { files: ['orion.yaml'] }));
+  await rig.push(app('photos'), { files: ['orion.yaml'] });
+  expect(askedFiles(rig)).toEqual(['orion.yaml']);
+  rig.run(following('shop', { path: 'api' }));
+  await rig.pass();
+  expect(askedFiles(rig)).toEqual([]);
+});
+
+test('a repository from level 3 keeps the files of its deployed commit', async () => {
+  const rig = new FollowRig();
+  await rig.push(app('photos'), { files: ['package.json'] });
+  expect(rig.shop.status.deployments[0]).not.toHaveProperty('files');
+  rig.lab.raiseLevel(4);
+  await rig.push(app('photos'));
+  expect(askedFiles(rig)).toEqual(['package.json']);
+});

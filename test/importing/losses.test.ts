@@ -1,0 +1,121 @@
+// Which changes of a Compose project take a value or data from its running version.
+
+import { expect, test } from 'vitest';
+import { lossesOf, variablesFor } from '../../src/importing/losses.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { planCommit } from '../../src/project/plan.ts';
+import { Lab } from '../state/lab.ts';
+import { folderWith } from './folder.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+const commit = { id: 'a'.repeat(40), author: 'Ada', message: 'Begin' };
+const cluster = { isSecure: false, settings: [], volumes: [], mountSources: [] };
+
+const web = (fields: string, env?: string, name = 'web'): Files => ({
+  'compose.yaml': `services:\n  ${name}: { image: web, ${fields} }\nvolumes: { a: {}, b: {} }`,
+  ...(env !== undefined && { '.env': env }),
+});
+const variable = (text: string, env?: string): Files => web(`environment: ["${text}"]`, env);
+
+async function losses(before: Files, after: Files, isTakeover = false): Promise<ReturnType<typeof lossesOf>> {
+  const planOf = async (files: Files) => {
+    const { plan, unset } = await planCommit({
+      root: folderWith(files),
+      path: '.',
+      app: 'shop',
+      commit,
+      cluster,
+    });
+    return { manifests: parseManifests(plan.manifests, 'json'), unset };
+  };
+  const lab = new Lab();
+  lab.raiseLevel(4);
+  lab.run({ kind: 'manifest.apply', manifests: (await planOf(before)).manifests, prune: false });
+  const service = lab.service('shop-web');
+  const running = [isTakeover ? { ...service, metadata: { ...service.metadata, labels: {} } } : service];
+  return lossesOf({ ...(await planOf(after)), running, changedSecrets: [] });
+}
+
+const optional = 'env_file: [{ path: app.env, required: false }]';
+const library = 'volumes: ["${DIR:-./library}:/data"]';
+
+test.each<[string, Files, Files, string, string[]]>([
+  ['a removed .env', variable('A=$X', 'X=hunter2'), variable('A=$X'), 'A would be empty', ['X=VALUE']],
+  [
+    'a renamed variable',
+    variable('A=$X', 'X=hunter2'),
+    variable('A=$Y', 'X=hunter2'),
+    'Y is not set',
+    ['Y=VALUE'],
+  ],
+  ['a renamed key', variable('A=$A', 'A=hunter2'), variable('B=$B'), 'A would be removed', ['B=VALUE']],
+  ['a name without a value', variable('A', 'A=hunter2'), variable('A'), 'A would be removed', ['A=VALUE']],
+  [
+    'a part of a value',
+    variable('A=x-$X-y', 'X=hunter2'),
+    variable('A=x-$X-y'),
+    'another value',
+    ['X=VALUE'],
+  ],
+  [
+    'a default password',
+    variable('PASSWORD=${X:-no1}', 'X=hunter2'),
+    variable('PASSWORD=${X:-no1}'),
+    'PASSWORD',
+    ['X=VALUE'],
+  ],
+  ['a command', web('command: run $X', 'X=hunter2'), web('command: run $X'), 'command', ['X=VALUE']],
+  ['an optional file', { ...web(optional), 'app.env': 'A=hunter2' }, web(optional), 'app.env is missing', []],
+  [
+    'a renamed service',
+    variable('A=$X', 'X=hunter2'),
+    web('environment: [A=$X]', undefined, 'site'),
+    'empty',
+    ['X=VALUE'],
+  ],
+  [
+    'a default directory',
+    web(library, 'DIR=/srv/albums'),
+    web(library),
+    'instead of /srv/albums',
+    ['DIR=/srv/albums'],
+  ],
+  [
+    'a renamed volume',
+    web('volumes: [a:/data]'),
+    web('volumes: [b:/data]'),
+    'instead of the volume shop-a',
+    [],
+  ],
+  [
+    'a renamed volume at another path',
+    web('volumes: [a:/data]'),
+    web('volumes: [b:/db]'),
+    'shop-a would no longer',
+    [],
+  ],
+])('%s needs consent', async (_what, before, after, text, variables) => {
+  const found = await losses(before, after);
+  expect(found).toEqual([{ text: expect.stringContaining(text), variables }]);
+  expect(variablesFor([...found, ...found])).toEqual(variables);
+  expect(found[0]?.text).not.toContain('hunter2');
+});
+
+test.each<[string, Files, Files]>([
+  ['an emptied variable', variable('A=$X', 'X=one'), variable('A=$X', 'X=')],
+  ['a removed key', variable('A=one'), web('')],
+  ['another default', variable('A=${X:-one}'), variable('A=${X:-two}')],
+  ['an edit next to an empty variable', variable('A=one $X'), variable('A=two $X')],
+  ['a removed mount', web('volumes: [a:/data]'), web('')],
+])('%s is deliberate, except in a takeover', async (_what, before, after) => {
+  expect(await losses(before, after)).toEqual([]);
+  expect(await losses(before, after, true)).toHaveLength(1);
+});
+
+test('a takeover with the same values and data needs no consent', async () => {
+  const files = web(
+    'environment: [A=$X, "B=${Y:-one}"], volumes: [a:/data, /etc/localtime:/etc/localtime:ro]',
+  );
+  expect(await losses(files, files, true)).toEqual([]);
+});
