@@ -68,3 +68,14 @@ test('a repository from level 3 keeps the files of its deployed commit', async (
   await rig.push(app('photos'));
   expect(askedFiles(rig)).toEqual(['package.json']);
 });
+
+test.each([
+  ['compose.yaml', ['package.json']],
+  ['orion.yaml', []],
+])('a program that was started by hand is taken over from a commit with %s by %j', async (file, files) => {
+  const rig = atLevel4();
+  const services = [{ name: 'shop', labels: { 'started-from': 'laptop' }, path: '/srv/shop', entry: 'a.js' }];
+  rig.run(applying('shop', { services }));
+  await rig.push({ services }, { files: [file] });
+  expect(askedFiles(rig)).toEqual(files);
+});
