@@ -97,6 +97,16 @@ test('a restart of such a project stops it first, and leaves it unchanged', asyn
   expect(await start(world, { web: {} })).toEqual(['unchanged']);
 });
 
+test('an undo to a revision from before level 4 stops it first, too', async () => {
+  const world = await upgraded();
+  await start(world, { web: { image: 'app:2' } });
+  world.run({ kind: 'service.undo', name: 'app-web' });
+  expect(world.lab.service('app-web').spec).toMatchObject({
+    image: 'app:1',
+    rollout: { strategy: 'recreate' },
+  });
+});
+
 test('after the loss of a node, a service that has completed stays ended, and one that was stopped runs again', async () => {
   const world = new DataWorld(4);
   await start(world, { seed: {}, web: {} });

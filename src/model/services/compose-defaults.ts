@@ -19,7 +19,7 @@ export function withFormerDefaults(existing: ServiceSpec, spec: ServiceSpec, lab
   return { ...fields, restart, ...(Object.keys(rollout).length > 0 && { rollout }) };
 }
 
-/** The spec with which a service that an earlier release imported is restarted. */
+/** The spec of a restart, undo or revert that repeats what an earlier release imported. */
 export function withStopFirst({ metadata, spec }: Service): ServiceSpec {
   const { app, replicas, rollout } = spec;
   const isImported = app !== undefined && importLabel in metadata.labels;

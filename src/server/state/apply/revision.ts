@@ -71,7 +71,10 @@ export function beginRevision(
 ): void {
   const { metadata } = service;
   const wakes = revision > 1 && isAsleep(service.spec); // R7
-  const spec = wakes ? { ...service.spec, replicas: 1 } : service.spec;
+  const isRepeated = (repeats ?? pullsImage) !== undefined;
+  const asked =
+    isRepeated && predatesLevel4(overlay, service, repeats) ? withStopFirst(service) : service.spec;
+  const spec = wakes ? { ...asked, replicas: 1 } : asked;
   if (wakes) recordScaling(overlay, service, 1, `revision ${revision} is rolled out`);
   const {
     rollout: _rollout,
@@ -138,10 +141,9 @@ function evictOldest(overlay: Overlay, service: string): void {
 export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: true): void {
   const row = currentOf(overlay, service);
   const image = provenImageOf(row);
-  const spec = predatesLevel4(overlay, service) ? withStopFirst(service) : service.spec;
   beginRevision(
     overlay,
-    { ...service, spec: withStopMark(spec, row) },
+    { ...service, spec: withStopMark(service.spec, row) },
     {
       revision: service.status.revision + 1,
       commit: service.status.commit,
@@ -208,9 +210,12 @@ function originOf(overlay: Overlay, service: Service): number {
   return currentOf(overlay, service)?.repeats ?? service.status.revision;
 }
 
-/** Whether level 4 is active, and the spec that `service` runs is from before that. */
-export function predatesLevel4(overlay: Overlay, service: Service): boolean {
-  const origin = originOf(overlay, service);
+/** Whether level 4 is active, and the spec of the revision `origin` is from before that. */
+export function predatesLevel4(
+  overlay: Overlay,
+  service: Service,
+  origin = originOf(overlay, service),
+): boolean {
   const row = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision >= origin);
   return overlay.level >= 4 && (row?.level ?? 0) < 4;
 }
