@@ -56,6 +56,10 @@ export const agentLimits = {
   imageNoteMs: 5_000,
   /** How long the agent keeps asking an unresponsive engine for a container's exit status. */
   containerEndMs: 30_000,
+  /** Networks whose addresses the agent remembers. It forgets the one that has been unchanged for longest. */
+  addressNetworksMax: 256,
+  /** Addresses that it keeps for the replicas on one network. Beyond that, the oldest unused one is given away. */
+  addressLeasesMax: 2_048,
   /** Timestamps kept per log file. Beyond this, adjacent ones are merged. */
   logMarksMax: 20_000,
   /** Bytes of a log file read at once. */

@@ -12,6 +12,7 @@ import { namedFileModule } from './llm/module.ts';
 import { LogStreams } from './logs/streams.ts';
 import type { ModuleHost } from './module.ts';
 import { Network, type NetworkOptions } from './network/network.ts';
+import { Redirects } from './network/redirects/redirects.ts';
 import { Otel } from './otel/otel.ts';
 import { pathModule } from './paths/module.ts';
 import { maskedLogModule } from './secrets/module.ts';
@@ -77,6 +78,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     // Before the volumes, so that the proxy hears of a replica before their review reads the disk.
     network,
     network.address,
+    new Redirects(host),
     tunnels,
     hooks,
     sources,

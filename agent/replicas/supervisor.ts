@@ -650,9 +650,20 @@ export class Supervisor {
 
   /** S7 of replica.ts: clients may be using it. */
   #isServing({ replica }: Unit): boolean {
-    const { assignmentId, workload } = replica.assigned;
+    const { assignmentId, service, workload } = replica.assigned;
     const isReady = this.#checks.reportOf(assignmentId)?.ready !== false;
-    return replica.phase.kind === 'running' && workload.ports.length > 0 && isReady;
+    // The containers of an app call it on any port, and can switch to another replica here.
+    const hasSibling = (): boolean =>
+      workload.app !== undefined &&
+      workload.runtime === 'container' &&
+      [...this.#units.values()].some(
+        ({ replica: other, desired }) =>
+          other !== replica &&
+          other.assigned.service === service &&
+          desired === 'running' &&
+          other.phase.kind === 'running',
+      );
+    return replica.phase.kind === 'running' && isReady && (workload.ports.length > 0 || hasSibling());
   }
 
   /** Finds the exits of adopted processes, and faults that only the runtime or the node sees. */

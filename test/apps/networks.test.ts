@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { isActive } from '../../src/model/jobs/jobs.ts';
 import type { Assignment, Run } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
 
@@ -126,6 +127,114 @@ journey(
         expect(run.status.lastLines).toEqual(Array.from({ length: 6 }, () => 'new'));
       },
     );
+
+    const api = (text: string, more: object = {}): object =>
+      serving('api', text, {
+        health: {
+          ready: {
+            command: ['sh', '-c', '! grep broken /www/index.html && [ ! -e /tmp/sick ]'],
+            everySeconds: 1,
+          },
+        },
+        ...more,
+      });
+    const applyShop = (service: object): Promise<void> =>
+      lab.apply('shop', {
+        together: true,
+        services: [service, serving('front', 'front')],
+        jobs: [{ name: 'probe', image, command: ['sh', '-c', 'hostname -i'] }],
+      });
+    const replicasOfApi = async (): Promise<readonly Assignment[]> =>
+      (await lab.cluster.list<Assignment>('assignments')).filter(({ spec }) => spec.service === 'api');
+    const untilAnswer = (address: string, text: string): Promise<unknown> =>
+      lab.cluster.until(
+        `${address} leads to "${text}"`,
+        async () => (await outputOf('front', `timeout 2 wget -qO- ${address}:7103`)) === text,
+      );
+    /** One call to each address of the name. */
+    const callAll =
+      'for at in $(nslookup -type=a api | sed -n "/^Name/,\\$s/^Address: *//p"); do timeout 2 wget -qO- $at:7103; done';
+    let first: string;
+
+    step(
+      'a service keeps its address through a crash, an update, and a stop during which a job runs',
+      async () => {
+        const rollout = { strategy: 'recreate' };
+        await applyShop(api('one', { rollout }));
+        await lab.replicaOf('front');
+        const { status } = await lab.replicaOf('api');
+        first = await addressOf('api');
+        await untilAnswer(first, 'one');
+        process.kill(present(status.pid, 'it runs'), 'SIGKILL');
+        await lab.cluster.until(
+          'it was restarted',
+          async () => (await lab.replicaOf('api')).status.restarts === 1,
+        );
+        expect(await addressOf('api')).toBe(first);
+
+        await applyShop(api('two', { rollout }));
+        await untilAnswer(first, 'two');
+        expect((await lab.orion('stop', 'api')).exitCode).toBe(0);
+        await lab.cluster.until('it has stopped', async () => (await replicasOfApi()).length === 0);
+        await lab.node.agent.kill();
+        lab.node.agent.start();
+        expect((await lab.orion('run', 'probe')).exitCode).toBe(0);
+        const run = await lab.cluster.until('the run has ended', async () =>
+          (await lab.cluster.list<Run>('runs')).find((one) => one.spec.job === 'probe' && !isActive(one)),
+        );
+        expect(run.status.lastLines).toEqual([expect.stringMatching(/^[\d.]+$/)]);
+        expect(run.status.lastLines).not.toContain(first);
+        await lab.orion('start', 'api');
+        await lab.replicaOf('api');
+        expect(await addressOf('api')).toBe(first);
+      },
+    );
+
+    step('with start-first, every address of a service leads to its ready container', async () => {
+      await applyShop(api('broken'));
+      await lab.cluster.until(
+        'both versions run',
+        async () => (await replicasOfApi()).filter(({ status }) => status.state === 'running').length === 2,
+      );
+      expect(await outputOf('front', callAll)).toBe('two\ntwo');
+      const network = present(
+        /^orion-shop-.*/m.exec(lab.node.engine.cli('network', 'ls', '--format', '{{.Name}}')),
+        'it exists',
+      )[0];
+      const limits = ['--ulimit', 'nofile=1024', '--ulimit', 'nproc=1024'];
+      expect(
+        lab.node.engine.cli('run', '--rm', ...limits, '--network', network, image, 'sh', '-c', callAll),
+      ).toBe('two\ntwo\n');
+
+      await applyShop(api('three'));
+      await lab.cluster.until(
+        'only the new revision is left',
+        async () => (await lab.replicaOf('api')).spec.revision > 3,
+      );
+      expect(await addressOf('api')).not.toBe(first);
+      expect(await outputOf('front', `wget -qO- ${first}:7103`)).toBe('three');
+    });
+
+    step('a replica that turns unready gets no calls until it is ready again', async () => {
+      await applyShop(api('three', { replicas: 2 }));
+      await lab.cluster.until(
+        'both are ready',
+        async () => (await replicasOfApi()).filter(isReady).length === 2,
+      );
+      const inSecond = async (script: string): Promise<void> =>
+        expect((await lab.exec('api/1', script)).exitCode).toBe(0);
+      const untilAnswers = (texts: string): Promise<unknown> =>
+        lab.cluster.until(
+          `the name leads to ${texts}`,
+          async () => (await outputOf('front', `(${callAll}) | sort | xargs`)) === texts,
+        );
+      await inSecond('echo second > /www/index.html; touch /tmp/sick');
+      await untilAnswers('three three');
+      await inSecond('rm /tmp/sick');
+      await untilAnswers('second three');
+      await lab.apply('shop', { services: [] });
+      await lab.cluster.until('its network is gone', () => !networks().includes('shop'));
+    });
 
     step('an agent restores the firewall of its networks', async () => {
       const { agent, box } = lab.node;

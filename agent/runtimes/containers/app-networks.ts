@@ -10,10 +10,12 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { isolatedApp } from '../isolated.ts';
+import type { AddressBook } from './address-book.ts';
 import { closeBridges, forgetBridge, sealBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
 import { podmanNamesProblem } from './podman-names.ts';
+import { createNetwork } from './subnets.ts';
 
 interface Network {
   readonly Name: string;
@@ -24,6 +26,7 @@ interface Network {
 export class AppNetworks {
   readonly #engine: Engine;
   readonly #agentId: string;
+  readonly #book: AddressBook;
   /** N2: one entry for each container that is being created. */
   readonly #holds = new Set<{ readonly app: string }>();
   /** The apps that have a network, as far as it knows. */
@@ -33,9 +36,10 @@ export class AppNetworks {
   /** Asking Podman is slow, so a good result is kept. */
   #resolvesNames = false;
 
-  constructor(engine: Engine, agentId: string) {
+  constructor(engine: Engine, agentId: string, book: AddressBook) {
     this.#engine = engine;
     this.#agentId = agentId;
+    this.#book = book;
   }
 
   nameOf(app: string): string {
@@ -139,7 +143,8 @@ export class AppNetworks {
       },
     };
     try {
-      await this.#engine.ask({ method: 'POST', path: '/networks/create', body });
+      if (isIsolated) await this.#engine.ask({ method: 'POST', path: '/networks/create', body });
+      else await createNetwork(this.#engine, body, this.#book.find(body.Name));
     } catch (error) {
       const message = messageOf(error);
       const hint = /address pool|free subnet/.test(message)

@@ -5,10 +5,13 @@ import { labelNames } from './container-body.ts';
 
 export interface Listed {
   readonly Id: string;
+  /** Each begins with a slash. */
+  readonly Names?: readonly string[] | null;
   readonly State: string;
   /** In seconds since 1970. */
   readonly Created: number;
   readonly Labels: Readonly<Record<string, string>>;
+  readonly NetworkSettings?: { readonly Networks?: object | null } | null;
 }
 
 /** The value of `filters` in a query. */

@@ -19,12 +19,20 @@ type Ports = Readonly<Record<string, number>>;
 /** The ids of running containers, by the service that `service:NAME` names. */
 type Owners = Readonly<Record<string, string>>;
 
+/** The part of the settings of an endpoint that asks for an address. */
+export interface FixedAddress {
+  readonly IPAMConfig: { readonly IPv4Address: string };
+  readonly MacAddress: string;
+}
+
 export interface NetworkOptions {
   readonly assigned: Assigned;
   readonly ports: Ports;
   readonly engine: EngineKind;
   /** The name of its app's network, if it is on that. */
   readonly appNetwork: string | undefined;
+  /** On that network. Absent: the engine chooses one. */
+  readonly address?: FixedAddress | undefined;
   /** The node's address as the container sees it. Needed only if `needsGateway`. */
   readonly gateway: string | undefined;
   readonly owners: Owners;
@@ -68,7 +76,9 @@ export function networkPart(options: NetworkOptions): BodyPart {
     config: {
       Hostname: options.isHook ? undefined : (hostname ?? replica),
       ExposedPorts: Object.fromEntries(Object.keys(PortBindings).map((inner) => [inner, {}])),
-      NetworkingConfig: appNetwork && { EndpointsConfig: { [appNetwork]: { Aliases: aliasesOf(options) } } },
+      NetworkingConfig: appNetwork && {
+        EndpointsConfig: { [appNetwork]: { Aliases: aliasesOf(options), ...options.address } },
+      },
     },
     host: { ...host, NetworkMode: appNetwork, PortBindings },
     warnings,

@@ -48,6 +48,7 @@ import {
   type Started,
   type StartOptions,
 } from '../runtime.ts';
+import { Addresses } from './addresses.ts';
 import { runCommandContainer } from './command-container.ts';
 import { hasTerminal } from './container-body.ts';
 import { type ContainerRun, type NamespaceOwner, readRun, writeRun } from './container-run.ts';
@@ -69,6 +70,7 @@ export class ContainerRuntime implements Runtime {
   readonly pulledImages: PulledImages;
   readonly imageVolumes: ImageVolumes;
   readonly networks: EngineNetworks;
+  readonly addresses: Addresses;
   readonly #options: RuntimeOptions;
   readonly #choice: EngineChoice;
   readonly #images: Images;
@@ -89,12 +91,14 @@ export class ContainerRuntime implements Runtime {
     this.engine = engine;
     this.imageVolumes = volumes;
     this.#images = images;
-    this.networks = new EngineNetworks(engine, options);
+    this.addresses = new Addresses(engine, options);
+    this.networks = new EngineNetworks(engine, this.addresses, options);
     this.#containers = new Containers(
       {
         engine,
         images,
         volumes,
+        addresses: this.addresses,
         beforeStart: ({ service, assignmentId }) => this.networks.prepare(service, assignmentId),
         ownersOf: (assigned) => this.#ownersOf(assigned),
         endOf: (container) => [...this.#live.values()].find((one) => one.container === container)?.over,
@@ -115,6 +119,7 @@ export class ContainerRuntime implements Runtime {
       this.#problem = state.kind === 'unusable' ? state.problem : undefined;
       if (state.kind !== 'usable') return false;
       await this.#containers.takeOver();
+      void this.addresses.adopt();
       void this.networks.scan();
       return true;
     } catch (error) {
@@ -153,6 +158,7 @@ export class ContainerRuntime implements Runtime {
       this.#choice.keep(this.engine.socket);
       const begin = (run: ContainerRun): void => writeRun(this.#options.runFileOf(assignmentId), run);
       const run = await this.#containers.run(assigned, ports, begin);
+      void this.addresses.adopt();
       if (this.networks.has(assigned.service)) void this.networks.scan();
       const live = this.#watch(assigned, run);
       // In a later turn: the caller learns of the start before it learns of the end.

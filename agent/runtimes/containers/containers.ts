@@ -11,6 +11,7 @@ import {
   type Engine,
   EngineError,
   EngineGone,
+  ignoreMissing,
   isStatus,
 } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -21,16 +22,17 @@ import { withSupplied } from '../../mounts/supplied.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
 import { removeTree } from '../../users/ownership.ts';
-import { isIsolatedId } from '../isolated.ts';
+import { isIsolatedId, isolatedApp } from '../isolated.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
+import { type Addresses, claimantFor } from './addresses.ts';
 import { AppNetworks } from './app-networks.ts';
 import type { Mounted } from './body-part.ts';
 import { bodyOf, labelNames, type Ulimit, type VolumeNames } from './container-body.ts';
 import { outputInContainer, shareWithEngine, writeContainerFiles } from './container-files.ts';
 import { type Listed, listContainers } from './container-list.ts';
-import { hasOwnNetwork, innerPorts, needsGateway } from './container-network.ts';
+import { type FixedAddress, hasOwnNetwork, innerPorts, needsGateway } from './container-network.ts';
 import {
   type ContainerRun,
   type ImageUse,
@@ -55,6 +57,7 @@ const retryMs = 1_000;
 /** How late an engine may notice a container's exit, and how often it is polled meanwhile. */
 const lateMs = 5_000;
 const pollMs = 50;
+const endedStates = new Set(['exited', 'stopped', 'removing', 'dead']);
 
 interface Made {
   readonly Id: string;
@@ -67,6 +70,7 @@ interface Parts {
   readonly engine: Engine;
   readonly images: Images;
   readonly volumes: ImageVolumes;
+  readonly addresses: Addresses;
   /** Called for a replica whose container was created. */
   readonly beforeStart: (assigned: Assigned) => Promise<void>;
   /** C6 of container-runtime.ts. Throws if one does not run. */
@@ -81,11 +85,27 @@ interface Base {
   readonly volumes: VolumeNames;
 }
 
+interface Creation {
+  readonly assigned: Assigned;
+  readonly ports: Readonly<Record<string, number>>;
+  readonly base: Base;
+  readonly variables: Readonly<Record<string, string>>;
+  /** Names the container and the directories of its files. */
+  readonly place: string;
+  /** See `labelNames`. */
+  readonly command?: string;
+  /** It gets the names on the shared networks of its service. An isolated container does not. */
+  readonly isLive?: true;
+  /** Of an isolated container: those whose namespaces it shares, by their services. */
+  readonly joined?: Readonly<Record<string, string>>;
+}
+
 export class Containers {
   readonly #engine: Engine;
   readonly #images: Images;
   readonly #volumes: ImageVolumes;
   readonly #networks: AppNetworks;
+  readonly #addresses: Addresses;
   readonly #beforeStart: Parts['beforeStart'];
   readonly #ownersOf: Parts['ownersOf'];
   readonly #endOf: Parts['endOf'];
@@ -101,11 +121,15 @@ export class Containers {
   #pruning: Promise<void> | undefined;
   #isPruned = false;
 
-  constructor({ engine, images, volumes, beforeStart, ownersOf, endOf }: Parts, options: RuntimeOptions) {
+  constructor(
+    { engine, images, volumes, addresses, beforeStart, ownersOf, endOf }: Parts,
+    options: RuntimeOptions,
+  ) {
     this.#engine = engine;
     this.#images = images;
     this.#volumes = volumes;
-    this.#networks = new AppNetworks(engine, options.agentId);
+    this.#networks = new AppNetworks(engine, options.agentId, addresses.book);
+    this.#addresses = addresses;
     this.#beforeStart = beforeStart;
     this.#ownersOf = ownersOf;
     this.#endOf = endOf;
@@ -155,6 +179,7 @@ export class Containers {
       begin(started);
       return started;
     } catch (error) {
+      this.#addresses.onStartFailed(this.#nameOf(assigned, assignmentId), error);
       await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
       throw explain(error, assigned);
     }
@@ -457,20 +482,33 @@ export class Containers {
     this.#options.secrets.forget(place);
   }
 
-  /** `place` names the container and the directories of its files. */
-  async #create(options: {
-    readonly assigned: Assigned;
-    readonly ports: Readonly<Record<string, number>>;
-    readonly base: Base;
-    readonly variables: Readonly<Record<string, string>>;
-    readonly place: string;
-    /** See `labelNames`. */
-    readonly command?: string;
-    /** It gets the names on the shared networks of its service. An isolated container does not. */
-    readonly isLive?: true;
-    /** Of an isolated container: those whose namespaces it shares, by their services. */
-    readonly joined?: Readonly<Record<string, string>>;
-  }): Promise<Created> {
+  /** Provides the network of its app, and its address there. */
+  async #create(options: Creation): Promise<Created> {
+    const { assigned, place, command } = options;
+    const app = hasOwnNetwork(assigned.workload) ? assigned.workload.app : undefined;
+    if (app === undefined) return this.#createOn(undefined, undefined, options);
+    const warnings = await this.#networks.provide(app);
+    const network = this.#networks.nameOf(app);
+    const claimant = claimantFor(this.#nameOf(assigned, place), assigned, command !== undefined);
+    const create = (address?: FixedAddress): Promise<Created> => this.#createOn(network, address, options);
+    for (const other of this.#addresses.predecessorsOf(claimant)) await this.#removeIfEnded(other);
+    const created = await (app === isolatedApp ? create() : this.#addresses.lease(network, claimant, create));
+    return { ...created, warnings: [...warnings, ...created.warnings] };
+  }
+
+  /** Frees its addresses. */
+  async #removeIfEnded(container: string): Promise<void> {
+    const state = await this.#stateOf(container).catch(ignoreMissing);
+    if (state === undefined || !endedStates.has(state.State.Status)) return;
+    await this.#endOf(state.Id);
+    await this.remove(state.Id);
+  }
+
+  async #createOn(
+    appNetwork: string | undefined,
+    address: FixedAddress | undefined,
+    options: Creation,
+  ): Promise<Created> {
     const { ports, base, variables, place, command, joined } = options;
     const assigned = withSupplied(options.assigned, this.#engine.socket);
     const { facts, volumes } = base;
@@ -492,14 +530,12 @@ export class Containers {
     const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
     const disablesCheck = hasCheck && workload.level !== undefined && !(await this.#engine.isPodman());
     const engine = await this.#engine.kind();
-    const app = hasOwnNetwork(workload) ? workload.app : undefined;
-    const ofNetwork = app === undefined ? [] : await this.#networks.provide(app);
-    const appNetwork = app && this.#networks.nameOf(app);
     const owners = joined === undefined ? this.#ownersOf(assigned) : [];
     const { body, warnings } = bodyOf({
       assigned,
       engine,
       appNetwork,
+      address,
       gateway: needsGateway(workload, engine) ? await this.#gatewayOf(assigned, appNetwork) : undefined,
       owners: joined ?? Object.fromEntries(owners.map(({ service, container }) => [service, container])),
       image: facts.Id,
@@ -532,7 +568,7 @@ export class Containers {
       opening === undefined
         ? await this.#engine.ask<Made>({ method: 'POST', path, body })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
-    return { container: Id, owners, warnings: [...ofNetwork, ...warnings, ...(Warnings ?? [])] };
+    return { container: Id, owners, warnings: [...warnings, ...(Warnings ?? [])] };
   }
 
   async #unpackFiles(

@@ -18,9 +18,12 @@ import { memberOf } from '../../../src/model/network/shared-networks.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { Updater } from '../../network/updater.ts';
 import type { Endpoint, RuntimeOptions } from '../runtime.ts';
+import type { Claimant } from './address-book.ts';
+import { type Addresses, claimantOf } from './addresses.ts';
 import { closeBridges, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { listContainers } from './container-list.ts';
+import { createNetwork } from './subnets.ts';
 
 interface Network {
   readonly Id: string;
@@ -43,11 +46,19 @@ interface Inspected {
 /** An engine network that a service asks to join. */
 type Membership = NonNullable<SharedNetworks['members'][string]['engine']>[number];
 
+interface Replica {
+  readonly container: string;
+  readonly service: string;
+  readonly assignmentId: string;
+  readonly claimant: Claimant;
+}
+
 const bridgeOption = 'com.docker.network.bridge.name';
 const isAppNetwork = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
 
 export class EngineNetworks {
   readonly #engine: Engine;
+  readonly #addresses: Addresses;
   readonly #options: Pick<RuntimeOptions, 'agentId' | 'onReport'>;
   readonly #updater = new Updater(() => this.#update().catch(() => {})); // The next scan retries.
   #shared: SharedNetworks | undefined;
@@ -62,8 +73,9 @@ export class EngineNetworks {
   /** Called when `joinable` or `bridges` may have changed. */
   onChange: (() => void) | undefined;
 
-  constructor(engine: Engine, options: Pick<RuntimeOptions, 'agentId' | 'onReport'>) {
+  constructor(engine: Engine, addresses: Addresses, options: Pick<RuntimeOptions, 'agentId' | 'onReport'>) {
     this.#engine = engine;
+    this.#addresses = addresses;
     this.#options = options;
   }
 
@@ -134,10 +146,11 @@ export class EngineNetworks {
     const replicas = (await listContainers(this.#engine, agentId))
       .filter(({ Labels }) => Labels[labelNames.app] !== undefined && !(labelNames.command in Labels))
       .filter(({ State }) => State !== 'exited')
-      .map(({ Id, Labels }) => ({
-        container: Id,
-        service: Labels[labelNames.service] ?? '',
-        assignmentId: Labels[labelNames.assignment] ?? '',
+      .map((listed): Replica => ({
+        container: listed.Id,
+        service: listed.Labels[labelNames.service] ?? '',
+        assignmentId: listed.Labels[labelNames.assignment] ?? '',
+        claimant: claimantOf(listed),
       }));
     const failures = new Map<string, string>();
     for (const { name, creates } of replicas.flatMap(({ service }) => this.#membershipsOf(service))) {
@@ -145,6 +158,7 @@ export class EngineNetworks {
       await this.#create(name).catch((error: unknown) => failures.set(name, messageOf(error)));
     }
     for (const replica of replicas) await this.#attach(replica, failures).catch(ignoreMissing);
+    await this.#addresses.adopt();
     for (const network of own) {
       const isWanted = this.#memberships.some(({ name }) => name === network.Name);
       await (isWanted ? closeBridges([this.#bridgeOf(network.Name)]) : this.#remove(network.Name));
@@ -162,11 +176,8 @@ export class EngineNetworks {
   }
 
   /** `failures`: why networks could not be created, by their names. */
-  async #attach(
-    replica: { readonly container: string; readonly service: string; readonly assignmentId: string },
-    failures: ReadonlyMap<string, string>,
-  ): Promise<void> {
-    const { container, service, assignmentId } = replica;
+  async #attach(replica: Replica, failures: ReadonlyMap<string, string>): Promise<void> {
+    const { container, service, assignmentId, claimant } = replica;
     const inspected = await this.#engine.ask<Inspected>({ path: `/containers/${container}/json` });
     const joined = inspected.NetworkSettings?.Networks ?? {};
     const appNetwork = Object.keys(joined).find(isAppNetwork);
@@ -180,10 +191,15 @@ export class EngineNetworks {
       const isOwn = endpoint?.Aliases?.includes(service) === true;
       const isCurrent = wanted?.aliases.every((alias) => endpoint?.Aliases?.includes(alias)) === true;
       try {
-        if (isOwn && !isCurrent) await this.#change(name, 'disconnect', { Container: container });
+        if (isOwn && !isCurrent) {
+          await this.#change(name, 'disconnect', { Container: container });
+          this.#addresses.leave(name, claimant.container);
+        }
         if (wanted === undefined || isCurrent || (endpoint !== undefined && !isOwn)) continue;
-        const EndpointConfig = { Aliases: wanted.aliases, GwPriority: -1 }; // E2
-        await this.#change(name, 'connect', { Container: container, EndpointConfig });
+        await this.#addresses.lease(name, claimant, (address) => {
+          const EndpointConfig = { Aliases: wanted.aliases, GwPriority: -1, ...address }; // E2
+          return this.#change(name, 'connect', { Container: container, EndpointConfig });
+        });
       } catch (error) {
         warnings.push(
           `it cannot join the engine's network ${name}: ${failures.get(name) ?? messageOf(error)}`,
@@ -225,7 +241,7 @@ export class EngineNetworks {
       Labels: { [labelNames.agent]: this.#options.agentId },
       Options: { [bridgeOption]: this.#bridgeOf(name) },
     };
-    await this.#engine.ask({ method: 'POST', path: '/networks/create', body });
+    await createNetwork(this.#engine, body, this.#addresses.book.find(name));
     await closeBridges([this.#bridgeOf(name)]);
     await this.#list();
   }

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { AddressBook } from '../../../agent/runtimes/containers/address-book.ts';
 import { AppNetworks } from '../../../agent/runtimes/containers/app-networks.ts';
 import { runCommandContainer } from '../../../agent/runtimes/containers/command-container.ts';
 import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
@@ -257,12 +258,14 @@ test('requests name a version that the engine has, also after it was upgraded', 
   expect(urls).toEqual(['/v1.41/info', '/v1.44/info', '/v1.50/info']);
 });
 
+const emptyBook = (): AddressBook => new AddressBook(join(temporaryDirectory(), 'addresses.json'));
+
 test('an engine without a free address range is explained', async () => {
   const message = 'could not find an available, non-overlapping IPv4 address pool among the defaults';
   const { socket } = await play({
     '/networks/create': (response) => void response.writeHead(404).end(JSON.stringify({ message })),
   });
-  const networks = new AppNetworks(new Engine(() => socket), 'agent');
+  const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook());
   await expect(networks.provide('shop')).rejects.toThrow('default-address-pools');
 });
 
@@ -319,7 +322,7 @@ test('a network that is busy does not keep the others', async () => {
       response.writeHead(403).end('{"message":"it has active endpoints"}');
     },
   });
-  const networks = new AppNetworks(new Engine(() => socket), 'agent');
+  const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook());
   await expect(networks.removeUnused()).rejects.toThrow('active endpoints');
   expect(deleted).toEqual(['a', 'b'].map((app) => `/networks/${nameOf(app)}`));
 });

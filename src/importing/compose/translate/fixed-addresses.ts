@@ -1,4 +1,4 @@
-// `ipv4_address` and `ipv6_address`. Containers have no fixed address, but each service has one in the cluster.
+// `ipv4_address` and `ipv6_address`. The agent chooses the address of a container, but each service has a fixed one in the cluster.
 
 import { routedAddressOf } from '../../../model/network/service-address.ts';
 import { costOfSearch } from '../load/budget.ts';

@@ -1,0 +1,98 @@
+// The IPv4 subnets of the engine's networks, and the creation of a network on which containers can ask for an address.
+
+import { BlockList, isIPv4 } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
+
+export interface Subnet {
+  /** Such as `10.89.0.0/24`. */
+  readonly subnet: string;
+  readonly gateway: string;
+}
+
+/** The engine's description of a network. */
+export interface NetworkState {
+  readonly Driver?: string;
+  readonly Labels?: Readonly<Record<string, string>> | null;
+  readonly IPAM?: {
+    readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] | null;
+  };
+  /** Those that run. An address is followed by the length of its prefix. */
+  readonly Containers?: Readonly<
+    Record<string, { readonly Name: string; readonly IPv4Address: string; readonly MacAddress: string }>
+  > | null;
+}
+
+export interface NetworkBody {
+  readonly Name: string;
+  readonly Labels: Readonly<Record<string, string>>;
+  readonly [field: string]: unknown;
+}
+
+/** On a network that was created with a subnet. The engine does not show that otherwise. */
+export const subnetLabel = 'orion.subnet';
+
+/** Undefined for a network without IPv4. */
+export function subnetOf({ IPAM }: NetworkState): Subnet | undefined {
+  const { Subnet, Gateway } = IPAM?.Config?.find((one) => isIPv4(one.Subnet?.split('/')[0] ?? '')) ?? {};
+  if (Subnet === undefined) return undefined;
+  return { subnet: Subnet, gateway: Gateway || textOf(parse(Subnet).first + 1) };
+}
+
+/** Without the addresses of the network and of its broadcasts. */
+export function* addressesFromEnd(subnet: string): Generator<string> {
+  const { first, bits } = parse(subnet);
+  for (let offset = 2 ** (32 - bits) - 2; offset > 0; offset -= 1) yield textOf(first + offset);
+}
+
+/**
+ * Docker gives a container the address that it asks for only on a network that was created with a subnet. That is the `former` one of
+ * the network if it is still free. Otherwise the engine chooses one, for a network that is removed again.
+ */
+export async function createNetwork(
+  engine: Engine,
+  body: NetworkBody,
+  former: Subnet | undefined,
+): Promise<void> {
+  const create = (whole: object): Promise<unknown> =>
+    engine.ask({ method: 'POST', path: '/networks/create', body: whole });
+  const createWith = async ({ subnet, gateway }: Subnet): Promise<boolean> => {
+    const { first, bits } = parse(subnet);
+    // Containers that orion does not run get their addresses from the first half.
+    const Config = [{ Subnet: subnet, Gateway: gateway, IPRange: `${textOf(first)}/${bits + 1}` }];
+    try {
+      await create({
+        ...body,
+        Labels: { ...body.Labels, [subnetLabel]: subnet },
+        IPAM: { Driver: 'default', Config },
+      });
+      return true;
+    } catch (error) {
+      if (error instanceof EngineError) return false; // Another network has taken it.
+      throw error;
+    }
+  };
+  if (former !== undefined && !isOnMachine(former.subnet) && (await createWith(former))) return;
+  await create(body);
+  const path = `/networks/${body.Name}`;
+  const chosen = subnetOf(await engine.ask<NetworkState>({ path }));
+  if (chosen === undefined) return;
+  await engine.ask({ method: 'DELETE', path });
+  if (!(await createWith(chosen))) await create(body);
+}
+
+/** Docker does not check that for a subnet that it is given. */
+function isOnMachine(subnet: string): boolean {
+  const { first, bits } = parse(subnet);
+  const range = new BlockList();
+  range.addSubnet(textOf(first), bits);
+  return Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => range.check(address)));
+}
+
+function parse(subnet: string): { readonly first: number; readonly bits: number } {
+  const [address = '', bits] = subnet.split('/');
+  return { first: address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0), bits: Number(bits) };
+}
+
+const textOf = (address: number): string =>
+  [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
