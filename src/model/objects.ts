@@ -261,6 +261,14 @@ export const serviceSpecSchema = z.strictObject({
     .describe(
       'Services that must be available before its first replicas, or a run, start. In an app, one with `restart: never` must have exited with status 0.',
     ),
+  restartWith: z
+    .array(nameSchema)
+    .min(1)
+    .max(32)
+    .optional()
+    .describe(
+      'Members of its app, out of `dependsOn`. It is restarted after a rollout or a restart has replaced their replicas.',
+    ),
   onIsolation: z
     .literal('stop')
     .optional()

@@ -44,6 +44,7 @@ const fieldLevels = {
   mountedFiles: 4,
   imageVolumes: 4,
   networks: 4,
+  restartWith: 4,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */

@@ -39,6 +39,15 @@ test.each([
   expect(appOf({ web }).service('web').restart).toBe(restart);
 });
 
+test.each([
+  [{ depends_on: { db: { condition: 'service_started', restart: true } } }, ['app-db']],
+  [{ links: ['db'] }, ['app-db']],
+  [{ links: ['db'], depends_on: { db: { condition: 'service_started', restart: false } } }, undefined],
+  [{ depends_on: ['db'] }, undefined],
+])('%j gets restartWith: %j', (web, restartWith) => {
+  expect(appOf({ db: {}, web }).service('web').restartWith).toEqual(restartWith);
+});
+
 /** Imports the services as `orion start` does, and returns what happened to each. */
 async function start(world: DataWorld, services: Readonly<Record<string, object>>): Promise<unknown> {
   const { state } = world.lab;
@@ -80,6 +89,15 @@ test('a project from before level 4 stays unchanged, and gets the lifecycle with
   expect(spec).toMatchObject({ restart: 'on-failure', rollout: { strategy: 'recreate' } });
   expect(Object.keys(metadata.labels)).toEqual([importLabel]);
   expect(await start(world, { web: { image: 'app:2' } })).toEqual(['unchanged']);
+});
+
+test('a project from before level 4 gets restartWith with its next revision', async () => {
+  const world = new DataWorld(3);
+  await start(world, { db: {}, web: { links: ['db'] } });
+  world.lab.raiseLevel(4);
+  expect(await start(world, { db: {}, web: { links: ['db'] } })).toEqual(['unchanged', 'unchanged']);
+  await start(world, { db: {}, web: { links: ['db'], image: 'app:2' } });
+  expect(world.lab.service('app-web').spec.restartWith).toEqual(['app-db']);
 });
 
 test('a restart policy that the user writes is a change', async () => {

@@ -24,7 +24,7 @@ export function withoutOutput<T extends OrionObject>(object: T): T {
 }
 
 const shownFields = new Set(
-  `replicas stopped runtime image ports resources scale placement dependsOn restart app model schedule job service node index revision
+  `replicas stopped runtime image ports resources scale placement dependsOn restartWith restart app model schedule job service node index revision
    desired host hosts path models public drain metric above below forSeconds severity alert subject until`.split(
     /\s+/,
   ),

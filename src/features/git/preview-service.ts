@@ -35,6 +35,7 @@ export function previewService(
       wasm: spec.wasm,
       namedFiles: spec.namedFiles,
       onIsolation: spec.onIsolation,
+      restartWith: spec.restartWith?.map((one) => scope.name(one)),
       imageVolumes: spec.imageVolumes && { copies: 0, keepBeforeRollout: 0 },
       ports,
       publish,

@@ -63,7 +63,7 @@ const hookForms = {
 const programForms: Readonly<Record<string, Form>> = {
   '': optional('path', 'runtime'),
   ...each('.env .labels .placement.labels .health.ready.headers .health.live.headers', pairs),
-  ...each('.ports .devices .dependsOn .model.names .schedule .after', orItem),
+  ...each('.ports .devices .dependsOn .restartWith .model.names .schedule .after', orItem),
   ...each('.resources.cpu .resources.limits.cpu', cores),
   '.ports[]': (port) => or(present(port.properties?.['port'], 'a port has a number'))(optional('name')(port)),
   '.runtime': or(matching(/^(node|bun|deno)@.+$/)),

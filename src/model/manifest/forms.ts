@@ -154,8 +154,8 @@ class Forms {
         }),
       placement: (placement, at) => this.#object(placement, at, { labels: this.#pairs }),
       stop: (stop, at) => this.#object(stop, at, { signal: signalName, graceSeconds: whole }),
-      dependsOn: (names, at) =>
-        Array.isArray(names) || names === undefined ? names : [this.#text(names, at)],
+      dependsOn: this.#names,
+      restartWith: this.#names,
       health: (health, at) =>
         this.#object(health, at, { ready: this.#check, live: this.#check, startSeconds: whole }),
       rollout: (rollout, at) =>
@@ -230,6 +230,9 @@ class Forms {
     if (typeof value !== 'number' && typeof value !== 'boolean') return value;
     return this.#document.writtenAt(path) ?? String(value);
   };
+
+  readonly #names = (value: unknown, path: ValuePath): unknown =>
+    Array.isArray(value) || value === undefined ? value : [this.#text(value, path)];
 
   readonly #words = (value: unknown, path: ValuePath): unknown => {
     if (!Array.isArray(value)) return this.#text(value, path);

@@ -255,6 +255,7 @@ export const manifestServiceSchema = z.strictObject({
   networks: stored.networks,
   priority: stored.priority,
   dependsOn: describedAs(stored.dependsOn, z.array(nameSchema).max(32).optional()),
+  restartWith: describedAs(stored.restartWith, z.array(nameSchema).max(32).optional()),
   onIsolation: describedAs(stored.onIsolation, z.enum(['keep', 'stop']).optional()),
   rollout: stored.rollout,
   scale: stored.scale,

@@ -56,6 +56,7 @@ export const fieldRoles: Readonly<
   everyNode: 'developer',
   placement: 'developer',
   dependsOn: 'developer',
+  restartWith: 'developer',
   onIsolation: 'developer',
   rollout: 'developer',
   scale: 'developer',

@@ -12,11 +12,12 @@ export const composeDefaultsLabel = 'orion/compose-defaults';
 
 /** `spec` as an earlier release would have imported it, if `existing` still has that form. `label`: the value of the label. */
 export function withFormerDefaults(existing: ServiceSpec, spec: ServiceSpec, label: string): ServiceSpec {
-  const { rollout: wanted, ...fields } = spec;
+  const { rollout: wanted, restartWith, ...fields } = spec;
   const { strategy: _strategy, surge: _surge, unavailable: _unavailable, ...former } = wanted ?? {};
   const rollout = existing.rollout?.strategy === undefined ? former : { ...wanted };
   const restart = label === 'restart' && existing.restart === 'always' ? 'always' : spec.restart;
-  return { ...fields, restart, ...(Object.keys(rollout).length > 0 && { rollout }) };
+  const kept = existing.restartWith && restartWith && { restartWith };
+  return { ...fields, restart, ...kept, ...(Object.keys(rollout).length > 0 && { rollout }) };
 }
 
 /** The spec of a restart, undo or revert that repeats what an earlier release imported. */

@@ -1,6 +1,6 @@
 // The services that a service or job waits for.
 
-import type { ServiceSpec } from '../objects.ts';
+import type { Service, ServiceSpec } from '../objects.ts';
 import { joinedServiceOf, namespaceOptions } from './container-options.ts';
 
 /** Reasons of the Progressing condition while a service waits for a dependency, and when it waits in vain. */
@@ -31,3 +31,13 @@ export function dependenciesOf({
   });
   return [...named, ...joined];
 }
+
+/** The services that `service` is restarted with, directly or through others. `members`: those of its app. */
+export function restartCausesOf(service: Service, members: readonly Service[]): readonly Service[] {
+  const causes = new Set(directCausesOf(service, members));
+  for (const one of causes) for (const next of directCausesOf(one, members)) causes.add(next);
+  return [...causes];
+}
+
+export const directCausesOf = ({ spec }: Service, members: readonly Service[]): readonly Service[] =>
+  members.filter(({ metadata }) => spec.restartWith?.includes(metadata.name) === true);

@@ -113,6 +113,7 @@ export function workloadOf(
     health: _health,
     onIsolation: _onIsolation,
     dependsOn: _dependsOn,
+    restartWith: _restartWith,
     rollout: _rollout,
     priority: _priority,
     hooks: _hooks,
@@ -135,6 +136,7 @@ type AroundWorkload =
   | 'health'
   | 'onIsolation'
   | 'dependsOn'
+  | 'restartWith'
   | 'rollout'
   | 'priority'
   | 'hooks'

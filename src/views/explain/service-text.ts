@@ -18,6 +18,7 @@ export function requestsOf(spec: ServiceSpec): TitledText[] {
     rollout,
     priority,
     dependsOn,
+    restartWith,
     onIsolation,
   } = spec;
   return [
@@ -27,6 +28,7 @@ export function requestsOf(spec: ServiceSpec): TitledText[] {
     { title: 'Rollout', text: rollout === undefined ? '' : policyText(rollout) },
     { title: 'Priority', text: priority === undefined ? '' : String(priority) },
     { title: 'Depends on', text: dependsOn?.join(', ') ?? '' },
+    { title: 'Restarts with', text: restartWith?.join(', ') ?? '' },
     { title: 'Isolation', text: onIsolation === 'stop' ? 'stops on a node that lost contact' : '' },
   ].filter(({ text }) => text !== '');
 }

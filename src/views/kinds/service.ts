@@ -106,6 +106,7 @@ export const serviceView: KindView<Service> = {
     ...rolloutLines(one, context),
     ...serviceUsageLines(one.metadata.name, context),
     ...(one.spec.dependsOn === undefined ? [] : [field('Depends on', ...dependencySpans(one, context))]),
+    ...(one.spec.restartWith === undefined ? [] : [field('Restarts with', one.spec.restartWith.join(', '))]),
   ],
   sections: (one, context) => [
     ...heading('Replicas'),

@@ -11,24 +11,28 @@ interface Dependency {
   readonly title: string;
   readonly condition: string;
   readonly isRequired: boolean;
+  /** The service is restarted after an update or a restart of this one. */
+  readonly restarts: boolean;
   readonly field: Field;
 }
 
 /** `links` and `volumes_from` imply a dependency. So does a joined namespace, but orion knows that itself. */
 function dependenciesOf(service: Field): readonly Dependency[] {
   const implied = ['links', 'volumes_from']
-    .flatMap((key) => service.get(key)?.items() ?? [])
-    .filter((field) => !field.text().startsWith('container:'))
-    .map((field) => ({
+    .flatMap((key) => (service.get(key)?.items() ?? []).map((field) => ({ key, field })))
+    .filter(({ field }) => !field.text().startsWith('container:'))
+    .map(({ key, field }) => ({
       title: field.text().split(':')[0] ?? '',
       condition: 'service_started',
       isRequired: true,
+      restarts: key === 'links',
       field,
     }));
   const written = (service.get('depends_on')?.entries() ?? []).map(([title, field]) => ({
     title,
     condition: field.get('condition')?.text() ?? 'service_started',
     isRequired: field.get('required')?.flag() ?? true,
+    restarts: field.get('restart')?.flag() ?? false,
     field,
   }));
   return [...new Map([...implied, ...written].map((one) => [one.title, one])).values()];
@@ -124,10 +128,11 @@ function setRestart({ service, draft }: Member, { project, storage }: App, isSte
 
 function setDependencies(
   { service, draft }: Member,
-  { project, members }: App,
+  { project, members, storage }: App,
   steps: ReadonlySet<string>,
 ): void {
-  const names = dependenciesOf(service).flatMap(({ title, condition, isRequired, field }) => {
+  const dependencies = dependenciesOf(service);
+  const names = dependencies.flatMap(({ title, condition, isRequired, field }) => {
     const other = members.get(title);
     if (other === undefined) {
       const profile = project.inactive.get(title)?.[0];
@@ -152,4 +157,10 @@ function setDependencies(
     return [other.draft.name];
   });
   if (names.length > 0) draft.set('dependsOn', names);
+  const restarting = dependencies.flatMap(
+    ({ title, restarts }) => (restarts && members.get(title)?.draft.name) || [],
+  );
+  if (restarting.length === 0) return;
+  if (storage.hasLevel4) draft.set('restartWith', restarting);
+  else draft.note('It is not restarted with its dependencies until the cluster is upgraded.', 'dependsOn');
 }

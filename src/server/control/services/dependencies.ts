@@ -8,6 +8,7 @@
 // W5. Nothing starts while an operation of its volume suspends it.
 // W6. From level 4 on, a revision that has completed does not wait for the failed rollouts of others: any revision of a dependency
 //     will do, and a later revision of a step may have failed.
+// W7. A new revision waits for a rollout that will restart a service of its `restartWith`. It would otherwise start twice.
 
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -17,7 +18,9 @@ import {
   dependenciesOf,
   dependencyFailed,
   dependencyMissing,
+  directCausesOf,
   isStep,
+  restartCausesOf,
 } from '../../../model/services/dependencies.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
@@ -46,7 +49,26 @@ export function awaited(service: Service, view: View): Wait | undefined {
       return hasCurrentReplica(service, view) ? [] : (waitInAppFor(service, dependency, view) ?? []);
     return isAvailable(dependency) || hasStarted(service, view) ? [] : { subject: `the service ${name}` };
   });
-  return waits.find(({ failure }) => failure !== undefined) ?? waits[0] ?? waitForData(service, view);
+  return (
+    waits.find(({ failure }) => failure !== undefined) ??
+    waits[0] ??
+    waitForRestart(service, view) ??
+    waitForData(service, view)
+  );
+}
+
+/** W7. */
+function waitForRestart(service: Service, view: View): Wait | undefined {
+  const { app, restartWith } = service.spec;
+  const isRollingOut = ({ metadata, spec }: Service): boolean =>
+    spec.stopped !== true && view.revisionsOf(metadata.name).at(-1)?.result === 'progressing';
+  if (app === undefined || restartWith === undefined) return undefined;
+  if (!isRollingOut(service) || hasCurrentReplica(service, view)) return undefined;
+  const members = view.membersOf(app);
+  const cause = directCausesOf(service, members)
+    .flatMap((dependency) => restartCausesOf(dependency, members))
+    .find(isRollingOut);
+  return cause && { subject: `the rollout of ${cause.metadata.name}` };
 }
 
 /** Whether the service is past its first replicas, which alone wait for dependencies (W1). */

@@ -19,7 +19,8 @@ export function dependencyIssues(
       return { name, spec, isJob: list === 'jobs', root: `${rootOf(number)}spec.${list}[${at}]` };
     }),
   );
-  if (!listed.some(({ spec }) => dependenciesOf(spec).length > 0)) return [];
+  if (!listed.some(({ spec }) => dependenciesOf(spec).length > 0 || spec.restartWith !== undefined))
+    return [];
   const wanted = new Map(listed.filter(({ isJob }) => !isJob).map(({ name, spec }) => [name, spec]));
   const specOf = (name: string): ServiceSpec | undefined =>
     wanted.get(name) ?? overlay.get('service', name)?.spec;
@@ -42,6 +43,12 @@ export function dependencyIssues(
       else if (!isJob && stuck.has(name) && stuck.has(dependency))
         add(`"${dependency}" would never start, because services wait for each other`);
       if (issues.length >= limits.issuesMax) return issues;
+    }
+    for (const [at, other] of (spec.restartWith ?? []).entries()) {
+      const isMember = spec.app !== undefined && specOf(other)?.app === spec.app;
+      if (isMember && spec.dependsOn?.includes(other) === true) continue;
+      const message = `"${other}" must be in dependsOn, and in the same manifest with together: true`;
+      if (issues.push({ path: `${root}.restartWith[${at}]`, message }) >= limits.issuesMax) return issues;
     }
   }
   return issues;

@@ -14,6 +14,7 @@ import { keepImageVolumes } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withCurrentNetworking } from './ports.ts';
+import { restartDependents } from './restart-with.ts';
 import {
   beginRevision,
   currentOf,
@@ -140,6 +141,9 @@ export function setServiceConditions(
     status: { ...service.status, conditions, observedGeneration: command.generation },
   };
   overlay.put('service', observed);
+  const isComplete = (): boolean => currentOf(overlay, observed)?.result === 'complete';
+  const wasComplete = isComplete();
   recordRolloutResult(overlay, observed);
+  if (!wasComplete && isComplete()) restartDependents(overlay, observed);
   return { kind: 'done' };
 }
