@@ -154,6 +154,11 @@ journey(
     /** One call to each address of the name. */
     const callAll =
       'for at in $(nslookup -type=a api | sed -n "/^Name/,\\$s/^Address: *//p"); do timeout 2 wget -qO- $at:7103; done';
+    const networkOfShop = (): string =>
+      present(
+        /^orion-shop-.*/m.exec(lab.node.engine.cli('network', 'ls', '--format', '{{.Name}}')),
+        'it exists',
+      )[0];
     let first: string;
 
     step(
@@ -197,10 +202,7 @@ journey(
         async () => (await replicasOfApi()).filter(({ status }) => status.state === 'running').length === 2,
       );
       expect(await outputOf('front', callAll)).toBe('two\ntwo');
-      const network = present(
-        /^orion-shop-.*/m.exec(lab.node.engine.cli('network', 'ls', '--format', '{{.Name}}')),
-        'it exists',
-      )[0];
+      const network = networkOfShop();
       const limits = ['--ulimit', 'nofile=1024', '--ulimit', 'nproc=1024'];
       expect(
         lab.node.engine.cli('run', '--rm', ...limits, '--network', network, image, 'sh', '-c', callAll),
@@ -232,9 +234,40 @@ journey(
       await untilAnswers('three three');
       await inSecond('rm /tmp/sick');
       await untilAnswers('second three');
-      await lab.apply('shop', { services: [] });
-      await lab.cluster.until('its network is gone', () => !networks().includes('shop'));
     });
+
+    step(
+      'on a network without a configured subnet, as 0.3.0 creates it, an old address still leads to its service',
+      async () => {
+        const { engine } = lab.node;
+        const network = networkOfShop();
+        const agent = engine
+          .cli('network', 'inspect', '--format', '{{index .Labels "orion.agent"}}', network)
+          .trim();
+        await lab.apply('shop', { services: [] });
+        await lab.cluster.until('its network is gone', () => !networks().includes('shop'));
+        engine.cli(
+          'network',
+          'create',
+          '--label',
+          `orion.agent=${agent}`,
+          '--label',
+          'orion.app=shop',
+          network,
+        );
+        await applyShop(api('four'));
+        await Promise.all([lab.replicaOf('front'), lab.replicaOf('api')]);
+        const old = await addressOf('api');
+        await applyShop(api('five'));
+        await lab.cluster.until(
+          'only the new revision is left',
+          async () => (await lab.replicaOf('api')).spec.revision === 2,
+        );
+        await untilAnswer(old, 'five');
+        await lab.apply('shop', { services: [] });
+        await lab.cluster.until('its network is gone', () => !networks().includes('shop'));
+      },
+    );
 
     step('an agent restores the firewall of its networks', async () => {
       const { agent, box } = lab.node;
