@@ -134,6 +134,7 @@ journey(
           ready: {
             command: ['sh', '-c', '! grep broken /www/index.html && [ ! -e /tmp/sick ]'],
             everySeconds: 1,
+            timeoutSeconds: 30,
           },
         },
         ...more,

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
-import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import { type Engine, ignoreMissing, isStatus } from '../../../src/platform/engine/engine.ts';
 import { isolatedApp } from '../isolated.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import { AddressBook, type Claimant, type Lease } from './address-book.ts';
@@ -18,6 +18,7 @@ import { type NetworkState, subnetLabel, subnetOf } from './subnets.ts';
 /** The messages of Docker and Podman. A port that is taken has other ones. */
 const takenPattern = /Address already in use|is already allocated to container/;
 const noSubnetPattern = /user configured subnets/;
+const triesMax = 3;
 
 export class Addresses {
   readonly book: AddressBook;
@@ -52,7 +53,7 @@ export class Addresses {
     };
     this.#pending.add(claimant);
     try {
-      const lease = await this.#inTurn(() => this.#claim(network, claimant));
+      const lease = await this.#inTurn(() => retried(() => this.#claim(network, claimant)));
       if (lease === undefined) return await attachAnywhere();
       await this.onChange?.();
       return await attach({ IPAMConfig: { IPv4Address: lease.address }, MacAddress: lease.mac });
@@ -157,6 +158,17 @@ export class Addresses {
     const done = this.#turn.then(work);
     this.#turn = done.catch(() => {});
     return done;
+  }
+}
+
+/** Podman may respond with an internal error if a container is removed meanwhile, as a predecessor often is. */
+async function retried<T>(read: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await read();
+    } catch (error) {
+      if (tries === triesMax || !isStatus(error, 500)) throw error;
+    }
   }
 }
 

@@ -11,7 +11,6 @@ import {
   type Engine,
   EngineError,
   EngineGone,
-  ignoreMissing,
   isStatus,
 } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -496,12 +495,12 @@ export class Containers {
     return { ...created, warnings: [...warnings, ...created.warnings] };
   }
 
-  /** Frees its addresses. */
+  /** Frees its addresses. Podman responds with an internal error if another removal ends meanwhile. */
   async #removeIfEnded(container: string): Promise<void> {
-    const state = await this.#stateOf(container).catch(ignoreMissing);
+    const state = await this.#stateOf(container).catch(() => undefined);
     if (state === undefined || !endedStates.has(state.State.Status)) return;
     await this.#endOf(state.Id);
-    await this.remove(state.Id);
+    await this.remove(state.Id).catch(() => {});
   }
 
   async #createOn(

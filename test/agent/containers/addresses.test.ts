@@ -91,7 +91,7 @@ test.each<[Record<string, Condition>, boolean, string]>([
   expect(
     network
       .redirection(running)
-      .services.flatMap(({ targets }) => [...targets])
+      .services.flatMap(({ targets }) => Array.from(targets))
       .join(),
   ).toBe(expected);
 });
