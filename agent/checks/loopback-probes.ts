@@ -3,7 +3,8 @@
 import type { Socket } from 'node:net';
 import { formatAddress } from '../../src/lib/address.ts';
 import { isErrno } from '../../src/lib/errors.ts';
-import { requestStream, UnexpectedUpgrade } from '../../src/platform/net/request.ts';
+import { requestStatus, statusErrors } from '../../src/platform/net/http-status.ts';
+import { type BufferedResponse, request } from '../../src/platform/net/request.ts';
 import { connectLoopback } from '../../src/platform/net/sockets.ts';
 import type { Answer, Probe } from './probe.ts';
 
@@ -12,6 +13,8 @@ const forwardedMs = 100;
 /** Enough of a response body is read for an ordinary response to finish cleanly. */
 const bodyBytesMax = 64 * 1024;
 const bodyMs = 1_000;
+/** Limits a body whose content matters. */
+const readBytesMax = 1024 * 1024;
 
 const failed = (words: string): Answer => ({ passed: false, words });
 
@@ -32,27 +35,44 @@ const staysOpen = (socket: Socket): Promise<boolean> =>
     socket.once('data', () => resolve(true)).once('end', () => resolve(false));
   });
 
-export function httpProbe(options: {
+interface HttpTarget {
   readonly port: number;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly preface?: string | undefined;
-  /** The lowest status that fails. */
-  readonly failsFrom?: number;
-}): Probe {
-  const { port, path, headers, preface, failsFrom = 400 } = options;
+}
+
+/** Requests another path of the same server. */
+type Get = (path: string) => Promise<BufferedResponse>;
+
+export const answered = (status: number, failsFrom = 400): Answer => ({
+  passed: status >= 200 && status < failsFrom,
+  words: `answered ${status}`,
+});
+
+export function httpProbe(
+  { port, path, headers, preface }: HttpTarget,
+  evaluate: (status: number, get: Get) => Answer | Promise<Answer> = (status) => answered(status),
+): Probe {
   const target = { subject: `GET ${path} on port ${port}`, refused: 'could not connect', port, preface };
   return loopbackProbe(target, async (connection, signal) => {
     const host = formatAddress({ host: connection.remoteAddress ?? '127.0.0.1', port }).replace(/:80$/, '');
-    const { status, body } = await requestStream(
-      { connection, path },
-      { headers: { host, ...headers }, signal, bytesMax: bodyBytesMax },
+    const status = await requestStatus(connection, { host, path, headers });
+    discardBody(connection);
+    return evaluate(status, async (other) =>
+      request(
+        { connection: await open(target, signal), path: other },
+        { headers: { host }, signal, bytesMax: readBytesMax, keepsStart: 'if-too-large' },
+      ),
     );
-    // A connection that stayed open could keep the replica from exiting.
-    const timer = setTimeout(() => body.destroy(), bodyMs);
-    body.resume().once('close', () => clearTimeout(timer));
-    return { passed: status >= 200 && status < failsFrom, words: `answered ${status}` };
   });
+}
+
+/** A connection that stayed open could keep the replica from exiting. */
+function discardBody(connection: Socket): void {
+  const timer = setTimeout(() => connection.destroy(), bodyMs);
+  connection.once('close', () => clearTimeout(timer));
+  connection.on('data', () => connection.bytesRead > bodyBytesMax && connection.destroy()).resume();
 }
 
 interface Target {
@@ -64,15 +84,18 @@ interface Target {
   readonly preface: string | undefined;
 }
 
+async function open({ port, preface }: Target, signal: AbortSignal): Promise<Socket> {
+  const socket = await connectLoopback(port, { signal });
+  if (preface !== undefined) socket.write(preface);
+  return socket;
+}
+
 function loopbackProbe(
-  { subject, refused, port, preface }: Target,
+  target: Target,
   examine: (socket: Socket, signal: AbortSignal) => Promise<Answer>,
 ): Probe {
-  const run = async (signal: AbortSignal): Promise<Answer> => {
-    const socket = await connectLoopback(port, { signal });
-    if (preface !== undefined) socket.write(preface);
-    return examine(socket, signal);
-  };
+  const { subject, refused } = target;
+  const run = async (signal: AbortSignal): Promise<Answer> => examine(await open(target, signal), signal);
   return {
     subject,
     ask: (settle) => {
@@ -88,10 +111,8 @@ function loopbackProbe(
 }
 
 function explain(error: Error): string {
-  if (error instanceof UnexpectedUpgrade) return 'answered 101';
   if (isErrno(error, 'ECONNRESET', 'EPIPE')) return 'closed the connection without an answer';
-  if (!('code' in error)) return `failed with ${error.message}`;
-  return String(error.code).startsWith('HPE_')
-    ? 'did not answer in HTTP'
-    : `failed with ${String(error.code)}`;
+  if (isErrno(error, statusErrors.notHttp)) return 'did not answer in HTTP';
+  if (isErrno(error, statusErrors.headTooLarge)) return 'sent too many headers';
+  return `failed with ${'code' in error ? String(error.code) : error.message}`;
 }

@@ -5,13 +5,9 @@ import { parseAddress } from '../../src/lib/address.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Clock } from '../../src/lib/clock.ts';
 import { type CheckResult, type CheckTarget, outsideCheckLimits } from '../../src/model/outside-check.ts';
-import { requestStream, UnexpectedUpgrade } from '../../src/platform/net/request.ts';
-import { connectTcp } from '../../src/platform/net/sockets.ts';
-
-interface Connection {
-  readonly lookup: LookupFunction;
-  readonly signal: AbortSignal;
-}
+import { statusErrors } from '../../src/platform/net/http-status.ts';
+import { connectFastest, type RaceOptions } from '../../src/platform/net/sockets.ts';
+import { statusOfUrl } from '../../src/platform/net/url-status.ts';
 
 const untrusted = 'untrusted certificate, which `verify: false` accepts';
 
@@ -22,8 +18,8 @@ const reasons: Readonly<Record<string, string>> = {
   ENETUNREACH: 'network unreachable',
   ENOTFOUND: 'unknown host name',
   EAI_AGAIN: 'DNS lookup failed',
-  EPROTO: 'TLS handshake failed',
-  HPE_INVALID_CONSTANT: 'response is not HTTP',
+  [statusErrors.notHttp]: 'response is not HTTP',
+  [statusErrors.headTooLarge]: 'response headers are too large',
   CERT_HAS_EXPIRED: 'expired certificate',
   ERR_TLS_CERT_ALTNAME_INVALID: 'certificate for another host name',
   DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
@@ -48,30 +44,27 @@ export async function checkOutside(
     return { passed: false, reason: timeout.signal.aborted ? late : explain(error) };
   } finally {
     cancel();
+    timeout.abort(); // closes the connection
   }
 }
 
 function explain(error: unknown): string {
-  if (error instanceof UnexpectedUpgrade) return 'unexpected protocol upgrade';
   const { code = 'unknown error' } = error as NodeJS.ErrnoException;
-  return reasons[code] ?? code;
+  return reasons[code] ?? (/^(EPROTO$|ERR_SSL_)/.test(code) ? `TLS handshake failed (${code})` : code);
 }
 
-async function checkTcp(target: string, connection: Connection): Promise<CheckResult> {
+async function checkTcp(target: string, connection: RaceOptions): Promise<CheckResult> {
   const address = parseAddress(target);
   assert(address !== undefined, 'the protocol admits only valid addresses');
-  (await connectTcp(address, connection)).destroy();
+  await connectFastest(address, connection);
   return { passed: true, reason: 'connected' };
 }
 
 async function checkHttp(
   { http: url, verify }: Extract<CheckTarget, { http: string }>,
-  { lookup, signal }: Connection,
+  connection: RaceOptions,
 ): Promise<CheckResult> {
-  const { status, body } = await requestStream(
-    { url, lookup, tls: { rejectUnauthorized: verify !== false } },
-    { headers: { 'user-agent': 'orion-check' }, signal, bytesMax: 0 },
-  );
-  body.destroy();
+  const status = await statusOfUrl(new URL(url), { ...connection, verify: verify !== false });
+  if (status === 101) return { passed: false, reason: 'unexpected protocol upgrade' };
   return { passed: status >= 200 && status < 400, reason: `status ${status}` };
 }

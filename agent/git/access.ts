@@ -4,16 +4,14 @@
 //     the remote, so no redirect, submodule or .lfsconfig takes them elsewhere.
 // A2. ssh trusts only `knownHosts`, which is the same on all nodes. Only a poll without it accepts a new key.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { rootCertificates } from 'node:tls';
 import type { GitUrl } from '../../src/model/git-remote.ts';
+import { trustedCertificates } from '../../src/platform/pki/system-cas.ts';
 import type { GitCall } from '../../src/protocol/agent/git.ts';
 import type { GitCredentials } from './credentials.ts';
 import { gitLimits } from './limits.ts';
-
-const systemBundles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt'];
 
 const hints: readonly (readonly [RegExp, string])[] = [
   [
@@ -87,15 +85,6 @@ export const readKnownHosts = (): string => readFileSync(join(homedir(), 'known_
 /** The web server of a repository. For SSH and git URLs, it is a guess. */
 export const webOriginOf = ({ protocol, hostname, port }: GitUrl): string =>
   protocol.startsWith('http') ? `${protocol}://${hostname}${port && `:${port}`}` : `https://${hostname}`;
-
-/** Public CAs stay trusted, for submodules and LFS objects on other servers. */
-export function trustedCertificates(ca: string | undefined): string[] {
-  const bundle = systemBundles.find(existsSync);
-  return [
-    ...(bundle === undefined ? rootCertificates : [readFileSync(bundle, 'utf8')]),
-    ...(ca === undefined ? [] : [ca]),
-  ];
-}
 
 export function withHint(message: string): string {
   const hint = hints.find(([symptom]) => symptom.test(message))?.[1];

@@ -3,8 +3,9 @@
 import { lookup } from 'node:dns';
 import type { ForgeKind, GitRemote, GitUrl } from '../../src/model/git-remote.ts';
 import { type BufferedResponse, request } from '../../src/platform/net/request.ts';
+import { trustedCertificates } from '../../src/platform/pki/system-cas.ts';
 import type { CommitStatus, ReportResult } from '../../src/protocol/agent/git.ts';
-import { trustedCertificates, webOriginOf } from './access.ts';
+import { webOriginOf } from './access.ts';
 import { basicAuthOf, type Login } from './credentials.ts';
 import { gitLimits } from './limits.ts';
 

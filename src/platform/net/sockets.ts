@@ -1,7 +1,9 @@
 // Opens plain connections, for probes, tunnels and transports. It loads neither TLS nor `ws`, since small helper programs use it.
 
+import type { LookupAddress } from 'node:dns';
 import { once } from 'node:events';
 import { connect, createServer, type ListenOptions, type LookupFunction, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Address } from '../../lib/address.ts';
 
 interface TcpOptions {
@@ -20,6 +22,46 @@ export const openTcp = (address: Address, options: TcpOptions = {}): Socket =>
 /** Resolves once the socket has connected. A later error needs no listener, since `close` follows it. */
 export const connectTcp = (address: Address, options: TcpOptions = {}): Promise<Socket> =>
   connected(openTcp(address, options));
+
+export interface RaceOptions {
+  readonly lookup: LookupFunction;
+  /** Destroys the socket, also after it has connected. */
+  readonly signal: AbortSignal;
+}
+
+/** The head start of an address over the next one (RFC 8305). */
+const raceDelayMs = 200;
+const raceAddressesMax = 8;
+
+/**
+ * Connects to the first address of the host that accepts, and rejects with the error of its first address. Node would abandon an
+ * attempt when it starts the next, and so never reach a slow host whose other addresses are unreachable.
+ */
+export async function connectFastest(
+  { host, port }: Address,
+  { lookup, signal }: RaceOptions,
+): Promise<Socket> {
+  const found = await new Promise<readonly LookupAddress[]>((resolve, reject) => {
+    signal.addEventListener('abort', () => reject(signal.reason));
+    lookup(host, { all: true }, (error, all) => (error ? reject(error) : resolve(all as LookupAddress[])));
+  });
+  const turnOf = (one: LookupAddress): number =>
+    found.filter(({ family }) => family === one.family).indexOf(one);
+  const addresses = found.toSorted((a, b) => turnOf(a) - turnOf(b)).slice(0, raceAddressesMax);
+  const sockets: Socket[] = [];
+  let isOver = false;
+  const attempts = addresses.map(async ({ address }, at) => {
+    if (at > 0) await sleep(at * raceDelayMs);
+    if (isOver) throw new Error('another address has accepted');
+    const socket = openTcp({ host: address, port }, { signal });
+    sockets.push(socket);
+    return connected(socket);
+  });
+  const winner = await Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
+  isOver = true;
+  for (const socket of sockets) if (socket !== winner) socket.destroy();
+  return winner;
+}
 
 /** Tries IPv4 and then IPv6, since a program that listens on `localhost` may use either. Rejects with the error of IPv4. */
 export async function connectLoopback(port: number, options: TcpOptions): Promise<Socket> {

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { httpProbe, tcpProbe } from '../../../agent/checks/loopback-probes.ts';
 import type { Answer, Probe } from '../../../agent/checks/probe.ts';
 import { upgrade } from '../../platform/raw-server.ts';
+import { sloppyResponses } from './sloppy-responses.ts';
 
 async function listen(server: Server, host = '127.0.0.1'): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
@@ -37,6 +38,21 @@ test('the request has the headers of the check', async () => {
     response.writeHead(headers.host === 'shop.example.org' && headers['x-check'] === '1' ? 200 : 400).end();
   });
   expect(await get(port, '/', { Host: 'shop.example.org', 'X-Check': '1' })).toMatchObject({ passed: true });
+});
+
+test('a header cannot add lines to the request', async () => {
+  const port = await http((_request, response) => void response.end());
+  expect(await get(port, '/', { A: 'b\r\nC: d' })).toEqual({
+    passed: false,
+    words: 'failed with ERR_INVALID_CHAR',
+  });
+});
+
+test.each(sloppyResponses)('a response with %s passes', async (_, response) => {
+  const server = createServer((socket) =>
+    socket.on('error', () => {}).once('data', () => socket.end(response, 'latin1')),
+  );
+  expect(await get(await listen(server))).toEqual({ passed: true, words: 'answered 200' });
 });
 
 test('an endless answer passes by its status, and its connection is closed', async () => {
