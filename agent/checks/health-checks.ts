@@ -7,6 +7,8 @@ import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.t
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { HealthFiles } from './health-files.ts';
+import { connectionsOf, OpenRequests } from './open-requests.ts';
+import type { Probe } from './probe.ts';
 import { modelProbeOf, portProbeOf, probeOf, type Running } from './probes.ts';
 import type { PausedTime } from './repeated-check.ts';
 import { ReplicaHealth, type HealthReport } from './replica-health.ts';
@@ -18,6 +20,8 @@ export interface HealthChecksOptions {
   readonly fraction: () => number;
   /** Whether requests wait for the first replica of a service. */
   readonly isWaking: (service: string) => boolean;
+  /** The `model.names` of a service, which change without a new assignment. */
+  readonly modelNamesOf: (service: string) => readonly string[];
   readonly pausedTimeOf: (assignmentId: string) => PausedTime;
   /** The report on an assignment has changed. */
   readonly onReport: (assignmentId: string) => void;
@@ -43,20 +47,24 @@ export class HealthChecks {
   }
 
   begin(checked: CheckedProcess): void {
-    const { files, clock, fraction, isWaking, pausedTimeOf, onReport, onUnhealthy } = this.#options;
+    const { files, clock, fraction, isWaking, modelNamesOf, pausedTimeOf, onReport, onUnhealthy } =
+      this.#options;
     const { assigned, process, startedAt, isAdopted } = checked;
     const { assignmentId, health } = assigned;
     this.end(assignmentId);
     const saved = isAdopted ? files.load(assignmentId) : undefined;
     const known = saved !== undefined && isSameHandle(saved.process, process) ? saved : undefined;
+    const requests = openRequestsOf(checked, clock);
+    const patient = (probe: Probe | undefined): Probe | undefined =>
+      probe && (requests?.patient(probe) ?? probe);
     const replica = new ReplicaHealth(health, {
       clock,
       fraction,
       isAwaited: () => isWaking(assigned.service),
       pausedTime: () => pausedTimeOf(assignmentId),
-      probeOf: (check) => probeOf(check, checked),
+      probeOf: (check) => patient(probeOf(check, checked)),
       portProbe: portProbeOf(checked),
-      modelProbe: modelProbeOf(checked),
+      modelProbe: patient(modelProbeOf(checked, () => modelNamesOf(assigned.service))),
       imageCheck: checked.runtime.healthcheckOf?.(assigned),
       ageMs: isAdopted ? Math.max(0, clock.wallMs() - Date.parse(startedAt)) : 0,
       known: { ready: isAdopted ? known?.ready : false, hasLived: known?.hasLived ?? false },
@@ -91,4 +99,15 @@ export class HealthChecks {
   close(): void {
     for (const assignmentId of this.#replicas.keys()) this.end(assignmentId);
   }
+}
+
+/** Undefined unless the process is a model server. */
+function openRequestsOf(
+  { assigned: { workload }, ports, process }: CheckedProcess,
+  clock: Clock,
+): OpenRequests | undefined {
+  const [first] = workload.ports;
+  const port = first && (first.target ?? ports[first.name]);
+  if (workload.servesModel !== true || port === undefined) return undefined;
+  return new OpenRequests(() => connectionsOf(process.pid, port), clock);
 }

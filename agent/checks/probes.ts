@@ -5,7 +5,8 @@ import { anonymousHeader } from '../../src/platform/net/proxy-protocol.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { hasOwnNetwork } from '../runtimes/containers/container-network.ts';
 import type { BesideEnd, Runtime } from '../runtimes/runtime.ts';
-import { httpProbe, tcpProbe } from './loopback-probes.ts';
+import { answered, httpProbe, tcpProbe } from './loopback-probes.ts';
+import { isOllamaWithout } from './ollama.ts';
 import type { Probe } from './probe.ts';
 
 /** A replica whose process runs. */
@@ -20,12 +21,23 @@ export function portProbeOf({ assigned, ports }: Running): Probe | undefined {
   return portProbe(assigned.workload.ports[0]?.name ?? '', { assigned, ports });
 }
 
-/** llama.cpp listens while it loads its model, and responds with 503. Ollama lacks this path, and is ready when it responds at all. */
-export function modelProbeOf(running: Running): Probe | undefined {
-  const { servesModel, ports } = running.assigned.workload;
-  const port = running.ports[ports[0]?.name ?? ''];
-  if (servesModel !== true || port === undefined) return undefined;
-  return httpProbe({ port, path: '/health', headers: {}, preface: prefaceOf(port, running), failsFrom: 500 });
+/**
+ * llama.cpp listens while it loads its model, and responds with 503. Ollama lacks this path, and needs one of the models that
+ * `namesOf` returns. Undefined for other programs.
+ */
+export function modelProbeOf(running: Running, namesOf: () => readonly string[]): Probe | undefined {
+  const { service, workload } = running.assigned;
+  const port = running.ports[workload.ports[0]?.name ?? ''];
+  if (workload.servesModel !== true || port === undefined) return undefined;
+  const target = { port, path: '/health', headers: {}, preface: prefaceOf(port, running) };
+  return httpProbe(target, async (status, get) => {
+    const names = namesOf();
+    const isMissing = status === 404 && (await isOllamaWithout(names, get).catch(() => false));
+    if (!isMissing) return answered(status, 500);
+    const words = `lacks the model ${names[0]}`;
+    const diagnosis = `Ollama ${words}: run \`orion exec ${service} -- ollama pull ${names[0]}\`, or correct model.names`;
+    return { passed: false, words, diagnosis };
+  });
 }
 
 function portProbe(

@@ -1,6 +1,6 @@
 // Repeats one check of a replica.
 //
-// K1. At most one probe is in flight. It fails after `timeoutMs`, and blocks no other check.
+// K1. At most one probe is in flight. It fails after `timeoutMs` unless the replica is busy, and blocks no other check.
 // K2. The first probe runs after `firstMs`. While `isEager` is true, probes follow quickly, so that readiness is noticed early.
 //     After that they run every `everyMs`.
 // K3. A check whose period is a multiple of `gridMs` is aligned to that grid. Many checks then share one wake-up of the agent,
@@ -105,10 +105,15 @@ export class RepeatedCheck {
       this.#onResult(this.#wasExcused ? { ...response, isInconclusive: true } : response, askedMs);
     };
     const cancelQuestion = probe.ask(settle);
-    const cancelTimeout = clock.after(timeoutMs, () => {
+    const onTimeout = (): void => {
+      if (probe.isBusy?.() === true) {
+        cancelTimeout = clock.after(timeoutMs, onTimeout);
+        return;
+      }
       cancelQuestion();
       settle({ passed: false, words: `gave no answer within ${timeoutMs / 1_000} s` });
-    });
+    };
+    let cancelTimeout = clock.after(timeoutMs, onTimeout);
     this.#cancel = () => {
       isOpen = false;
       cancelTimeout();

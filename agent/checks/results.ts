@@ -18,7 +18,8 @@ export class Results {
 
   /** Such as `GET /livez on port 4321 answered 503 three times`, followed by the detail of the last result. */
   describeFailures(subject: string): string {
-    const { words = '', detail } = this.#last ?? {};
+    const { words = '', detail, diagnosis } = this.#last ?? {};
+    if (diagnosis !== undefined) return diagnosis;
     const times = timesOf(this.failures);
     const sentence = this.#isSame
       ? `${subject} ${words}${times}`

@@ -76,6 +76,10 @@ export class KnownRows {
     return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
   }
 
+  model(service: string): NetworkRowOf['model'] | undefined {
+    return this.#rows.get(`model/${service}`) as NetworkRowOf['model'] | undefined;
+  }
+
   get sharedNetworks(): NetworkRowOf['networks'] | undefined {
     return this.#rows.get(networksKey) as NetworkRowOf['networks'] | undefined;
   }

@@ -155,6 +155,10 @@ export class Network implements Lifecycle {
     return onDemand === 'asleep' || onDemand === 'waking';
   }
 
+  modelNamesOf(service: string): readonly string[] {
+    return this.#rows.model(service)?.names ?? [];
+  }
+
   /** Whether `service` has lost its last ready replica with a node. */
   isRecovering(service: string): boolean {
     return this.#rows.service(service)?.recovering === true;

@@ -39,6 +39,7 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     onStatus,
     urlOf: (service) => network.urlOf(service),
     isWaking: (service) => network.isWaking(service),
+    modelNamesOf: (service) => network.modelNamesOf(service),
     isRecovering: (service) => network.isRecovering(service),
     faultOf: (assigned) => reconciler.faultOf(assigned),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),

@@ -130,6 +130,7 @@ interface SupervisorOptions extends Pick<
   /** Whether no replica of the service serves, so that one counts as running once it is ready (V8). */
   readonly isWaking: (service: string) => boolean;
   readonly isRecovering: (service: string) => boolean;
+  readonly modelNamesOf: (service: string) => readonly string[];
   /** Why a replica must not go on, such as a failed disk. It is stopped as if it were unhealthy. */
   readonly faultOf: (assigned: Assigned) => string | undefined;
   /** The service's `rollout.drainSeconds` while this replica has open requests, otherwise 0. */
@@ -175,6 +176,7 @@ export class Supervisor {
       clock: systemClock,
       fraction: () => options.prng.fraction(),
       isWaking: options.isWaking,
+      modelNamesOf: options.modelNamesOf,
       pausedTimeOf: (assignmentId) => options.pausing.pausedTimeOf(assignmentId),
       onReport: (assignmentId) => this.#onHealth(assignmentId),
       onUnhealthy: (assignmentId, process, message) => this.#onUnhealthy(assignmentId, process, message),

@@ -191,6 +191,8 @@ export const environmentOf = (pid: number): string[] => readOr(`/proc/${pid}/env
 
 export interface Stat {
   readonly isZombie: boolean;
+  /** By a signal such as SIGSTOP. */
+  readonly isStopped: boolean;
   readonly parent: number;
   readonly session: number;
   readonly startTime: string;
@@ -246,6 +248,7 @@ function parseStat(text: string): Stat | undefined {
   if (state === undefined || startTime === undefined) return undefined;
   return {
     isZombie: state === 'Z' || state === 'X',
+    isStopped: state === 'T',
     parent: Number(fields[1]),
     session: Number(fields[3]),
     startTime,
