@@ -6,6 +6,7 @@ import { failure, type Failure, type Launch, type ReplicaStep } from '../replica
 import { WrongContent } from './fetching.ts';
 import { fileLimits } from './limits.ts';
 import type { NamedFiles } from './named-files.ts';
+import { filePathsOf } from './paths.ts';
 
 export function namedFileStep(files: NamedFiles): ReplicaStep {
   /** Recent downloads with the wrong content. */
@@ -48,12 +49,23 @@ export function namedFileStep(files: NamedFiles): ReplicaStep {
     return undefined;
   }
 
+  function linkParts(namedFiles: readonly NamedFile[]): Failure | undefined {
+    try {
+      for (const { entry, sha256 } of filePathsOf(namedFiles))
+        if (entry !== sha256) files.store.link(entry, sha256);
+      return undefined;
+    } catch (error) {
+      return failure('FETCH_FAILED', `cannot link the parts of a split model: ${messageOf(error)}`);
+    }
+  }
+
   return {
     name: 'named files',
     run(launch) {
       const { namedFiles = [] } = launch.replica.assigned.workload;
       const missing = namedFiles.filter(({ sha256 }) => !files.store.has(sha256));
-      return missing.length === 0 ? undefined : fetchAll(missing, launch);
+      if (missing.length === 0) return linkParts(namedFiles);
+      return fetchAll(missing, launch).then((failed) => failed ?? linkParts(namedFiles));
     },
     teardown({ workload }) {
       for (const { sha256 } of workload.namedFiles ?? []) files.store.touch(sha256);

@@ -2,6 +2,7 @@
 //
 // S1. `DIGEST` was verified and synced before it got that name. Its modification time is that of its last use.
 // S2. `DIGEST.part` only grows or is unlinked, so other nodes can read it while it is written.
+// S3. The parts of a split model also have symbolic links, which are removed with them.
 
 import * as fs from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -49,7 +50,18 @@ export class FileStore {
     if (this.has(sha256)) fs.utimesSync(this.pathOf(sha256), new Date(), new Date());
   }
 
+  /** Makes `entry` another name of the file, unless it is one already. */
+  link(entry: string, sha256: string): void {
+    const path = join(this.directory, entry);
+    if (fs.lstatSync(path, { throwIfNoEntry: false }) === undefined) fs.symlinkSync(sha256, path);
+  }
+
   async remove({ sha256, isPartial }: Pick<StoredFile, 'sha256' | 'isPartial'>): Promise<void> {
     await rm(isPartial ? this.partOf(sha256) : this.pathOf(sha256), { force: true });
+    if (isPartial) return;
+    for (const entry of fs.readdirSync(this.directory, { withFileTypes: true })) {
+      const path = join(this.directory, entry.name);
+      if (entry.isSymbolicLink() && fs.readlinkSync(path) === sha256) fs.rmSync(path); // S3
+    }
   }
 }

@@ -1,5 +1,6 @@
 // Named files in a secure cluster of real processes. FILE_MIB sets the size of the downloads.
 
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -12,7 +13,7 @@ import { orion, type Outcome } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
 import { tinyGguf } from './gguf.ts';
-import { hasLlama, llamaCommand, openaiClient, reply } from './rig.ts';
+import { hasLlama, llamaCommand, llamaServer, openaiClient, reply } from './rig.ts';
 
 const mebibytes = Number(process.env['FILE_MIB'] ?? 8);
 const transferMs = 60_000 + mebibytes * 200;
@@ -119,6 +120,22 @@ test.skipIf(!hasLlama)(
     expect(Math.max(...sizes)).toBeLessThan(weights.length / 10);
   },
 );
+
+test.skipIf(!hasLlama)('llama-server loads a split model', async () => {
+  writeFileSync(join(project, 'whole.gguf'), tinyGguf('I was split'));
+  const split = ['--split-max-tensors', '4', 'whole.gguf', 'part'];
+  execFileSync(join(llamaServer, '../llama-gguf-split'), split, { cwd: project, stdio: 'ignore' });
+  await apply('files-split', {
+    path: '/',
+    command: llamaCommand('${files.weights}'),
+    ports: [{ name: 'http' }],
+    model: {},
+    files: [{ name: 'weights', from: './part-00001-of-00003.gguf' }],
+  });
+  const [replica] = await cluster.untilRuns('files-split', 1);
+  const openai = openaiClient(`http://127.0.0.1:${replica?.status.ports?.['http']}`);
+  expect(await cluster.until('it has loaded', () => reply(openai, 'any'))).toBe('I was split');
+});
 
 test(
   'an interrupted upload resumes, and a second node gets a copy',

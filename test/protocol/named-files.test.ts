@@ -64,3 +64,22 @@ test('names are unique, references resolve, a digest pins a local file, and jobs
   );
   expect(() => parse({ files: [weights] }, {}, 'jobs')).toThrow(issue('files', 'only services'));
 });
+
+test('the first part of a local split model brings the others', () => {
+  const files = [{ name: 'own', from: 'q4-00001-of-00003.gguf' }];
+  const readDigest = (path: string): string => path.charAt('q4-0000'.length).repeat(64);
+  expect(parse({ files }, { readDigest })[0]?.services[0]?.spec.namedFiles).toEqual([
+    { name: 'own', sha256: '1'.repeat(64) },
+    { name: 'own-00002-of-00003', sha256: '2'.repeat(64) },
+    { name: 'own-00003-of-00003', sha256: '3'.repeat(64) },
+  ]);
+});
+
+test('a split model with URLs must list all parts', () => {
+  const files = [1, 3].map((n) => ({
+    name: `w${n}`,
+    sha256,
+    url: `https://example.org/q4-0000${n}-of-00003.gguf?download=true`,
+  }));
+  expect(() => parse({ files })).toThrow(issue('files[0]', '00002-of-00003'));
+});

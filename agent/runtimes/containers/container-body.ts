@@ -11,7 +11,7 @@ import { posix } from 'node:path';
 import type { Workload } from '../../../src/model/objects.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { agentLimits } from '../../limits.ts';
-import { pathInContainer } from '../../llm/paths.ts';
+import { filePathsOf } from '../../llm/paths.ts';
 import { isIsolatedId, isolatedApp } from '../isolated.ts';
 import { expand } from '../placeholders.ts';
 import type { Mounted } from './body-part.ts';
@@ -91,11 +91,12 @@ export function bodyOf(options: BodyOptions): {
   const isHook = options.command !== undefined && workload.app !== isolatedApp;
   const network = networkPart({ ...options, isHook });
   const devices = devicesPart(assigned, engine);
+  const filePaths = filePathsOf(workload.namedFiles);
   const mounts = options.mounts.map((mount) => ({
     ...mount,
     isOwn:
       workload.volumes?.some(({ target }) => target === mount.target) ||
-      workload.namedFiles?.some(({ name }) => pathInContainer(name) === mount.target),
+      filePaths.some(({ inContainer }) => inContainer === mount.target),
   }));
   const body = {
     Image: image,

@@ -8,6 +8,7 @@ import { nameSchema } from '../name-schema.ts';
 import type { ServiceSpec } from '../objects.ts';
 import { namedFileSchema, sha256Schema } from '../services/named-file-schema.ts';
 import { fileNamesIn, namedFileLimits } from '../services/named-files.ts';
+import { type ListedFile, partsOf, partSuffix } from '../services/split-files.ts';
 import type { RuleIssue } from './service-rules.ts';
 import { describedAs, textSchema } from './values.ts';
 
@@ -84,7 +85,7 @@ export function fileIssues(program: Raw, isJob: boolean): readonly RuleIssue[] {
     return [{ path: ['files'], message: `at most ${namedFileLimits.perServiceMax} files may have a name` }];
   const issues = files.flatMap((file, at) => {
     if (!isRaw(file)) return [];
-    const own = isNamed(file) ? namedIssues(file) : valueIssues(file);
+    const own = isNamed(file) ? [...namedIssues(file), ...splitIssues(file, named)] : valueIssues(file);
     return own.map(({ path, message }) => ({ path: ['files', at, ...path], message }));
   });
   const expands = named.length > 0 || program['model'] !== undefined;
@@ -112,6 +113,19 @@ function namedIssues({ name, url, sha256, from, path }: Raw): readonly RuleIssue
   else if (sha256 === undefined)
     add('sha256', 'it is required: write url and sha256, or from for a local file');
   return issues;
+}
+
+const listed = ({ name, url }: Raw): ListedFile => ({
+  name: String(name),
+  url: typeof url === 'string' ? url : undefined,
+});
+
+function splitIssues(file: Raw, named: readonly Raw[]): readonly RuleIssue[] {
+  const parts = partsOf(listed(file), named.map(listed));
+  const at = parts.indexOf(undefined);
+  if (at === -1) return [];
+  const message = `it is the first part of a split model: add the part ${partSuffix(at, parts.length).slice(1)} to files, with a name, url and sha256 of its own`;
+  return [{ path: [], message }];
 }
 
 function referenceIssues({ command, args, env }: Raw, named: readonly Raw[]): readonly RuleIssue[] {

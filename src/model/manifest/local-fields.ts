@@ -7,6 +7,7 @@ import { isRaw, type Raw } from '../documents/raw.ts';
 import { dockerfileSchema } from '../services/dockerfile-schema.ts';
 import type { MountedArchive } from '../services/mounted-files-schema.ts';
 import type { Source } from '../services/source-schema.ts';
+import { partName, partPaths } from '../services/split-files.ts';
 import { normalDigest } from './files.ts';
 import { manifestMountSchema } from './mounts.ts';
 import { issueAt, programsOf } from './rules.ts';
@@ -46,8 +47,9 @@ export function resolveLocalFields(document: SourceDocument, reader: LocalReader
     if (typeof source === 'string' && readSource !== undefined) {
       replace('source', () => ({ source: readSource(source, dockerfileOf(service)) }));
     }
-    for (const [at, file] of (Array.isArray(service['files']) ? service['files'] : []).entries()) {
-      const problem = isRaw(file) ? resolveFrom(file, reader) : undefined;
+    const listed: unknown[] = Array.isArray(service['files']) ? service['files'] : [];
+    for (const [at, file] of [...listed].entries()) {
+      const problem = isRaw(file) ? resolveFrom(file, listed, reader) : undefined;
       if (problem !== undefined) issues.push(issueAt(document, [...path, 'files', at, 'from'], problem));
     }
     for (const [at, mount] of (Array.isArray(service['mounts']) ? service['mounts'] : []).entries()) {
@@ -70,16 +72,26 @@ export function resolveLocalFields(document: SourceDocument, reader: LocalReader
   return issues;
 }
 
-/** Replaces `from` with `sha256`, or returns why it cannot. */
-function resolveFrom(file: Record<string, unknown>, { readDigest }: LocalReader): string | undefined {
+/** Replaces `from` with `sha256`, and adds the other parts of a split model to `files`. Otherwise returns why it cannot. */
+function resolveFrom(
+  file: Record<string, unknown>,
+  files: unknown[],
+  { readDigest }: LocalReader,
+): string | undefined {
   const { name, from, url, sha256 } = file;
-  if (readDigest === undefined || name === undefined || typeof from !== 'string' || url !== undefined)
+  if (readDigest === undefined || typeof name !== 'string' || typeof from !== 'string' || url !== undefined)
     return undefined;
   if (/^https?:\/\//.test(from)) return 'it is not a local file: write url and sha256';
   try {
     const actual = readDigest(from);
     if (typeof sha256 === 'string' && normalDigest(sha256) !== actual)
       return `its SHA-256 is ${actual}: correct or remove sha256`;
+    const parts = partPaths(from);
+    for (const [at, path] of parts.entries()) {
+      const part = partName(name, at, parts.length);
+      if (at > 0 && !files.some((other) => isRaw(other) && other['name'] === part))
+        files.push({ name: part, sha256: readDigest(path) });
+    }
     file['sha256'] = actual;
     delete file['from'];
     return undefined;
