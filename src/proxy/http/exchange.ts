@@ -62,6 +62,8 @@ export abstract class Exchange {
   replica: string | undefined;
   problem: string | undefined;
   traceContext: TraceContext | undefined;
+  /** Further headers for the proxy's own response. */
+  replyHeaders: readonly string[] | undefined;
   status = 0;
   bytesIn = 0;
   bytesOut = 0;
@@ -106,7 +108,8 @@ export abstract class Exchange {
   /** Sends a complete response from the proxy itself. */
   reply(status: number, headers: string[], body: string): void {
     const bytes = Buffer.from(body);
-    this.respond(status, [...headers, 'Content-Length', String(bytes.length)], true);
+    const length = status === 204 ? [] : ['Content-Length', String(bytes.length)];
+    this.respond(status, [...headers, ...(this.replyHeaders ?? []), ...length], true);
     this.end(bytes, []);
   }
 

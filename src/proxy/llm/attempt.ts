@@ -32,7 +32,20 @@ export interface Server {
   readonly hasAlternative: () => boolean;
 }
 
+/** The server works, but did not take the request. */
+export class Refusal extends ModelError {
+  /** `usage`: it may have refused the `stream_options` that the gateway added. `model`: it lacks the model. */
+  readonly of: 'usage' | 'model';
+
+  constructor(of: Refusal['of'], model: string) {
+    super(502, 'model_failed', `The model ${model} refused the request.`);
+    this.of = of;
+  }
+}
+
 const retriedStatuses: ReadonlySet<number> = new Set([429, 500, 502, 503, 504]);
+/** Servers refuse an unknown field with these, and not all of them name it. */
+const unknownFieldStatuses: ReadonlySet<number> = new Set([400, 422]);
 
 export class Attempt implements Receiver {
   readonly #call: Call;
@@ -41,6 +54,7 @@ export class Attempt implements Receiver {
   readonly #connection: ReplicaConnection;
   readonly #timer = setInterval(() => this.#tick(), gatewayLimits.pollMs);
   #unsent: Buffer[] = [];
+  #isUsageAdded = false;
   #head: ResponseHead | undefined;
   #silentMs = 0;
   #awaitsClient = false;
@@ -57,7 +71,8 @@ export class Attempt implements Receiver {
     };
   }
 
-  send(head: string, body: readonly Buffer[]): void {
+  send(head: string, body: readonly Buffer[], isUsageAdded: boolean): void {
+    this.#isUsageAdded = isUsageAdded;
     this.#unsent = [...body];
     this.#server.connection.cork();
     this.#connection.send(head, { method: 'POST', isWhole: false }, this);
@@ -77,15 +92,17 @@ export class Attempt implements Receiver {
 
   onHead(head: ResponseHead): void {
     this.#head = head; // A1
-    if (retriedStatuses.has(head.status) && this.#server.hasAlternative())
-      this.onLost(`it responded with status ${head.status}`);
+    // The body of a 500 may name the added field.
+    if (head.status !== 500 || !this.#isUsageAdded) this.#maybeRetry(head, '');
   }
 
   onBody(data: Buffer | undefined, isLast: boolean): void {
     const { exchange, meter } = this.#call;
     this.#silentMs = 0;
+    const head = this.#head as ResponseHead;
+    if (exchange.status === 0 && head.status >= 400 && this.#maybeRetry(head, String(data ?? ''))) return;
     try {
-      if (exchange.status === 0) this.#respond(this.#head as ResponseHead);
+      if (exchange.status === 0) this.#respond(head);
     } catch {
       return this.onLost('its response has an invalid header');
     }
@@ -105,6 +122,20 @@ export class Attempt implements Receiver {
 
   onLost(reason: string): void {
     this.#end(new ModelError(502, 'model_failed', `The model ${this.#server.model} failed: ${reason}.`));
+  }
+
+  /** Ends the attempt, and returns true, if another one may succeed. `text` is the start of the body. */
+  #maybeRetry({ status }: ResponseHead, text: string): boolean {
+    const { model, hasAlternative } = this.#server;
+    if (this.#isUsageAdded && (unknownFieldStatuses.has(status) || /stream_options|include_usage/.test(text)))
+      this.#end(new Refusal('usage', model));
+    // A 404 that mentions no model is about the path.
+    else if (status === 404 && /model/i.test(text) && hasAlternative())
+      this.#end(new Refusal('model', model));
+    else if (retriedStatuses.has(status) && hasAlternative())
+      this.onLost(`it responded with status ${status}`);
+    else return false;
+    return true;
   }
 
   #respond(head: ResponseHead): void {

@@ -1,4 +1,7 @@
 // Takes an admitted request to the replicas of its model, and then to its fallbacks, until the client has a first byte.
+//
+// D1. A request that a server refuses after the gateway has added `stream_options` is repeated as the client wrote it. If that succeeds,
+//     later requests to the model lack the field from the start.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Header } from '../http/exchange.ts';
@@ -7,18 +10,22 @@ import { headChangesOf, passedHeaders, passedHost } from '../http/request-head.t
 import { tlsOptions } from '../http/upstreams/external-server.ts';
 import { dial } from '../http/upstreams/upstream.ts';
 import type { ProxySecrets } from '../secrets.ts';
-import { Attempt, type Call, type Server } from './attempt.ts';
+import { Attempt, type Call, Refusal, type Server } from './attempt.ts';
 import type { ServedModel } from './catalog.ts';
 import { ModelError } from './errors.ts';
 import type { Payload } from './payload.ts';
 import { type SearchContext, type Slot, SlotSearch } from './slot-search.ts';
+import type { StrictModels } from './strict-models.ts';
 
 export interface DeliveryContext extends SearchContext {
   readonly secrets: ProxySecrets;
+  readonly strictModels: StrictModels;
 }
 
 /** Undefined: the response is complete, or the client is gone. */
 type Failure = ModelError | undefined;
+
+const isAboutUsage = (failure: Failure): boolean => failure instanceof Refusal && failure.of === 'usage';
 
 const removed = (...names: readonly string[]): readonly Header[] => names.map((name) => [name, '']);
 
@@ -32,6 +39,8 @@ export class Delivery {
   readonly #context: DeliveryContext;
   readonly #call: Call;
   readonly #payload: Payload;
+  /** The models that have refused this request (D1). */
+  readonly #refused = new Set<string>();
 
   constructor(context: DeliveryContext, call: Call, payload: Payload) {
     this.#context = context;
@@ -44,9 +53,11 @@ export class Delivery {
     for (const model of chain) {
       const hasFallback = model !== chain.at(-1);
       this.#call.exchange.service = model.service;
-      const failure = await (model.url === undefined
-        ? this.#tryReplicas(model, hasFallback)
-        : this.#tryExternal(model, new URL(model.url), hasFallback));
+      let failure = await this.#tryModel(model, hasFallback);
+      if (isAboutUsage(failure) && this.#mayRetry) {
+        this.#refused.add(model.name); // D1
+        failure = await this.#tryModel(model, hasFallback);
+      }
       if (failure === undefined) return;
       if (!hasFallback || !this.#mayRetry) throw failure;
     }
@@ -55,6 +66,12 @@ export class Delivery {
   get #mayRetry(): boolean {
     const { status, isClosed } = this.#call.exchange;
     return status === 0 && !isClosed;
+  }
+
+  #tryModel(model: ServedModel, hasFallback: boolean): Promise<Failure> {
+    return model.url === undefined
+      ? this.#tryReplicas(model, hasFallback)
+      : this.#tryExternal(model, new URL(model.url), hasFallback);
   }
 
   async #tryReplicas(model: ServedModel, hasFallback: boolean): Promise<Failure> {
@@ -90,8 +107,8 @@ export class Delivery {
         isSuspect: () => balancer.isSuspect(replica),
         hasAlternative: () => hasFallback || hasOther(),
       });
-      end(failure === undefined ? 'served' : 'failed');
-      if (failure === undefined || !this.#mayRetry || !hasOther()) return failure;
+      end(failure === undefined || failure instanceof Refusal ? 'served' : 'failed');
+      if (failure === undefined || isAboutUsage(failure) || !this.#mayRetry || !hasOther()) return failure;
     }
   }
 
@@ -127,14 +144,18 @@ export class Delivery {
   async #attempt(target: string, headers: readonly Header[], server: Server): Promise<Failure> {
     const { exchange, to, meter } = this.#call;
     if (exchange.isClosed) return void server.connection.destroy();
-    const body = this.#payload.bodyFor(server.model);
+    const isStrict = this.#refused.has(server.model) || this.#context.strictModels.has(server.model);
+    const body = this.#payload.bodyFor(server.model, isStrict);
     const changes = new Map([...defaults, ...(to.headChanges ?? []), ...headChangesOf(headers)]);
     let head = `POST ${target} HTTP/1.1\r\nHost: ${passedHost(exchange, changes)}\r\nConnection: close\r\n`;
     passedHeaders(exchange, changes, (name, value) => (head += `${name}: ${value}\r\n`));
     head += `Content-Length: ${body.reduce((sum, { length }) => sum + length, 0)}\r\n\r\n`;
     meter.onSent(server.model);
-    return new Promise((resolve) => {
-      new Attempt(this.#call, server, resolve).send(head, body);
+    const failure = await new Promise<Failure>((resolve) => {
+      new Attempt(this.#call, server, resolve).send(head, body, this.#payload.isUsageAdded && !isStrict);
     });
+    if (exchange.status === 200 && this.#refused.has(server.model))
+      this.#context.strictModels.add(server.model); // D1
+    return failure;
   }
 }

@@ -25,6 +25,7 @@ import { parsePayload } from './payload.ts';
 import { RemoteSlots } from './remote-slots.ts';
 import { SlotServer } from './slot-server.ts';
 import { Slots } from './slots.ts';
+import { StrictModels } from './strict-models.ts';
 
 interface GatewayOptions {
   readonly table: NetworkTable;
@@ -68,6 +69,7 @@ export class Gateway {
     this.#context = {
       ...options,
       searches: new Set(),
+      strictModels: new StrictModels(),
       claim: (replica, claim) =>
         local.has(replica.node) ? slots.claim(replica.id, claim) : this.#remote.claim(replica, claim),
     };

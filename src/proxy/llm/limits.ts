@@ -28,6 +28,8 @@ export const gatewayLimits = {
   modelsMax: 4,
   /** How long a request waits for a slot, and for data from its server, unless the route has `timeoutSeconds`. */
   timeoutSeconds: 600,
+  /** How long a model whose server has refused `stream_options` gets requests without it. */
+  strictMs: 600_000,
   /** Interval at which a request checks its timeouts, and retries replicas that refused it. */
   pollMs: 250,
   /** Idle timeout of a link to another node. It spans the pauses of a conversation. */

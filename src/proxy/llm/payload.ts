@@ -12,8 +12,8 @@ export interface Payload {
   /** Equal for all turns of a conversation. */
   readonly conversation: string | undefined;
   readonly isUsageAdded: boolean;
-  /** The pieces of the body for a server of `model`. */
-  bodyFor(model: string): readonly Buffer[];
+  /** The pieces of the body for a server of `model`. `isStrict`: without the request for usage. */
+  bodyFor(model: string, isStrict?: boolean): readonly Buffer[];
 }
 
 /** Replaces `view`, which is a view of the body. */
@@ -43,8 +43,11 @@ export async function parsePayload(body: Buffer, path: string, contentType = '')
     fallbackField: fields.find(({ name }) => fallbackFields.test(name))?.name,
     conversation: isForm ? undefined : await conversationOf(fields),
     isUsageAdded: usage.length > 0,
-    bodyFor: (name) =>
-      edited(body, name === model ? usage : [...usage, { view, text: isForm ? name : JSON.stringify(name) }]),
+    bodyFor: (name, isStrict = false) =>
+      edited(body, [
+        ...(isStrict ? [] : usage),
+        ...(name === model ? [] : [{ view, text: isForm ? name : JSON.stringify(name) }]),
+      ]),
   };
 }
 

@@ -164,6 +164,84 @@ test('a request wakes its model, and a list does not', async () => {
   expect(await textOf(post({ model: 'a' }))).toBe('b');
 });
 
+test.each([
+  [400, 'bad request'],
+  [422, ''],
+  [500, "unexpected keyword argument 'stream_options'"],
+])('a server that refuses stream_options with %i gets streams without it', async (status, text) => {
+  const strict = await modelServer(({ response, body }) =>
+    body.includes('stream_options') ? response.writeHead(status).end(text) : response.end(body),
+  );
+  const { post } = await gateways({
+    a: { slots: 1, fallback: 'b', on: { far: strict } },
+    b: { url: `http://127.0.0.1:${strict.port}/v1` },
+  });
+  for (const model of ['a', 'b', 'a', 'b'])
+    expect(await (await post({ model, stream: true })).json()).toEqual({ model, stream: true });
+  expect(strict.received).toHaveLength(6);
+  const own = await post({ model: 'b', stream: true, stream_options: { include_usage: true } });
+  expect([own.status, await own.text()]).toEqual([status, text]);
+});
+
+test('an invalid stream gets the error of its server, and later streams still request their usage', async () => {
+  const server = await modelServer(({ response, body }) =>
+    response.writeHead(body.includes('bad') ? 400 : 200).end(body),
+  );
+  const { post } = await gateways({ a: { on: { near: server } } });
+  expect((await post({ ...chat('bad'), stream: true })).status).toBe(400);
+  expect(await textOf(post({ ...chat('good'), stream: true }))).toContain('include_usage');
+});
+
+test('a server that lacks the model is replaced by the fallback, but not one that lacks the path', async () => {
+  const server = await modelServer(({ response, body }) =>
+    response.writeHead(404).end(body.includes('path') ? '404 page not found' : "model 'a' not found"),
+  );
+  const { post } = await gateways({
+    a: { fallback: 'b', on: { near: server } },
+    b: { on: { near: await says('b') } },
+  });
+  expect(await textOf(post(chat('hello')))).toBe('b');
+  expect(await textOf(post(chat('path')))).toBe('404 page not found');
+});
+
+describe('a browser', () => {
+  const origin = 'https://app.test';
+  const headers = { 'Access-Control-Allow-Origin': `https://other.test, ${origin}/` };
+  const allowed = (response: Response): string =>
+    `${response.status} ${response.headers.get('access-control-allow-origin')}`;
+  const preflight = (url: string, from = origin): Promise<Response> =>
+    fetch(url, {
+      method: 'OPTIONS',
+      headers: { origin: from, 'access-control-request-headers': 'authorization,x-stainless-os' },
+    });
+
+  test('needs no key for its preflight, and can read errors', async () => {
+    const { post, urlOf } = await gateways(
+      {},
+      { headers, public: undefined },
+      { publicKeys: [], tokens: {} },
+    );
+    const response = await preflight(urlOf('/v1/chat/completions'));
+    expect(allowed(response)).toBe(`204 ${origin}`);
+    expect(response.headers.get('access-control-allow-headers')).toBe('authorization,x-stainless-os');
+    expect(allowed(await post(chat(''), { headers: { origin } }))).toBe(`401 ${origin}`);
+    expect(allowed(await preflight(urlOf('/v1/models'), 'https://app.test.evil.test'))).toBe('403 null');
+  });
+
+  test.each([
+    [headers, `200 ${origin}`, undefined],
+    [{ 'access-control-allow-origin': '*' }, '200 *', undefined],
+    [{}, '200 null', origin],
+  ])('is allowed by the route, and not by the server: %j', async (ofRoute, expected, passedOn) => {
+    const server = await modelServer(({ response }) =>
+      response.setHeader('Access-Control-Allow-Origin', origin).end(),
+    );
+    const { post } = await gateways({ a: { on: { near: server } } }, { headers: ofRoute });
+    expect(allowed(await post(chat(''), { headers: { origin } }))).toBe(expected);
+    expect(server.received[0]?.request.headers.origin).toBe(passedOn);
+  });
+});
+
 test('a cycle of fallbacks ends with the response of its last server', async () => {
   const failing = await modelServer(({ response }) => response.writeHead(500).end('out of memory'));
   const { post } = await gateways({

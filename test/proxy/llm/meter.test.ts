@@ -52,6 +52,13 @@ describe.for([1, 7, 1_000_000])('in chunks of %i bytes', (size) => {
     expect(pass(stream, { isAborted: true })).toMatchObject(exact);
   });
 
+  test('a whole stream without a usage is estimated by its events and their text', () => {
+    const events = ['a', 'hello', 'x'.repeat(400)].map((content) =>
+      event({ choices: [{ delta: { content } }] }),
+    );
+    expect(pass(events.join('') + done)).toMatchObject({ inputTokens: 10, outputTokens: 102 });
+  });
+
   test('an error costs no tokens, and an upload a bounded estimate', () => {
     expect(pass('{}', { status: 400 })).toEqual({ requests: 1, body: '{}' });
     expect(pass('hello', { type: 'text/plain', bodyBytes: 1e7 })).toMatchObject({

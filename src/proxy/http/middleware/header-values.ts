@@ -6,3 +6,5 @@ export const pairsOf = (headers: Readonly<Record<string, string>>): [name: strin
     name,
     Buffer.from(value.replaceAll(/[\r\n\0]/g, ' ')).toString('latin1'),
   ]);
+
+export const isCorsHeader = (name: string): boolean => /^access-control-/i.test(name);

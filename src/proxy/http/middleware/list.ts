@@ -11,6 +11,7 @@ import { httpsRedirect } from './https-redirect.ts';
 import { loopGuard } from './loop-guard.ts';
 import { maintenance } from './maintenance.ts';
 import type { Middleware } from './middleware.ts';
+import { modelOrigins } from './model-origins.ts';
 import { models } from './models.ts';
 import { redirect } from './redirect.ts';
 import { requestHeaders } from './request-headers.ts';
@@ -25,6 +26,7 @@ export const middleware: readonly Middleware[] = [
   basicAuth,
   loopGuard,
   forwardAuth,
+  modelOrigins, // before maintenance, so that browsers can read that response
   maintenance,
   bodyLimit,
   redirect, // after access control, which also protects the target URL

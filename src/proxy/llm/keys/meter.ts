@@ -1,5 +1,6 @@
 // Counts the tokens of one request from the `usage` in its response, without buffering or parsing the body.
-// Without a usage, as after an abort, it estimates the prompt from its size, and counts one token for each streamed event.
+// Without a usage, as after an abort, it estimates the prompt from its size, and counts one token for each streamed event. If a
+// whole stream has none, the length of its text counts too, because some servers send many tokens in one event.
 
 import type { UsageCounts } from '../../../features/llm/schema.ts';
 import type { AdmittedRequest, Meter } from '../admission.ts';
@@ -7,6 +8,7 @@ import { keyLimits } from './limits.ts';
 
 /** Cannot match generated text, because quotes in a JSON string are escaped. */
 const countPattern = /"(prompt|input|completion|output)_tokens"\s*:\s*(\d{1,9})/g;
+const textPattern = /"(?:content|text|reasoning|reasoning_content|arguments)"\s*:\s*"((?:[^"\\]|\\.)*)"/g;
 /** Longer than a match, which may span two chunks. */
 const overlapChars = 64;
 
@@ -23,6 +25,7 @@ export class TokenMeter implements Meter {
   #input: number | undefined;
   #output: number | undefined;
   #eventsSinceUsage = 0;
+  #tokensByLength = 0;
   #isComplete = false;
   /** Inside the event that the client did not ask for. */
   #isDropping = false;
@@ -64,11 +67,13 @@ export class TokenMeter implements Meter {
     if (this.#model === undefined || this.#format === 'error')
       return this.#onUsage(this.#model ?? model, { requests: 1 });
     const estimate = Math.min(Math.ceil(bodyBytes / keyLimits.bytesPerToken), keyLimits.estimatedTokensMax);
-    const isExact = this.#isComplete && this.#output !== undefined;
+    const output = this.#isComplete
+      ? (this.#output ?? this.#tokensByLength)
+      : (this.#output ?? 0) + this.#eventsSinceUsage;
     this.#onUsage(this.#model, {
       requests: 1,
       inputTokens: this.#input ?? estimate,
-      outputTokens: (this.#output ?? 0) + (isExact ? 0 : this.#eventsSinceUsage),
+      outputTokens: output,
     });
   }
 
@@ -79,7 +84,10 @@ export class TokenMeter implements Meter {
       return false;
     }
     const isEvent = /^data: ?\{/.test(line);
-    if (isEvent) this.#eventsSinceUsage += 1;
+    if (isEvent) {
+      this.#eventsSinceUsage += 1;
+      this.#tokensByLength += estimateTokens(line);
+    }
     if (!this.#readCounts(line)) return true;
     this.#eventsSinceUsage = 0;
     this.#isDropping = isEvent && /"choices"\s*:\s*\[\s*\]/.test(line);
@@ -95,4 +103,10 @@ export class TokenMeter implements Meter {
     }
     return matches.length > 0;
   }
+}
+
+function estimateTokens(event: string): number {
+  let bytes = 0;
+  for (const [, text = ''] of event.matchAll(textPattern)) bytes += text.length;
+  return Math.max(1, Math.floor(bytes / keyLimits.bytesPerToken));
 }
