@@ -1,4 +1,4 @@
-// Sends one HTTP request. Every HTTP client in Node, except the proxy's, is built on this file.
+// Sends one HTTP request. Every HTTP client in Node, except those of the proxy and of checks, is built on this file.
 //
 // R1. A request settles, whatever the server does. Its signal ends it at any stage, with the reason of the signal.
 // R2. A body that breaks off or exceeds its limit is an error, and never looks complete.

@@ -52,6 +52,7 @@ export async function connectFastest(
   let isOver = false;
   const attempts = addresses.map(async ({ address }, at) => {
     if (at > 0) await sleep(at * raceDelayMs);
+    signal.throwIfAborted();
     if (isOver) throw new Error('another address has accepted');
     const socket = openTcp({ host: address, port }, { signal });
     sockets.push(socket);

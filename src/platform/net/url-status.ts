@@ -48,7 +48,7 @@ async function connectTls(url: URL, protocol: string, options: StatusOptions): P
     rejectUnauthorized: verify,
     // Node compares only host names with the common name, but devices also have their address there.
     checkServerIdentity: (name, certificate) =>
-      certificate.subjectaltname === undefined && certificate.subject.CN === name
+      certificate.subjectaltname === undefined && certificate.subject?.CN === name
         ? undefined
         : tls.checkServerIdentity(name, certificate),
   });
