@@ -32,6 +32,8 @@ export interface Ports {
   readonly localCas: () => readonly string[];
   /** Asks a plugin to score nodes for the scheduler. */
   readonly score: (plugin: string, question: ScoreQuestion) => Promise<NodeScores>;
+  /** The problems of each DNS zone, which only the leader checks. Undefined until it has. */
+  readonly dnsProblems: () => ReadonlyMap<string, readonly string[] | undefined> | undefined;
   /** Only the leader polls repositories. */
   readonly lastPoll: (repository: string) => Repository['status']['poll'];
   /** Adds the reports of agents, which only the leader has, to a current row. Returns `volume` itself if there are none. */

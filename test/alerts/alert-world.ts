@@ -9,6 +9,7 @@ import type { NodeUsage, ReplicaUsage } from '../../src/protocol/agent/usage.ts'
 import type { ClusterView, PeerView } from '../../src/protocol/api/api.ts';
 import { FleetTraffic } from '../../src/server/dispatcher/traffic.ts';
 import { jobAlarms } from '../../src/server/peer/job-alarms.ts';
+import type { Ports } from '../../src/server/ports.ts';
 import { manifest } from '../control/backup-world.ts';
 import { CopyWorld } from '../control/copy-world.ts';
 import { drained } from '../control/world.ts';
@@ -28,6 +29,7 @@ export class AlertWorld {
   nodeUsage: readonly NodeUsage[] = [];
   replicaUsage: readonly ReplicaUsage[] = [];
   poll: Poll | undefined;
+  dnsProblems: ReturnType<Ports['dnsProblems']> = new Map();
   verdict: Verdict = { state: 'unknown', summary: 'not checked yet' };
   /** Commands of the alert controller. */
   writes = 0;
@@ -51,6 +53,7 @@ export class AlertWorld {
       usage: { now: () => ({ at: 0, nodes: this.nodeUsage, replicas: this.replicaUsage }) },
       traffic: this.traffic,
       lastPoll: () => this.poll,
+      dnsProblems: () => this.dnsProblems,
       peerAheadMs: (id) => this.peerClocks.get(id),
       checks: { run: () => {}, reset: () => {}, verdict: () => this.verdict },
       clock: { monotonicMs: () => world.now, wallMs: () => world.lab.time },

@@ -9,7 +9,7 @@ import { BackupWorld, manifest } from '../control/backup-world.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
 import { AlertWorld, channels } from './alert-world.ts';
 
-test('a dead machine gives one alert for all that it took down, resolved when its services are back', async () => {
+test('a dead machine gives one alert for all that it took down, resolved when it is back', async () => {
   const it = await AlertWorld.with({
     services: { db: mounting('data') },
     jobs: { dump: { ...mounting('data'), overlap: 'forbid' } },
@@ -25,9 +25,60 @@ test('a dead machine gives one alert for all that it took down, resolved when it
   expect(await it.after(900)).toEqual([]);
   it.world.readiness = () => false;
   it.powerOn('n1');
+  expect(await it.after(10)).toEqual(['resolved node-down n1']);
   expect(await it.after(100)).toEqual([]);
   it.world.readiness = () => true;
-  expect(await it.after(400)).toEqual(['resolved node-down n1']);
+  expect(await it.after(300)).toEqual([]);
+  // The run that the machine lost was the last one.
+  it.world.lab.time += 300_000;
+  expect(await it.after(5)).toEqual(['firing run-failed dump']);
+});
+
+test('a node that has returned does not hide the crash of its service', async () => {
+  const it = await AlertWorld.with({ services: { db: mounting('data') } });
+  await it.after(20);
+  it.world.kill('n1');
+  expect(await it.after(60)).toEqual(['firing node-down n1']);
+  it.world.connect('n1');
+  await it.after(3);
+  crash(it, 'db');
+  expect(await it.after(15)).toEqual(['firing crash-loop db', 'resolved node-down n1']);
+});
+
+test('a firing alert drops what has recovered, which then has its own alerts', async () => {
+  const it = await AlertWorld.with({ services: { web: {} } });
+  await it.after(20);
+  it.powerOff('n1');
+  expect(await it.after(40)).toEqual(['firing node-down n1']);
+  it.deadPeers.clear();
+  expect(await it.after(15)).toEqual([]);
+  expect(it.status('node-down')?.incidents).toMatchObject([{ summary: 'Node n1 is down.', affected: [] }]);
+  crash(it, 'web');
+  expect(await it.after(15)).toEqual(['firing crash-loop web']);
+});
+
+test('a summary follows a value that changes, but not one that fluctuates', async () => {
+  const it = await AlertWorld.with({}, { name: 'busy', metric: 'node.cpuPercent', above: 50 });
+  it.setCpu({ n1: 60 });
+  await it.after(5);
+  const { writes } = it;
+  await it.after(60, (second) => it.setCpu({ n1: 60 + (second % 3) }));
+  expect(it.writes).toBe(writes);
+  it.setCpu({ n1: 99 });
+  expect(await it.after(15)).toEqual([]);
+  expect(it.status('busy')?.incidents[0]?.summary).toContain('is 99');
+});
+
+test('a crash loop that has ended does not stand for a later outage', async () => {
+  const it = await AlertWorld.with({ services: { web: {} } });
+  const { world } = it;
+  await it.after(20);
+  crash(it, 'web');
+  expect(await it.after(20)).toEqual(['firing crash-loop web']);
+  world.readiness = () => false;
+  for (const { metadata } of world.rows('web'))
+    world.run(world.lab.reporting(metadata.name, 'running', { ready: false, reason: 'NOT_READY' }));
+  expect(await it.after(40)).toEqual(['firing service-unavailable web', 'resolved crash-loop web']);
 });
 
 test('a node that stays down hides neither the later loss of its peer nor a crash of a service that has moved', async () => {
@@ -246,7 +297,7 @@ test('a repository whose polls keep failing fires until one succeeds', async () 
   it.world.run({ kind: 'repository.put', name: 'site', spec });
   it.poll = { at: '', error: 'access denied', warnings: [] };
   expect(await it.after(5)).toEqual([]);
-  it.world.lab.time += 900_000;
+  it.world.lab.time += 45_000;
   expect(await it.after(5)).toEqual(['firing repository-failing site']);
   it.poll = undefined;
   expect(await it.after(10)).toEqual([]);

@@ -13,7 +13,10 @@ import { type Alert, type AlertCommand, alertModel } from './schema.ts';
 import { type TrafficSource, TrafficWindow } from './traffic-window.ts';
 import { planUpdates, type Timers } from './transitions.ts';
 
-export interface AlertControllerOptions extends Pick<Facts, 'view' | 'states' | 'lastPoll' | 'peerAheadMs'> {
+export interface AlertControllerOptions extends Pick<
+  Facts,
+  'view' | 'states' | 'lastPoll' | 'dnsProblems' | 'peerAheadMs'
+> {
   readonly cluster: () => Facts['cluster'];
   readonly usage: Pick<UsageSource, 'now'>;
   readonly traffic: TrafficSource;
@@ -74,7 +77,7 @@ export class AlertController extends LeaderLoop {
   }
 
   #evaluate(): Evaluation {
-    const { view, states, lastPoll, peerAheadMs, cluster, usage, checks, clock } = this.#options;
+    const { view, states, lastPoll, dnsProblems, peerAheadMs, cluster, usage, checks, clock } = this.#options;
     const rules = [...view.table('alert').values()].filter(hasRule);
     checks.run(rules.flatMap(checkOf));
     if (rules.some(({ spec }) => spec.metric?.startsWith('requests.')))
@@ -87,6 +90,7 @@ export class AlertController extends LeaderLoop {
       ...facts,
       states,
       lastPoll,
+      dnsProblems,
       peerAheadMs,
       usage: usage.now(),
       traffic: this.#traffic,

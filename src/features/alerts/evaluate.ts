@@ -15,12 +15,15 @@ import { findPlaces } from './find-places.ts';
 import { findRepositories } from './find-repositories.ts';
 import { evaluateRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
-import { findStateBackup } from './find-state-backup.ts';
+import { findStateBackup, findStateRetention } from './find-state-backup.ts';
+import { findStuckJobs } from './find-stuck-jobs.ts';
 import { findTargets } from './find-targets.ts';
+import { findVolumeWarnings } from './find-volume-warnings.ts';
 import { findVolumes } from './find-volumes.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 import type { Alert } from './schema.ts';
+import { statusFinders } from './status-alerts.ts';
 
 export interface Evaluation {
   readonly findings: readonly Finding[];
@@ -50,6 +53,9 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),
 ];
 
+/** A leader of an earlier release would resolve their incidents. */
+const sinceLevel4 = [findStuckJobs, findVolumeWarnings, findStateRetention, ...statusFinders];
+
 /** An exception in one finder or rule does not stop the others. */
 export function evaluate(facts: Facts): Evaluation {
   const errors: unknown[] = [];
@@ -63,7 +69,7 @@ export function evaluate(facts: Facts): Evaluation {
   };
   const alerts = [...facts.view.table('alert').values()];
   const ruleNames = new Set(alerts.filter(hasRule).map(({ metadata }) => metadata.name));
-  const builtIn = finders
+  const builtIn = [...finders, ...(facts.view.level < 4 ? [] : sinceLevel4)]
     .flatMap((find) => attempt(() => find(facts)))
     .filter(({ alert }) => !ruleNames.has(alert));
   const noData = new Map<string, string>();

@@ -16,6 +16,7 @@ export const alertFeature = {
       cluster: () => peer.cluster(),
       peerAheadMs: (id) => peer.aheadMsOf(id),
       lastPoll: (name) => ports().lastPoll(name),
+      dnsProblems: () => ports().dnsProblems(),
       usage,
       traffic,
       checks: new OutsideChecks({ view: peer.view, clock, agents }),

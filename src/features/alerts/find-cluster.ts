@@ -5,7 +5,7 @@ import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
 import { expiringCertificates } from '../../server/peer/certificate-alarms.ts';
 import { isPeerDown, nodeOfPeer } from './find-machines.ts';
-import type { Facts, Finding, Problem } from './finding.ts';
+import { type Facts, type Finding, isNodeReady, type Problem } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
 type ClusterFacts = Pick<Facts, 'view' | 'cluster' | 'nowMs'>;
@@ -55,7 +55,11 @@ function* ofBlockedJobs({ view, cluster }: ClusterFacts): Generator<Problem> {
   if (!cluster.alarms.some(({ kind }) => kind === 'job-blocked')) return;
   for (const job of view.table('job').values()) {
     const { name } = job.metadata;
-    const [reason] = blockagesOf(job, view.assignmentsOfService(serviceNameOf(name)));
+    // A node that has returned is about to report its attempts.
+    const attempts = view
+      .assignmentsOfService(serviceNameOf(name))
+      .filter(({ spec }) => !isNodeReady(view, spec.node));
+    const [reason] = blockagesOf(job, attempts);
     if (reason === undefined) continue;
     yield {
       kind: 'problem',

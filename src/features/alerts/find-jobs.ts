@@ -8,20 +8,24 @@ import { boundNode } from '../../model/services/binding.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { View } from '../../server/state/view.ts';
 import { type Facts, type Problem, withoutOutput } from './finding.ts';
+import { builtInDelayMs } from './limits.ts';
 
-/** A run that is lost with its node is `unknown`, not failed. The incident of the node lists its job. */
 export function findFailedRuns({ view }: Facts): readonly Problem[] {
   return [...view.table('job').values()].flatMap((job): Problem | [] => {
     const { name } = job.metadata;
-    const run = view
-      .runsOf(name)
-      .findLast((one) => ['succeeded', 'failed'].includes(one.status.state) && !lackedNode(view, job, one));
-    if (run?.status.state !== 'failed' || isOfPreview(job)) return [];
+    const run = view.runsOf(name).findLast((one) => hasResult(one) && !lackedNode(view, job, one));
+    if (run === undefined || run.status.state === 'succeeded' || isOfPreview(job)) return [];
     const { message, exitCode } = run.status;
     const summary = `Run ${run.metadata.name} of job ${name} failed: ${withoutOutput(message ?? `exit code ${exitCode}`)}`;
-    return { kind: 'problem', alert: 'run-failed', subject: name, severity: 'warning', summary, forMs: 0 };
+    // A machine that lost power has had its message, and the next run may follow soon.
+    const forMs = run.status.state === 'unknown' ? builtInDelayMs.planned : 0;
+    return { kind: 'problem', alert: 'run-failed', subject: name, severity: 'warning', summary, forMs };
   });
 }
+
+/** A run that is lost with its node has none yet. The incident of the node lists its job. */
+const hasResult = ({ status: { state, reason } }: Run): boolean =>
+  state === 'succeeded' || state === 'failed' || (state === 'unknown' && reason === 'EXIT_UNKNOWN');
 
 /** It never started, because the node with its data was down. */
 function lackedNode(view: View, job: Job, { metadata, status }: Run): boolean {

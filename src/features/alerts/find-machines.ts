@@ -3,12 +3,14 @@
 import { parseAddress } from '../../lib/address.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
+import { conditionOf } from '../../model/services/progress.ts';
 import { isEnded } from '../../model/services/replica.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
+import { lists } from './causes.ts';
 import { type Facts, openIncident, type Problem } from './finding.ts';
 import { alertLimits, builtInDelayMs } from './limits.ts';
 
-export const quorumObject = 'cluster/quorum';
+const quorumObject = 'cluster/quorum';
 
 export const isPeerDown = ({ lastContactMs }: PeerView): boolean =>
   lastContactMs === null || lastContactMs > alertLimits.peerSilentMs;
@@ -40,16 +42,20 @@ function quorumRisk({ cluster }: Facts): Problem | undefined {
   };
 }
 
+/** The list of a firing incident only shrinks: an object that fails later was not in its message, and gets its own alert. */
+function mayList({ view }: Facts, alert: string, subject: string): (object: string) => boolean {
+  const incident = openIncident(view, alert, subject);
+  return (object) => incident?.state !== 'firing' || lists(incident.affected, object);
+}
+
 function nodeDown(facts: Facts, node: Node, risk: Problem | undefined): Problem {
   const { name } = node.metadata;
-  const peer = facts.cluster.peers.find((one) => isPeerDown(one) && nodeOfPeer(facts, one) === node);
-  const quorum = peer?.voter === true ? risk : undefined;
-  // Replaced replicas and volumes that have failed over no longer name the node, so the pending incident collects them.
-  const known = openIncident(facts.view, 'node-down', name)?.affected ?? [];
-  const workloads = new Set([
-    ...known.filter((one) => /^(service|job|volume)\//.test(one)),
-    ...objectsOn(facts, name),
-  ]);
+  const isListed = mayList(facts, 'node-down', name);
+  const peer = facts.cluster.peers.find(
+    (one) => isPeerDown(one) && nodeOfPeer(facts, one) === node && isListed(`peer/${one.id}`),
+  );
+  const quorum = peer?.voter === true && isListed(quorumObject) ? risk : undefined;
+  const workloads = new Set(workloadsOf(facts, name).filter(isListed));
   const sorted = [...workloads].toSorted();
   const lost = [
     ...(peer ? [`peer/${peer.id}`] : []),
@@ -72,7 +78,7 @@ function nodeDown(facts: Facts, node: Node, risk: Problem | undefined): Problem 
 
 function peerDown(facts: Facts, peer: PeerView, risk: Problem | undefined): Problem {
   const { id, voter } = peer;
-  const quorum = voter ? risk : undefined;
+  const quorum = voter && mayList(facts, 'peer-down', id)(quorumObject) ? risk : undefined;
   return {
     kind: 'problem',
     alert: 'peer-down',
@@ -98,6 +104,19 @@ export function nodeOfPeer(
 }
 
 const hostOf = ({ raft }: PeerView): string | undefined => parseAddress(raft)?.host;
+
+function workloadsOf(facts: Facts, node: string): readonly string[] {
+  const { state, affected = [] } = openIncident(facts.view, 'node-down', node) ?? {};
+  const present = objectsOn(facts, node);
+  // Replaced replicas and volumes that have failed over no longer name the node, so the pending incident collects them for its message.
+  if (state !== 'firing') return [...affected.filter((one) => !one.startsWith('copy/')), ...present];
+  return [...affected, ...present].filter((object) => {
+    const [kind, name = ''] = object.split('/');
+    if (kind !== 'service') return present.includes(object);
+    const service = facts.view.services.get(name);
+    return service !== undefined && conditionOf(service, 'Available')?.reason === 'ReplicasMissing';
+  });
+}
 
 function objectsOn({ view }: Facts, node: string): readonly string[] {
   const volumes = [...view.table('volume').values()];

@@ -1,4 +1,4 @@
-// Finds a backup of the cluster's state that has failed or does not finish.
+// Finds a backup of the cluster's state that has failed or does not finish, and old ones that cannot be removed.
 
 import { newestFirst, placeOf } from '../../model/state-backups.ts';
 import { isPeerDown } from './find-machines.ts';
@@ -24,4 +24,15 @@ export function findStateBackup({ view, cluster }: Facts): readonly Finding[] {
   const places = missing.map((copy) => `${placeOf(copy)} (${withoutOutput(copy.error ?? 'not finished')})`);
   const summary = `The last backup of the cluster's state is missing on ${places.join(', ')}.`;
   return [{ kind: 'problem', ...about, severity: 'warning', summary, forMs: builtInDelayMs.catchUp }];
+}
+
+export function findStateRetention({ view }: Facts): readonly Finding[] {
+  const finished = newestFirst(view.table('backup').values()).find(
+    ({ status }) => status.state !== 'running',
+  );
+  const copy = finished?.status.copies.find(({ retentionError }) => retentionError !== undefined);
+  if (copy === undefined) return [];
+  const summary = `Old backups of the cluster's state were not removed from ${placeOf(copy)}: ${withoutOutput(copy.retentionError ?? '')}`;
+  const alert = 'backup-retention-failed';
+  return [{ kind: 'problem', ...about, alert, severity: 'warning', summary, forMs: builtInDelayMs.status }];
 }

@@ -3,6 +3,7 @@
 import { isOpen } from '../../model/alerts/incident.ts';
 import type { Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
+import type { Ports } from '../../server/ports.ts';
 import type { View } from '../../server/state/view.ts';
 import type { Poll } from '../git/schema.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
@@ -20,13 +21,14 @@ export interface Facts extends VolumeFacts {
   readonly usage: Usage;
   readonly traffic: Pick<TrafficWindow, 'of'>;
   readonly lastPoll: (repository: string) => Poll | undefined;
+  readonly dnsProblems: Ports['dnsProblems'];
   readonly verdictOf: (rule: string) => Verdict;
 }
 
 interface About {
   readonly alert: string;
   readonly subject: string;
-  /** KIND/NAME, if the failure of a machine can cause it (causes.ts). */
+  /** KIND/NAME, if a machine can list it, or other problems name it as their cause (causes.ts). */
   readonly object?: string;
 }
 
@@ -38,11 +40,15 @@ export interface Problem extends About, Pick<Incident, 'severity' | 'summary' | 
   readonly sinceMs?: number;
   /** It is expected to last for as long as the machine that caused it is down. */
   readonly needsMachine?: boolean;
+  /** It is dropped while one of these has a problem: ALERT/SUBJECT, or the `object` of another finding. */
+  readonly causes?: readonly string[];
 }
 
 /** Neither opens nor ends an incident. `hovering` ends one if it lasts. */
 interface Doubt extends About {
   readonly kind: 'unknown' | 'hovering';
+  /** Present if the subject is known to be unhealthy. It replaces the summary of an incident that fires. */
+  readonly summary?: string;
 }
 
 /** A healthy subject has no finding. */
@@ -59,6 +65,12 @@ export const isFiring = (view: View, { alert, subject }: About): boolean =>
 
 export const isNodeReady = (view: View, node: string): boolean =>
   view.nodes.get(node)?.status.state === 'ready';
+
+/** As `causes`. */
+export const downNodes = (view: View): readonly string[] =>
+  [...view.nodes.values()]
+    .filter(({ status }) => status.state !== 'ready')
+    .map(({ metadata }) => `node-down/${metadata.name}`);
 
 /** Drops the output of a program, which may contain secrets. */
 export const withoutOutput = (message: string): string => message.split(/[;\n]/, 1)[0] ?? '';

@@ -28,11 +28,13 @@ export const alertLimits = {
   /** A value within this share of its threshold may be hovering, so it resolves only after `hoverMs`. */
   hoverShare: 0.05,
   hoverMs: 300_000,
+  /** The text of a firing incident is rewritten after it has been outdated for this long. */
+  refreshMs: 10_000,
   /** A rule becomes `unknown` after this long without data. Agents report to a new leader sooner. */
   noDataMs: 20_000,
   /** A pending incident is dropped after this long without data. */
   pendingUnknownMs: 60_000,
-  /** Services have this long to recover after their node has failed or returned. */
+  /** Services have this long to recover after their node has failed. */
   recoveryMs: 300_000,
   /** The same after a dependency has returned. Longer than the agent's longest restart backoff. */
   dependentRecoveryMs: 90_000,
@@ -48,6 +50,10 @@ export const alertLimits = {
   skewMs: 30_000,
   /** A replica has left its crash loop after running for this long. */
   stableMs: 30_000,
+  /** If it ran for a while between its crashes, it needs this many times their longest gap. */
+  quietGaps: 3,
+  /** A job is stuck when it has skipped this many ticks in a row. */
+  skippedTicks: 3,
 } as const;
 
 /** How long the problem of a built-in alert must last. */
@@ -58,12 +64,18 @@ export const builtInDelayMs = {
   peer: 30_000,
   service: 30_000,
   volume: 30_000,
+  job: 30_000,
   channel: 60_000,
+  /** For the other problems of a status, unless they may end by themselves. */
+  status: 60_000,
+  /** For a service that still serves. */
+  degraded: 120_000,
   /** A machine that has just booted sets its clock within this time. */
   clock: 60_000,
   /** From the moment at which a member cluster becomes `away`. A router takes a minute or two to restart. */
   member: 120_000,
-  repository: 900_000,
+  /** Failed polls are retried several times meanwhile. */
+  repository: 45_000,
   /** More than twice `stableMs`, so that a single restart never fires. */
   slowCrashLoop: 75_000,
   /** For work that a user has started: an upgrade, a joining peer, or the start of a replica. */

@@ -21,12 +21,14 @@ const incidentSchema = z.strictObject({
     .enum(['pending', 'firing', 'resolved'])
     .describe('pending: it has not lasted long enough to fire.'),
   severity: severitySchema.describe('How urgent it is.'),
-  summary: z.string().describe('The problem, as it was when the incident fired.'),
+  summary: z.string().describe('The problem. The leader keeps it current while the incident fires.'),
   explanation: z.string().optional().describe('Written by a model, for a rule with `explain`.'),
   affected: z
     .array(z.string())
     .optional()
-    .describe('Objects that failed with a machine, as KIND/NAME. They get no incidents of their own.'),
+    .describe(
+      'Objects that failed with a machine and have not recovered, as KIND/NAME. They get no incidents of their own.',
+    ),
   node: z.string().optional().describe('The node whose drain silences it.'),
   since: timestampSchema.describe('When the problem began.'),
   resolvedAt: timestampSchema.optional().describe('When it was resolved.'),

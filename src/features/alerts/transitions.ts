@@ -11,6 +11,7 @@ import type { TableView } from '../../server/state/view.ts';
 import { builtInRules, type Evaluation } from './evaluate.ts';
 import type { Finding, Problem } from './finding.ts';
 import { alertLimits } from './limits.ts';
+import { isOutdated } from './refresh.ts';
 import type { Alert, AlertUpdate, Incident, OpenIncident } from './schema.ts';
 
 /** By condition: the monotonic time since which this leader has seen it in every evaluation. */
@@ -84,7 +85,8 @@ function nextIncidents(
   const advance = (subject: string, finding: Finding | undefined): void => {
     const incident = before.find((one) => one.subject === subject);
     if (finding?.kind === 'problem') next.push(...withProblem(incident, finding, time));
-    else if (incident !== undefined && staysOpen(incident, finding, time, resolveMs)) next.push(incident);
+    else if (incident !== undefined && staysOpen(incident, finding, time, resolveMs))
+      next.push(refreshed(incident, finding ?? {}, time));
   };
   const overflow: Finding[] = [];
   for (const subject of new Set([...before.map((one) => one.subject), ...bySubject.keys()])) {
@@ -111,7 +113,7 @@ function withProblem(
   problem: Problem,
   time: Time,
 ): readonly OpenIncident[] {
-  if (incident?.state === 'firing') return [incident];
+  if (incident?.state === 'firing') return [refreshed(incident, problem, time)];
   const { subject, severity, summary, node, affected, forMs } = problem;
   const sinceMs = incident === undefined ? (problem.sinceMs ?? time.wallMs) : Date.parse(incident.since);
   const seenMs = time.lastedMs(`${subject} problem`);
@@ -130,6 +132,21 @@ function withProblem(
       ...(affected !== undefined && { affected }),
     },
   ];
+}
+
+/** The severity stays, because it decides which channels have the incident, and is part of its identity in Alertmanager. */
+function refreshed(
+  incident: OpenIncident,
+  { summary, affected }: Partial<Pick<Problem, 'summary' | 'affected'>>,
+  time: Time,
+): OpenIncident {
+  if (incident.state !== 'firing' || summary === undefined) return incident;
+  const { affected: _affected, ...fields } = incident;
+  const present = { ...fields, summary: cut(summary), ...(affected !== undefined && { affected }) };
+  const isDue =
+    isOutdated(incident, present) &&
+    time.lastedMs(`${incident.subject} outdated ${incident.summary}`) >= alertLimits.refreshMs;
+  return isDue ? present : incident;
 }
 
 function staysOpen(

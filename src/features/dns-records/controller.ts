@@ -16,6 +16,7 @@ import { dnsSetting, type DnsZone, zoneOf } from '../../model/network/dns-zones.
 import type { Event } from '../../model/objects.ts';
 import { clusterPrefixOf } from '../../model/uid.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
+import type { Ports } from '../../server/ports.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { dnsRecordLimits } from './limits.ts';
 import { addressesFor } from './node-addresses.ts';
@@ -47,8 +48,8 @@ interface ZoneState {
   dueMs: number;
   failures: number;
   isBusy: boolean;
-  /** Reported problems that persist. */
-  reported: ReadonlySet<string>;
+  /** Reported problems that persist. Undefined before the first check. */
+  reported: ReadonlySet<string> | undefined;
 }
 
 interface Run {
@@ -91,6 +92,12 @@ export class DnsRecordController implements Controller {
   stop(): void {
     this.#run?.end.abort();
     this.#run = undefined;
+  }
+
+  problems(): ReturnType<Ports['dnsProblems']> {
+    const run = this.#run;
+    if (run === undefined || this.#options.nowMs() < run.fromMs) return undefined;
+    return new Map(Array.from(run.states, ([zone, { reported }]) => [zone, reported && [...reported]]));
   }
 
   onChanges(changes: readonly RowChange[]): void {
@@ -142,7 +149,7 @@ export class DnsRecordController implements Controller {
     const state =
       known?.access === access
         ? known
-        : { access, wanted, dueMs: nowMs(), failures: 0, isBusy: false, reported: new Set<string>() };
+        : { access, wanted, dueMs: nowMs(), failures: 0, isBusy: false, reported: undefined };
     run.states.set(zone.zone, state);
     if (wanted !== state.wanted && state.failures === 0) {
       state.dueMs = Math.min(state.dueMs, nowMs() + dnsRecordLimits.dnsSettleMs);
@@ -246,7 +253,7 @@ export class DnsRecordController implements Controller {
   /** Reports each problem once while it persists. */
   #reportProblems(state: ZoneState, problems: readonly string[]): void {
     for (const message of problems)
-      if (!state.reported.has(message)) this.#record('Warning', 'DnsProblem', message);
+      if (state.reported?.has(message) !== true) this.#record('Warning', 'DnsProblem', message);
     state.reported = new Set(problems);
   }
 

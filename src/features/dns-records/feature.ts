@@ -10,7 +10,10 @@ import { DnsRecordController } from './controller.ts';
 import { DnsZones } from './zones.ts';
 
 export const dnsRecordFeature = {
-  start: (host) => ({ controllers: [dnsRecordController(host, dnsZonesOf(host))] }),
+  start: (host) => {
+    const controller = dnsRecordController(host, dnsZonesOf(host));
+    return { controllers: [controller], ports: { dnsProblems: () => controller.problems() } };
+  },
 } satisfies Feature;
 
 /** Certificates share the zones of a peer, and so the rate limits of their providers. */

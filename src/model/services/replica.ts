@@ -152,7 +152,7 @@ type AroundWorkload =
  * Why a replica exited or did not start: `status.reason` of an assignment. `cause` shows where to fix it: a
  * node fault may not occur on another node, but a program fault occurs everywhere.
  */
-const replicaReasons = {
+export const replicaReasons = {
   /** It was stopped at the cluster's request. */
   STOPPED: { cause: 'request' },
   /** Its agent stopped it for `onIsolation: stop`, and restarts it once the leader is reachable. */

@@ -39,20 +39,32 @@ export function unreadyText(
 /** Why clients get 503, judging by the services; undefined if they do not. */
 export function routeProblem(spec: Route['spec'], serviceOf: ServiceOf): string | undefined {
   if (spec.maintenance === true) return 'maintenance';
-  const ofAuth = spec.forwardAuth && serviceProblem(spec.forwardAuth, serviceOf);
-  return ofAuth === undefined ? serviceProblem(spec, serviceOf) : `forwardAuth: ${ofAuth}`;
+  return firstProblem(spec, (target) => {
+    const { service: name = '' } = target;
+    const service = serviceOf(name);
+    return targetProblem(target, serviceOf) ?? (service && unreadyText(name, service));
+  });
 }
 
-function serviceProblem(
-  { service: name, port }: Pick<Route['spec'], 'service' | 'port'>,
-  serviceOf: ServiceOf,
+/** The service or port that the route names, if it does not exist. */
+export const missingTarget = (spec: Route['spec'], serviceOf: ServiceOf): string | undefined =>
+  firstProblem(spec, (target) => targetProblem(target, serviceOf));
+
+type Target = Pick<Route['spec'], 'service' | 'port'>;
+
+function firstProblem(
+  spec: Route['spec'],
+  problemOf: (target: Target) => string | undefined,
 ): string | undefined {
+  const ofAuth = spec.forwardAuth && problemOf(spec.forwardAuth);
+  return ofAuth === undefined ? problemOf(spec) : `forwardAuth: ${ofAuth}`;
+}
+
+function targetProblem({ service: name, port }: Target, serviceOf: ServiceOf): string | undefined {
   if (name === undefined) return undefined;
   const service = serviceOf(name);
   if (service === undefined) return `there is no service "${name}"`;
   const ports = servicePorts(service.spec).filter(({ protocol }) => protocol === 'tcp');
-  if (ports.length === 0 || (port !== undefined && !ports.some((one) => one.name === port))) {
-    return `the service "${name}" has no port${port === undefined ? '' : ` "${port}"`}`;
-  }
-  return unreadyText(name, service);
+  if (ports.length > 0 && (port === undefined || ports.some((one) => one.name === port))) return undefined;
+  return `the service "${name}" has no port${port === undefined ? '' : ` "${port}"`}`;
 }

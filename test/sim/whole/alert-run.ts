@@ -54,6 +54,7 @@ export class AlertRun {
               traffic,
               peerAheadMs: () => undefined,
               lastPoll: () => undefined,
+              dnsProblems: () => undefined,
               checks: { run: () => {}, reset: () => {}, verdict: () => ({ state: 'unknown', summary: '' }) },
               clock,
               propose: (term, command) => peer.proposeAsLeader(term, command),

@@ -24,6 +24,9 @@ import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivor
 
 type Copies = NonNullable<Volume['status']['copies']>;
 
+const holderHint = 'add a node, free disk space, or lower `copies`';
+export const noHolderWarning = `no other node can keep a copy: ${holderHint}`;
+
 /** `volume` itself if there is nothing to add. It must be a current row. */
 export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const { metadata, status } = volume;
@@ -175,11 +178,10 @@ function copyWarnings(
     return [`it is not copied, because the agent of ${group.node} is too old: upgrade it`];
   const { copies: wanted } = policyOf(volume.spec);
   const holders = holdersOf(group);
-  const hint = 'add a node, free disk space, or lower `copies`';
   const shortage =
     holders.length === 0
-      ? `no other node can keep a copy: ${hint}`
-      : `only ${holders.length} of its ${wanted} copies have a node: ${hint}`;
+      ? noHolderWarning
+      : `only ${holders.length} of its ${wanted} copies have a node: ${holderHint}`;
   const overdueSeconds = overdueSecondsOf(volume, facts);
   const late = holders.flatMap((node) => {
     if (isDown(node, view)) return `its holder ${node} is down`;
