@@ -19,10 +19,14 @@ export const coverage: readonly Entry[] = [
     'service-unavailable',
     'service-degraded',
   ),
-  alerted('Progressing=DependencyMissing Progressing=AwaitingSwap', 'service-unavailable'),
+  alerted(
+    'Progressing=DependencyMissing Progressing=AwaitingSwap Service.fallback.hasNewerData',
+    'service-unavailable',
+  ),
   alerted(
     `Progressing=DependencyFailed Progressing=ReplicaFailed Progressing=DeadlineExceeded Progressing=Reverting
-     Progressing=Reverted`,
+     Progressing=Reverted Service.fallback.failure Service.fallback.failure.message
+     Service.fallback.failure.reason=ReplicaFailed Service.fallback.failure.reason=DeadlineExceeded`,
     'rollout-failed',
   ),
   alerted('HooksStarted=Waiting', 'service-degraded'),
@@ -96,7 +100,10 @@ export const coverage: readonly Entry[] = [
   alerted('Backup.copies.retentionError', 'backup-retention-failed'),
   alerted('BackupTarget.checks.error', 'backup-check-failed'),
   alerted('Repository.poll.error', 'repository-failing'),
-  alerted('Repository.deployments.state=failed Repository.deployments.message', 'deployment-failed'),
+  alerted(
+    'Repository.deployments.state=failed Repository.deployments.message Repository.deployments.losses',
+    'deployment-failed',
+  ),
   alerted('Repository.unreported Repository.poll.warnings', 'commit-status-failing'),
   alerted('Channel.failure Channel.failure.message', 'channel-failing'),
   alerted('Cluster.state=away', 'cluster-away'),
@@ -152,6 +159,7 @@ export const coverage: readonly Entry[] = [
      Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
+     Service.fallback.revision Repository.deployments.files Repository.deployments.accepted
      Event.count Event.firstSeen Event.lastSeen
      Job.runs Job.active Job.lastRun.name Job.lastRun.createdAt Job.lastSuccess Job.bindings Job.volumes Job.appNode
      Job.appNode.reason Job.pushedImage Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick

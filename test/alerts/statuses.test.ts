@@ -72,6 +72,27 @@ describe('a service', () => {
     expect(await it.after(200)).toEqual([]);
   });
 
+  test('whose last good version fails after a failed rollout fires again', async () => {
+    const rollout = { strategy: 'recreate' };
+    const it = await start({ services: { web: { rollout } } });
+    const { world } = it;
+    const reportAll = (state: 'failed' | 'running', reason: string): void => {
+      for (const { metadata } of world.rows('web'))
+        run(it, world.lab.reporting(metadata.name, state, { reason, ready: false }));
+    };
+    world.readiness = () => false;
+    world.applyApp({ services: { web: { rollout, image: 'web:2' } } });
+    await it.after(5);
+    reportAll('failed', 'CRASH_LOOP');
+    expect(await it.after(15)).toEqual(['firing rollout-failed web']);
+    world.readiness = () => true;
+    expect(await it.after(20)).toEqual([]);
+    expect(world.condition('web', 'Available')).toMatch(/^True/);
+    world.readiness = () => false;
+    reportAll('running', 'NOT_READY');
+    expect(await it.after(40)).toEqual(['firing service-unavailable web']);
+  });
+
   test('with one unready replica is degraded', async () => {
     const it = await start({ services: { web: { replicas: 2 } } });
     const { lab } = it.world;
@@ -160,6 +181,18 @@ describe('a commit', () => {
     expect(it.status('deployment-failed')?.incidents[0]?.summary).toMatch(/bbbbbbb.*empty/);
     deploy();
     expect(await it.after(10)).toEqual(['resolved deployment-failed site']);
+  });
+
+  test('that waits for consent fires', async () => {
+    const { it, planned } = await following();
+    run(it, {
+      kind: 'deployment.reject',
+      ...planned('a'),
+      message: '',
+      losses: ['service/db: PASSWORD becomes empty'],
+    });
+    expect(await it.after(15)).toEqual(['firing deployment-failed site']);
+    expect(it.transcript.lastSummary).toContain('`orion git sync site`');
   });
 
   test('whose build fails gives only the alert of its service', async () => {

@@ -48,10 +48,11 @@ function ofDeployment(repository: Repository): readonly Finding[] {
   const { name } = repository.metadata;
   const deployment = deploymentOf(repository, name);
   if (deployment?.state !== 'failed') return [];
-  const { commit, message = '' } = deployment;
+  const { commit, message = '', losses } = deployment;
   // A failed rollout begins its message with its service.
-  const [service] = /^service\/[^:\s]+(?=: )/.exec(message) ?? [];
-  const reason = message.split('\n', service === undefined ? 2 : 1).map((line) => withoutOutput(line.trim()));
+  const [service] = (losses === undefined && /^service\/[^:\s]+(?=: )/.exec(message)) || [];
+  const lines = message.split('\n', service === undefined ? 2 : 1).map((line) => withoutOutput(line.trim()));
+  const reason = losses === undefined ? lines.join(' ') : `it needs consent, see \`orion git sync ${name}\``;
   return [
     {
       kind: 'problem',
@@ -59,7 +60,7 @@ function ofDeployment(repository: Repository): readonly Finding[] {
       subject: name,
       causes: service === undefined ? [] : [service],
       severity: 'warning',
-      summary: `Commit ${shortCommit(commit.id)} of repository ${name} is not deployed: ${reason.join(' ')}`,
+      summary: `Commit ${shortCommit(commit.id)} of repository ${name} is not deployed: ${reason}`,
       forMs: service === undefined ? builtInDelayMs.brief : builtInDelayMs.service,
     },
   ];

@@ -21,6 +21,7 @@ import {
   withoutOutput,
 } from './finding.ts';
 import { alertLimits, builtInDelayMs } from './limits.ts';
+import type { Incident } from './schema.ts';
 
 type Symptom = Pick<Problem, 'alert' | 'summary' | 'forMs' | 'node' | 'needsMachine' | 'causes'>;
 
@@ -77,7 +78,8 @@ function findingsOf(facts: Facts, service: Service): readonly Finding[] {
   };
   // A completed revert stays until the next apply, so it must not stand for later problems.
   const alerts = Object.entries(lasts).filter(([alert]) => alert !== revert?.alert || isReverting);
-  const held = ([alert]: readonly [string, boolean]): Finding => doubt({ alert, summary: symptom.summary });
+  const held = ([alert]: readonly [string, boolean]): Finding =>
+    doubt({ alert, summary: (alert === outage.alert && crashing.length === 0 ? outage : symptom).summary });
   if (isExpected || lacksDependency(facts, service, replicas)) return [...minor, ...alerts.map(held)];
 
   const isInDoubt = view
@@ -88,8 +90,25 @@ function findingsOf(facts: Facts, service: Service): readonly Finding[] {
   const hasWorsened =
     isDown &&
     !replicas.some(isReady) &&
-    firing.every(([alert]) => openIncident(view, alert, name)?.severity !== severity);
+    firing.every(([alert]) => {
+      const incident = openIncident(view, alert, name);
+      return (
+        incident?.severity !== severity ||
+        (alert === 'rollout-failed' && hasLostFallback(service, crashing, incident))
+      );
+    });
   return [...minor, ...(hasWorsened ? [problem(outage)] : []), ...firing.map(held)];
+}
+
+/** The last good version served after the rollout had failed, so this outage is a new one. */
+function hasLostFallback(service: Service, crashing: readonly Assignment[], { since }: Incident): boolean {
+  const { fallback, revision } = service.status;
+  const { lastTransitionTime = '' } = conditionOf(service, 'Available') ?? {};
+  return (
+    fallback !== undefined &&
+    Date.parse(lastTransitionTime) - Date.parse(since) > builtInDelayMs.brief &&
+    crashing.every(({ spec }) => spec.revision !== revision)
+  );
 }
 
 export const reachableReplicas = (view: View, { metadata }: Service): readonly Assignment[] =>
@@ -149,14 +168,19 @@ function outageOf(service: Service, replicas: readonly Assignment[]): Symptom {
   const placed = conditionOf(service, 'Placed');
   const progress = conditionOf(service, progressingType);
   const wait = progress?.reason === dependencyMissing ? progress.message : undefined;
-  const reason = placed?.status === 'False' ? placed.message : (wait ?? replicas[0]?.status.message);
+  const needsChoice = replicas.length === 0 && service.status.fallback?.hasNewerData === true;
+  const choice = needsChoice
+    ? `it waits after a failed rollout, see \`orion why ${service.metadata.name}\``
+    : undefined;
+  const reason =
+    placed?.status === 'False' ? placed.message : (wait ?? choice ?? replicas[0]?.status.message);
   return {
     alert: 'service-unavailable',
     summary: `Service ${service.metadata.name} is unavailable: ${withoutOutput(reason ?? 'no replica is ready')}`,
     // The manifest with a missing dependency may be applied next.
     forMs: wait === undefined ? builtInDelayMs.service : builtInDelayMs.planned,
     node: boundNode(service, 0),
-    needsMachine: replicas.length === 0,
+    needsMachine: replicas.length === 0 && !needsChoice,
   };
 }
 
