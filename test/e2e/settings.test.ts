@@ -28,6 +28,7 @@ interface Found {
 
 test('a changed setting replaces the replicas that use it: they find the new value, in the environment and in files', async () => {
   cluster = await Cluster.start({ peers: 1, agents: 1 });
+  await cluster.atHighestLevel();
   const { api } = await cluster.leader();
   const manifest = cluster.manifest('shop', [
     {
@@ -96,9 +97,9 @@ test('a changed setting replaces the replicas that use it: they find the new val
   await cluster.until('every rollout was judged', async () => {
     const { items } = (await cluster.get<{ items: RevisionView[] }>('/api/services/web/revisions')).body;
     expect(items.map(({ revision, result, repeats }) => [revision, result, repeats])).toEqual([
-      [4, 'complete', 1],
-      [3, 'complete', 1],
-      [2, 'complete', 1],
+      [4, 'complete', 3],
+      [3, 'complete', undefined],
+      [2, 'complete', undefined],
       [1, 'complete', undefined],
     ]);
     return true;

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { workloadUses } from '../../src/model/security/secret-uses.ts';
+import type { SealedSecret } from '../../src/model/security/security.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { openSecret, passOnKey, sealSecretFor } from '../../src/platform/pki/secrets.ts';
@@ -13,6 +14,8 @@ import type { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
 
 const box = newBoxKeys();
+const sealedAs = (name: string, text: string): SealedSecret =>
+  sealSecretFor({ generation: 1, publicKey: box.publicKey }, name, Buffer.from(text));
 const staged = { staged: true } as const;
 
 const setting = (data: string, more: object = {}): CommandBody => ({
@@ -23,7 +26,7 @@ const setting = (data: string, more: object = {}): CommandBody => ({
 });
 const secret = (text: string, more: object = {}): CommandBody => ({
   kind: 'secret.put',
-  sealed: sealSecretFor({ generation: 1, publicKey: box.publicKey }, 'key', Buffer.from(text)),
+  sealed: sealedAs('key', text),
   bytes: text.length,
   ...more,
 });
@@ -107,6 +110,28 @@ test.each([undo, abort])('$kind restores the values of one service, until the ne
     changes: [{ action: 'updated' }, { action: 'unchanged' }],
   });
   expect(next(lab)).toBe('three.js bad bad');
+});
+
+test('values that come in one command with their manifest are one revision, too', () => {
+  const lab = deployed();
+  const deploy = (entry: string, text: string): unknown =>
+    lab.run({
+      ...app({ entry, files: [files[0], { secret: 'own', path: 'own' }] }),
+      values: { secrets: [sealedAs('own', text)], settings: [] },
+    });
+  deploy('two.js', 'first');
+  deploy('three.js', 'second');
+  expect(next(lab)).toBe('three.js good second');
+  lab.run(undo);
+  expect(next(lab)).toBe('two.js good first');
+});
+
+test('a replica that starts with the last complete revision gets its values', () => {
+  const lab = deployed();
+  importBad(lab);
+  lab.run({ ...lab.creation('web', 0, 'a'), fallback: 1 });
+  const workloads = lab.state.assignmentsOfService('web').map(({ spec }) => spec.workload);
+  expect(workloads.map((one) => contentsOf(lab, one))).toEqual(['one.js good good']);
 });
 
 test('the undo of an app restores a file that two services share', () => {

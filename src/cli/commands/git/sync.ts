@@ -65,7 +65,8 @@ export class GitSyncCommand extends OutputCommand {
     this.#following = new AbortController();
     const { signal } = this.#following;
     const live = new LiveLines(stderr, paintFor(stderr, env));
-    const show = (all: readonly LiveLine[]): void => (signal.aborted ? undefined : live.show(all));
+    const show = (all: readonly LiveLine[]): void =>
+      signal.aborted ? undefined : live.show(all.filter(({ tone }) => tone !== 'bad'));
     followRollouts(this.client(), services, { lines: { show, note: () => undefined }, signal }).catch(
       (error: unknown) =>
         signal.aborted || this.say(`warning: cannot show the progress: ${messageOf(error)}`),

@@ -21,7 +21,7 @@ import { objectName } from '../../kinds.ts';
 import type { Tone } from '../../output/colour.ts';
 import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
 import { observe, type Objects, type ObjectSource, objectsNow } from '../inspect/observe.ts';
-import { waitOf } from './rollout-wait.ts';
+import { waitOf, withoutHeading } from './rollout-wait.ts';
 
 type FollowEnd = 'complete' | 'failed' | 'stopped';
 
@@ -162,7 +162,7 @@ function linesOf(
   const counts = `${updated}/${desired} updated, ${ready} ready${old === 0 ? '' : `, ${old} old`}`;
   const result = {
     key,
-    text: `${key} revision ${revision}: ${state}: ${counts}: ${message}`,
+    text: `${key} revision ${revision}: ${state}: ${counts}: ${withoutHeading(message)}`,
     tone: rolloutTones[state],
   };
   if (state === 'complete' || (state === 'failed' && failed.length > 0)) return [result];
@@ -183,5 +183,6 @@ function failureText(service: string, { index, node, reason, exitCode, message }
 /** Describes a reverted rollout; with `inFull`, adds the failed replica's last output lines. */
 function revertText(service: string, { message, reverted = '' }: Rollout, inFull: boolean): string {
   const wrote = inFull ? reverted.split('\n').slice(1) : [];
-  return [`${objectName('service', service)}: ${message}`, ...wrote.map((line) => `    ${line}`)].join('\n');
+  const first = inFull ? message : withoutHeading(message);
+  return [`${objectName('service', service)}: ${first}`, ...wrote.map((line) => `    ${line}`)].join('\n');
 }

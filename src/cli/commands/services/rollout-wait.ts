@@ -2,6 +2,7 @@
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
+import { notePrefix } from '../../../model/services/output.ts';
 import { rollingOut } from '../../../model/services/progress.ts';
 import {
   isCompleted,
@@ -20,6 +21,9 @@ export interface RolloutWait {
   readonly output: string | undefined;
 }
 
+/** For the first line of a message, when the output that it announces does not follow. */
+export const withoutHeading = (line: string): string => line.replace(lastLinesHeading.trimEnd(), '');
+
 /** `replicas`: those with the name of `service`. */
 export function waitOf(service: Service, rollout: Rollout, replicas: readonly Assignment[]): RolloutWait {
   const current = replicas.filter(
@@ -28,14 +32,13 @@ export function waitOf(service: Service, rollout: Rollout, replicas: readonly As
   );
   const unready = current.filter((one) => !isReady(one) && !isCompleted(one));
   const replica = unready.find(({ status }) => status.message !== undefined) ?? unready[0];
-  const [cause = '', lines] = (replica?.status.message ?? '')
+  const [first = '', ...lines] = (replica?.status.message ?? '')
     .split('\n')
-    .filter((line) => !line.startsWith(warningPrefix))
-    .join('\n')
-    .split(lastLinesHeading);
-  const text = replica === undefined ? serviceText(service, rollout) : replicaText(replica, cause);
+    .filter((line) => !line.startsWith(warningPrefix) && !line.startsWith(notePrefix));
+  const text =
+    replica === undefined ? serviceText(service, rollout) : replicaText(replica, withoutHeading(first));
   const count = `${current.length - unready.length} of ${rollout.desired} ready`;
-  return { text: rollout.desired > 1 ? `${count}; ${text}` : text, output: lines?.split('\n').at(-1) };
+  return { text: rollout.desired > 1 ? `${count}; ${text}` : text, output: lines.at(-1) };
 }
 
 function serviceText(

@@ -20,6 +20,19 @@ export function recordImage(overlay: Overlay, { spec }: Assignment, { id, digest
   const pinned = isPinned(row) ? row.image : undefined;
   const nodes = { ...row.image?.nodes, [spec.node]: id };
   overlay.putRevision({ ...row, image: { ...(pinned ?? { id, digests }), nodes } });
+  if (overlay.level >= 4 && row.pullsImage === true) distrustTag(overlay, row, spec.node);
+}
+
+/**
+ * A node that has never run a local image uses its own build instead. Once `pulled` has run that build, the earlier revisions
+ * need their exact image there.
+ */
+function distrustTag(overlay: Overlay, pulled: RevisionRow, node: string): void {
+  for (const row of overlay.revisionsOf(pulled.service)) {
+    const { revision, spec, image } = row;
+    if (revision < pulled.revision && spec.image === pulled.spec.image && image?.digests.length === 0)
+      overlay.putRevision({ ...row, image: { ...image, nodes: { [node]: image.id, ...image.nodes } } });
+  }
 }
 
 /** The pin for a replica of revision `row` on `node`. */
@@ -50,21 +63,6 @@ export function pinOutgoing(overlay: Overlay, row: RevisionRow): void {
 export function runsImageOf(row: RevisionRow | undefined, { spec, status }: Assignment): boolean {
   const { pin } = pinFor(row, spec.node);
   return pin === undefined || pin.id === (status.image ?? spec.pin)?.id;
-}
-
-/**
- * The pin for a return from `current` to `target`. A node that has never run a local image uses its own build instead, but not
- * the one that `orion restart --pull` has just tried there.
- */
-export function pinForReturn(
-  { level }: Overlay,
-  current: RevisionRow | undefined,
-  { image }: RevisionRow,
-): RevisionPin | undefined {
-  if (level < 4 || image === undefined || image.digests.length > 0 || current?.pullsImage !== true)
-    return image;
-  const tried = Object.keys(current.image?.nodes ?? {}).map((node) => [node, image.id] as const);
-  return { ...image, nodes: { ...Object.fromEntries(tried), ...image.nodes } };
 }
 
 /** The pin that a restart inherits. An image that never completed a rollout is resolved again (I2). */

@@ -20,7 +20,7 @@ import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { updateSupervision } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
-import { pinFor, pinForReturn, runsImageOf } from './image-pin.ts';
+import { pinFor, runsImageOf } from './image-pin.ts';
 import { keepImageVolumes, runsWorkload } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { withCurrentNetworking } from './ports.ts';
@@ -160,7 +160,7 @@ function revert(
     reverts,
     level: target.level ?? firstLevel,
     commit: target.commit,
-    image: pinForReturn(overlay, failed, target),
+    image: target.image,
     pushed: target.pushed,
     kept: target.kept,
   });
@@ -170,13 +170,13 @@ function revert(
   const conditions = withConditions(begun.status.conditions, updates, overlay.time);
   const reverted: Service = { ...begun, status: { ...begun.status, conditions } };
   overlay.put('service', reverted);
-  takeOver(overlay, reverted);
+  takeOver(overlay, reverted, target);
   updateSupervision(overlay, reverted);
   return { kind: 'object', created: false, object: reverted };
 }
 
 /** Lets a revert adopt the replicas that still run exactly its spec, one for each index (L1, L2). */
-function takeOver(overlay: Overlay, service: Service): void {
+function takeOver(overlay: Overlay, service: Service, target: RevisionRow): void {
   const { metadata, spec, status } = service;
   const workload = currentWorkload(overlay, service);
   const chosen = new Map<number, readonly Assignment[]>();
@@ -187,7 +187,8 @@ function takeOver(overlay: Overlay, service: Service): void {
     const { storedImage } = storedImageFor(overlay, currentOf(overlay, service)?.pushed, row.spec.node);
     if (spec.image !== undefined && row.spec.storedImage?.config.digest !== storedImage?.config.digest)
       continue;
-    if (overlay.level >= 4 && !runsImageOf(currentOf(overlay, service), row)) continue;
+    const hasImage = row.spec.revision === target.revision || runsImageOf(currentOf(overlay, service), row);
+    if (overlay.level >= 4 && !hasImage) continue;
     const chain = chainOf(overlay, row);
     const other = chosen.get(index);
     if (other === undefined || (chain.some(isReady) && !other.some(isReady))) chosen.set(index, chain);

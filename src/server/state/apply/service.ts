@@ -9,7 +9,6 @@ import type { Overlay } from '../overlay.ts';
 import { refusedApp } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { leaveData } from './binding.ts';
-import { pinForReturn } from './image-pin.ts';
 import { keepImageVolumes } from './image-volumes.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';
@@ -17,7 +16,6 @@ import { portIssues, withCurrentNetworking } from './ports.ts';
 import { restartDependents } from './restart-with.ts';
 import {
   beginRevision,
-  currentOf,
   dropRevisions,
   syncCurrentRevision,
   recordRolloutResult,
@@ -80,7 +78,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   beginRevision(overlay, undone, {
     revision: revision + 1,
     repeats,
-    image: pinForReturn(overlay, currentOf(overlay, service), target),
+    image: target.image,
     pushed: target.pushed,
     kept: target.kept,
     commit: target.commit,
