@@ -224,7 +224,9 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     await until('its step runs', () => /^waiting$/m.test(poll().output), 300_000);
     const polling = setInterval(poll, 1_000);
     onTestFinished(() => clearInterval(polling));
-    expect(run(await rig.build({ Dockerfile: from('RUN echo fixed > /word') }), 'cat /word')).toBe('fixed');
+    expect(run(await rig.build({ Dockerfile: from('RUN echo -n fixed > /word') }), 'cat /word')).toBe(
+      'fixed',
+    );
     expect(poll().state.kind).toBe('running');
     await rig.builder.close();
     await until('nothing is left', () => containers() === '');
