@@ -16,6 +16,7 @@ import { portIssues, withCurrentNetworking } from './ports.ts';
 import { restartDependents } from './restart-with.ts';
 import {
   beginRevision,
+  currentOf,
   dropRevisions,
   syncCurrentRevision,
   recordRolloutResult,
