@@ -263,22 +263,9 @@ export function dropRevisions(overlay: Overlay, service: Service): void {
 
 /** The workload of the current revision of `service`. */
 export function currentWorkload(overlay: Overlay, service: Service): Workload {
-  const { spec, status } = service;
-  return workloadOfRevision(overlay, { ...currentOf(overlay, service), spec, commit: status.commit });
-}
-
-/** The workload of a revision, with the values that it keeps. The others must exist. */
-export function workloadOfRevision(
-  overlay: Overlay,
-  {
-    spec,
-    level,
-    kept,
-    commit,
-  }: Pick<RevisionRow, 'spec' | 'level' | 'kept'> & { readonly commit?: Commit | undefined },
-): Workload {
-  const workload = workloadNow(overlay, spec, kept);
-  const env = { ...workload.env, ...commitVariables(commit) };
+  const { level, kept } = currentOf(overlay, service) ?? {};
+  const workload = workloadNow(overlay, service.spec, kept);
+  const env = { ...workload.env, ...commitVariables(service.status.commit) };
   return { ...workload, env, ...(level !== undefined && { level }) };
 }
 
