@@ -57,7 +57,7 @@ export function lossesOf(change: Change): readonly Loss[] {
       before: (old.kind === 'Job' ? asService(old) : old).spec,
       after,
       unset: change.unset.filter((use) => use.program === name),
-      isTakeover: isTakeover(old, program, change),
+      isTakeover: old.metadata.name === name && isTakeover(old, program, change),
     };
     return [...lostVariables(versions), ...lostWords(versions), ...lostMounts(versions)].map(
       ({ text, variables }) => ({ text: `${name}: ${text}`, variables }),
