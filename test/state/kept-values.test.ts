@@ -189,6 +189,19 @@ test('a developer cannot stage a value for a privileged service', () => {
   ]);
 });
 
+test('a developer cannot set a secret that only the last complete revision of a privileged service uses', () => {
+  const rig = new FollowRig();
+  rig.lab.raiseLevel(4);
+  const root = { name: 'root', image: 'tool', mounts: [{ source: '/etc', target: '/host' }] };
+  rig.run(secret('good'));
+  rig.run(applying('tools', { services: [{ ...root, env: { A: '${secrets.key}' } }] }));
+  rig.run(rig.lab.saying('root', 'complete'));
+  rig.run(applying('tools', { services: [root] }));
+  expect(rig.asDeveloper(secret('bad'))).toBe('FORBIDDEN');
+  rig.run(rig.lab.saying('root', 'complete'));
+  expect(rig.asDeveloper(secret('bad'))).not.toBe('FORBIDDEN');
+});
+
 test('a failed service gets a new revision when its check or a dependency changes', () => {
   const lab = deployed();
   const apply = (web: object, api: object = {}): number => {

@@ -1,7 +1,7 @@
 // The role that a change of an object needs, whichever command made it. So these rules also hold for manifests, commits and side effects.
 
 import type { ObjectKind } from '../../model/kinds.ts';
-import type { Image, Job, ObjectOf, ServiceSpec } from '../../model/objects.ts';
+import type { Image, Job, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -156,7 +156,12 @@ export function reasonForValue(
     ) ||
     (kind === 'Setting' && settingsOf(job.spec).has(name));
   const namesOf = kind === 'Secret' ? secretsOf : settingsOf;
-  const services = rows.level >= 4 ? rows.all('service').filter(({ spec }) => namesOf(spec).has(name)) : [];
+  // The last complete revision may start again without a request (P3 of privileged.ts).
+  const mayRunIt = ({ metadata, spec }: Service): boolean => {
+    const lastGood = rows.revisionsOf(metadata.name).findLast(({ result }) => result === 'complete');
+    return namesOf(spec).has(name) || (lastGood !== undefined && namesOf(lastGood.spec).has(name));
+  };
+  const services = rows.level >= 4 ? rows.all('service').filter(mayRunIt) : [];
   return (
     (kind === 'Secret' ? privileges.protectionOfSecret(name) : undefined) ??
     firstOf([...rows.all('job').filter(isUser), ...services], (owner) => privileges.protectionOf(owner))
