@@ -56,6 +56,28 @@ test('the data from before a failed rollout outlasts its retries, until the roll
   expect(await step('next', 'db:3')).toEqual(['next']);
 });
 
+test.each<CommandBody>([
+  { kind: 'service.restart', name: 'db' },
+  { kind: 'setting.put', name: 'mode', data: 'second' },
+])('$kind keeps the data only if its program has never completed a rollout', async (change) => {
+  const app = (image: string, env = {}): Parameters<CopyWorld['applyApp']>[0] => ({
+    services: { db: { ...mounting('data'), image, env } },
+  });
+  const env = { MODE: '${settings.mode}' };
+  const keepsAfter = async (image: string): Promise<boolean> => {
+    const world = await CopyWorld.with(app('db:1'));
+    world.lab.raiseLevel(4);
+    world.run({ kind: 'setting.put', name: 'mode', data: 'first' });
+    world.applyApp(app('db:1', env));
+    await world.pass(15);
+    world.applyApp(app(image, env));
+    world.run(change);
+    await world.pass(15);
+    return world.running('db')[0]?.spec.keep !== undefined;
+  };
+  expect([await keepsAfter('db:1'), await keepsAfter('db:2')]).toEqual([false, true]);
+});
+
 test('applying the earlier manifest again spares the data from before the migration', async () => {
   const { step } = await story();
   await step('migration', 'db:2');

@@ -29,7 +29,7 @@ export function revertTarget(
     ...[...settingsOf(target.spec)].map((name) => ['setting', name] as const),
     ...[...secretsOf(target.spec)].map((name) => ['secret', name] as const),
   ];
-  const isOtherVersion = level >= 4 && originOf(revisions.at(-1)) !== originOf(target);
+  const isOtherVersion = level >= 4 && originOf(revisions.at(-1) ?? target) !== originOf(target);
   for (const [kind, name] of used) {
     const index = changedAt(kind, name);
     const mayHaveChanged =
@@ -43,4 +43,5 @@ export function revertTarget(
   return target;
 }
 
-const originOf = (row: RevisionRow | undefined): number | undefined => row?.repeats ?? row?.revision;
+/** The revision that first asked for the version that a row runs. */
+export const originOf = ({ repeats, revision }: RevisionRow): number => repeats ?? revision;

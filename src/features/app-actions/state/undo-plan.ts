@@ -8,6 +8,7 @@
 import type { AppMembers } from '../../../model/apps.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { Reason } from '../../../model/refusals/reason.ts';
+import { originOf } from '../../../model/services/revert.ts';
 import type { View } from '../../../server/state/view.ts';
 
 export interface UndoPlan {
@@ -32,8 +33,6 @@ interface History {
 }
 
 type Rows = Pick<View, 'revisionsOf'>;
-
-const originOf = ({ repeats, revision }: RevisionRow): number => repeats ?? revision;
 
 function historiesOf({ services }: AppMembers, view: Rows): readonly History[] {
   return services.map(({ metadata: { name }, status }) => {

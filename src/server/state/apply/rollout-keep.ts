@@ -3,6 +3,7 @@
 // K1. They are the replicas of a rollout in progress. That includes members of an app that mount nothing: a migration may reach its
 //     database over the network.
 // K2. A revert, an undo, a restart and a change of values run a known program, and keep nothing. A restart that pulls the image does.
+//     From level 4 on, so do the others if their program has never completed a rollout: it may be about to run for the first time.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
 //     rolled out, and the agent spares the first generation after that.
 // K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
@@ -10,6 +11,7 @@
 
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import { originOf } from '../../../model/services/revert.ts';
 import { groupsOf } from '../../../model/volumes/groups.ts';
 import type { Overlay } from '../overlay.ts';
 import { currentOf, hasSameRevision } from './revision.ts';
@@ -18,21 +20,33 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
   if ((service.spec.volumes ?? service.spec.app) === undefined) return {};
   const row = currentOf(overlay, service);
   if (row === undefined || row.result === 'complete') return {}; // K1
-  const before = overlay.revisionsOf(service.metadata.name).at(-2);
-  const changesOnlyValues = row.changedValues && before && hasSameRevision(before.spec, row.spec);
-  if (row.repeats !== undefined || changesOnlyValues === true) return {}; // K2
+  if (runsKnownProgram(overlay, row)) return {}; // K2
   const group = groupsOf(overlay).find(
     (one) => one.node === node && one.users.some(({ metadata }) => metadata.uid === service.metadata.uid),
   );
   const volumes = (group?.volumes ?? [])
     .filter(({ metadata }) => metadata.createdAt < row.time)
-    .filter((volume) => row.revision > 1 || !isJustConverted(volume, row)) // K4
+    .filter((volume) => originOf(row) > 1 || !isJustConverted(volume, row)) // K4
     .map(({ metadata: { name, uid } }) => ({ name, uid }));
   if (group === undefined || volumes.length === 0) return {};
   const times = group.users.flatMap(
     ({ metadata }) => goodSince(overlay.revisionsOf(metadata.name), row) ?? [],
   );
   return { keep: { volumes, rollout: row.time, since: times.toSorted()[0] ?? row.time } };
+}
+
+function runsKnownProgram(overlay: Overlay, current: RevisionRow): boolean {
+  if (overlay.level < 4) return current.repeats !== undefined;
+  const rows = overlay.revisionsOf(current.service);
+  const known = new Set<number>();
+  for (const [at, row] of rows.entries()) {
+    const before = rows[at - 1];
+    const changesOnlyValues =
+      before !== undefined && row.changedValues !== undefined && hasSameRevision(before.spec, row.spec);
+    if (row.result === 'complete' || (changesOnlyValues && known.has(originOf(before))))
+      known.add(originOf(row));
+  }
+  return known.has(originOf(current));
 }
 
 /** The longest time between a conversion and the apply of the same command. */
