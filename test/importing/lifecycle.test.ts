@@ -49,7 +49,11 @@ test.each([
 });
 
 /** Imports the services as `orion start` does, and returns what happened to each. */
-async function start(world: DataWorld, services: Readonly<Record<string, object>>): Promise<unknown> {
+async function start(
+  world: DataWorld,
+  services: Readonly<Record<string, object>>,
+  env: Readonly<Record<string, string>> = {},
+): Promise<unknown> {
   const { state } = world.lab;
   const cluster: Cluster = {
     isSecure: false,
@@ -61,7 +65,10 @@ async function start(world: DataWorld, services: Readonly<Record<string, object>
   };
   const { manifest } = appOf(services, {}, cluster);
   const labelled = manifest.services.map((one) =>
-    Object.assign({}, one, { labels: { ...one.labels, [importLabel]: 'here' } }),
+    Object.assign({}, one, {
+      labels: { ...one.labels, [importLabel]: 'here' },
+      spec: { ...one.spec, env: { ...one.spec.env, ...env } },
+    }),
   );
   const manifests = [{ ...manifest, services: labelled }];
   const result = world.run({ kind: 'manifest.apply', manifests, prune: false });
@@ -114,6 +121,23 @@ test('a restart of such a project stops it first, and leaves it unchanged', asyn
   expect(world.running('app-web').map(({ spec }) => spec.revision)).toEqual([1]);
   expect(await start(world, { web: {} })).toEqual(['unchanged']);
 });
+
+test.each([true, undefined] as const)(
+  'a new value stops such a project first (staged: %s)',
+  async (staged) => {
+    const world = new DataWorld(3);
+    const apply = async (): Promise<unknown> => start(world, { web: {} }, { MODE: '${settings.mode}' });
+    world.run({ kind: 'setting.put', name: 'mode', data: 'first' });
+    await apply();
+    world.lab.raiseLevel(4);
+    world.run({ kind: 'setting.put', name: 'mode', data: 'second', ...(staged && { staged }) });
+    if (staged) expect([await apply(), await apply()]).toEqual([['updated'], ['unchanged']]);
+    expect(world.lab.service('app-web')).toMatchObject({
+      spec: { rollout: { strategy: 'recreate' } },
+      status: { revision: 2 },
+    });
+  },
+);
 
 test('an undo to a revision from before level 4 stops it first, too', async () => {
   const world = await upgraded();

@@ -213,14 +213,15 @@ function applyService(
   const existing = overlay.get('service', written.name);
   const scaled = keepScale(written.spec, existing?.spec.replicas);
   const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec));
-  const wanted = absorbDefaults(overlay, existing, { ...written, spec });
+  const row = existing && currentOf(overlay, existing);
+  const hasOtherValues = !isEdit && changedValues(overlay, row, { spec }).length > 0;
+  const isRevised = hasOtherValues || (existing !== undefined && mayFix(overlay, existing, spec));
+  const wanted = absorbDefaults(overlay, existing, { ...written, spec }, isRevised);
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1, commit });
     return 'created';
   }
-  const row = currentOf(overlay, existing);
   const kept = isEdit ? row?.kept : undefined; // M5
-  const hasOtherValues = !isEdit && changedValues(overlay, row, wanted).length > 0;
   // M2.
   if (!hasOtherValues && same(existing.spec, wanted.spec) && same(existing.metadata.labels, wanted.labels)) {
     acceptRevert(overlay, existing);
@@ -234,7 +235,7 @@ function applyService(
   const nextCommit = commitAfter(existing, wanted.spec, commit);
   if (!hasSameRevision(existing.spec, wanted.spec)) {
     beginRevision(overlay, updated, { revision: existing.status.revision + 1, commit: nextCommit, kept });
-  } else if (hasOtherValues || mayFix(overlay, existing, wanted.spec)) {
+  } else if (isRevised) {
     reviseValues(overlay, updated, { kept, commit: nextCommit });
   } else {
     overlay.put('service', updated);
@@ -246,15 +247,16 @@ function applyService(
   return 'updated';
 }
 
-/** `written` without the defaults of later releases, unless it needs a new revision anyway. */
+/** `written` without the defaults of later releases, unless it needs a new revision anyway. `isRevised`: values or a fix cause one. */
 function absorbDefaults(
   overlay: Overlay,
   existing: Service | undefined,
   written: ManifestService,
+  isRevised: boolean,
 ): ManifestService {
   const { [composeDefaultsLabel]: defaults, ...others } = written.labels;
   const labels = overlay.level >= 4 ? others : written.labels;
-  if (existing === undefined) return { ...written, labels };
+  if (existing === undefined || isRevised) return { ...written, labels };
   const absorb = (spec: ServiceSpec): ServiceSpec =>
     absorbNetworks(overlay, existing, { ...written, spec: absorbStopMark(overlay, existing, spec) });
   if (defaults !== undefined && predatesLevel4(overlay, existing)) {

@@ -33,7 +33,7 @@ import { withCommit } from './commit.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
 import { pinOutgoing, provenImageOf } from './image-pin.ts';
-import { changedValues, keepSettings, keptFor } from './kept-values.ts';
+import { changedValues, keepSettings, keptFor, keptWithout } from './kept-values.ts';
 import { findPushed, withPushed } from './stored-images.ts';
 import { workloadNow } from './uses.ts';
 
@@ -170,6 +170,16 @@ export function reviseValues(
     overlay,
     { ...service, spec: withStopMark(service.spec, row) },
     { revision: service.status.revision + 1, commit, kept, image, pushed: image && row?.pushed },
+  );
+}
+
+/** R8. A new revision that differs only in the current value of one setting or secret. */
+export function rollOutValue(overlay: Overlay, service: Service, list: keyof KeptValues, name: string): void {
+  const spec = predatesLevel4(overlay, service) ? withStopFirst(service) : service.spec;
+  reviseValues(
+    overlay,
+    { ...service, spec },
+    { kept: keptWithout(currentOf(overlay, service)?.kept, list, name) },
   );
 }
 

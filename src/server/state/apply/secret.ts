@@ -13,14 +13,8 @@ import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { type SecretUser, secretUsersIn } from '../secret-users.ts';
 import { neededByHook } from './hook-secrets.ts';
-import {
-  awaitsApply,
-  forgetSecretVersions,
-  type Import,
-  keepSecretVersion,
-  keptWithout,
-} from './kept-values.ts';
-import { currentOf, repeatRevision, reviseValues } from './revision.ts';
+import { awaitsApply, forgetSecretVersions, type Import, keepSecretVersion } from './kept-values.ts';
+import { repeatRevision, rollOutValue } from './revision.ts';
 import { userIssues } from './uses.ts';
 import { type CommandOf, notFound, refused, refusedInUse, unmetPrecondition } from './validate.ts';
 
@@ -53,10 +47,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, fr
   // E2
   for (const service of users) {
     if (!isKept) repeatRevision(overlay, service);
-    else if (!awaitsApply(overlay, service, staged, from))
-      reviseValues(overlay, service, {
-        kept: keptWithout(currentOf(overlay, service)?.kept, 'secrets', name),
-      });
+    else if (!awaitsApply(overlay, service, staged, from)) rollOutValue(overlay, service, 'secrets', name);
   }
   return { kind: 'object', created: existing === undefined, object: secret };
 }

@@ -10,8 +10,8 @@ import { keptSetting } from '../../../model/services/kept-values.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
-import { awaitsApply, type Import, keepSettings, keptWithout } from './kept-values.ts';
-import { currentOf, repeatRevision, reviseValues } from './revision.ts';
+import { awaitsApply, type Import, keepSettings } from './kept-values.ts';
+import { currentOf, repeatRevision, rollOutValue } from './revision.ts';
 import { userIssues } from './uses.ts';
 import { type CommandOf, notFound, refused, refusedInUse, unmetPrecondition } from './validate.ts';
 
@@ -39,7 +39,7 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, 
     if ((keptSetting(kept, name) ?? existing?.spec.data) === data) continue;
     if (awaitsApply(overlay, service, staged, from)) keepSettings(overlay, service.metadata.name);
     else if (overlay.level < 4) repeatRevision(overlay, service);
-    else reviseValues(overlay, service, { kept: keptWithout(kept, 'settings', name) });
+    else rollOutValue(overlay, service, 'settings', name);
   }
   return { kind: 'object', created: existing === undefined, object: setting };
 }
