@@ -50,7 +50,7 @@ export interface SecretUse {
   readonly purpose: SecretPurpose;
   /** The field that names it, relative to its object in a manifest. */
   readonly path: string;
-  /** The version that a replica runs. It gets the current one unless a revision keeps that. */
+  /** The version that a replica runs. If no revision keeps that version any more, the replica gets the current one. */
   readonly version?: string;
   /** U1. It exists only for the compiler. */
   readonly [declared]: true;

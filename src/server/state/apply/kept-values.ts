@@ -1,7 +1,7 @@
 // Keeps the settings and imported secrets that revisions ran with, from level 4 on.
 //
-// K1. A revision runs the current value of each name that it does not keep. So a value is copied only when it may change.
-// K2. A revision keeps its settings when the next one begins, or when one of them is staged for the next apply.
+// K1. A revision runs its copy of a value if it has one, and otherwise the current value.
+// K2. A revision copies its settings when the next one begins, or when one of them is staged for the next apply.
 // K3. An import that replaces a secret leaves the earlier version to the revisions that use it. That stays sealed, under a name that
 //     no user can write, until the last of them is deleted.
 // K4. A secret that a user sets or deletes has no earlier versions: they may have leaked.
@@ -34,7 +34,7 @@ export const awaitsApply = (
   (staged ?? from?.manifests.some(({ services }) => services.some(({ name }) => name === metadata.name))) ===
     true;
 
-/** K2. The text of a setting that has changed since a revision from below level 4 is gone. */
+/** K2. Skips a setting that has changed since the revision began. That happens only below level 4, and its text is lost. */
 export function keepSettings(overlay: Overlay, service: string): void {
   for (const row of overlay.level >= 4 ? overlay.revisionsOf(service) : []) {
     const added = [...settingsOf(row.spec)].flatMap((name) => {
