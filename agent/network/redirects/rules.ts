@@ -106,5 +106,5 @@ table ip orion_replicas {
   return { script, forwards: incoming.length > 0 };
 }
 
-/** The kernel also takes a connection for new that was opened before the first rules were loaded. */
+/** Not `ct state new`, which also matches a connection that was opened before the first rules were loaded. */
 const isNew = 'tcp flags & (syn | ack) == syn';

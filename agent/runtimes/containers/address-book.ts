@@ -7,6 +7,7 @@
 // A4. An address keeps its MAC address. Podman does not announce a new one, and clients would use the old one for up to a minute.
 
 import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
 import { parseJson } from '../../../src/lib/json.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
@@ -22,11 +23,26 @@ export interface Claimant {
   readonly replica: { readonly service: string; readonly index: number } | undefined;
 }
 
-/** Its container may no longer exist. */
-export interface Lease extends Partial<Claimant> {
-  readonly address: string;
-  readonly mac: string;
-}
+const leaseSchema = z.object({
+  address: z.ipv4(),
+  mac: z.string(),
+  container: z.string().optional(),
+  assignmentId: z.string().optional(),
+  replica: z.object({ service: z.string(), index: z.number() }).optional(),
+});
+
+const fileSchema = z.array(
+  z.object({
+    name: z.string(),
+    subnet: z.cidrv4(),
+    gateway: z.ipv4(),
+    isOwn: z.boolean(),
+    leases: z.array(leaseSchema),
+  }),
+);
+
+/** An address and its last claimant, whose container may no longer exist. */
+export type Lease = Readonly<z.infer<typeof leaseSchema>>;
 
 export interface NetworkRecord extends Subnet {
   readonly name: string;
@@ -50,9 +66,12 @@ export class AddressBook {
     this.#path = path;
   }
 
-  /** The most recently changed one is last. A power cut may lose the file, but it also ends every client that knew an address. */
+  /**
+   * The most recently changed one is last. A damaged file counts as empty. A power cut may lose it, but that also ends every client that
+   * knew an address.
+   */
   get networks(): readonly NetworkRecord[] {
-    this.#networks ??= (parseJson(readOr(this.#path)) ?? []) as readonly NetworkRecord[];
+    this.#networks ??= fileSchema.safeParse(parseJson(readOr(this.#path))).data ?? [];
     return this.#networks;
   }
 

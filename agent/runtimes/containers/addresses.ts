@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { type Engine, ignoreMissing, isStatus } from '../../../src/platform/engine/engine.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isolatedApp } from '../isolated.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import { AddressBook, type Claimant, type Lease } from './address-book.ts';
@@ -41,7 +42,7 @@ export class Addresses {
     this.#agentId = agentId;
   }
 
-  /** `attach` creates or connects the container. It gets no address if the engine has to choose one. */
+  /** `attach` creates or connects the container. It gets no address if none could be claimed: the engine then chooses one. */
   async lease<T>(
     network: string,
     claimant: Claimant,
@@ -53,7 +54,8 @@ export class Addresses {
     };
     this.#pending.add(claimant);
     try {
-      const lease = await this.#inTurn(() => retried(() => this.#claim(network, claimant)));
+      const claim = (): Promise<Lease | undefined> => retried(() => this.#claim(network, claimant));
+      const lease = await this.#inTurn(claim).catch(() => undefined);
       if (lease === undefined) return await attachAnywhere();
       await this.onChange?.();
       return await attach({ IPAMConfig: { IPv4Address: lease.address }, MacAddress: lease.mac });
@@ -174,11 +176,7 @@ async function retried<T>(read: () => Promise<T>): Promise<T> {
 
 export function claimantFor(
   container: string,
-  {
-    assignmentId,
-    service,
-    index,
-  }: { readonly assignmentId: string; readonly service: string; readonly index: number },
+  { assignmentId, service, index }: Pick<Assigned, 'assignmentId' | 'service' | 'index'>,
   isHook: boolean,
 ): Claimant {
   if (isHook) return { container, assignmentId: undefined, replica: undefined };

@@ -1,8 +1,9 @@
 // The IPv4 subnets of the engine's networks, and the creation of a network on which containers can ask for an address.
 
-import { BlockList, isIPv4 } from 'node:net';
-import { networkInterfaces } from 'node:os';
+import { isIPv4 } from 'node:net';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
+import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
 
 export interface Subnet {
   /** Such as `10.89.0.0/24`. */
@@ -46,8 +47,8 @@ export function* addressesFromEnd(subnet: string): Generator<string> {
 }
 
 /**
- * Docker gives a container the address that it asks for only on a network that was created with a subnet. That is the `former` one of
- * the network if it is still free. Otherwise the engine chooses one, for a network that is removed again.
+ * Docker gives a container the address that it asks for only on a network that was created with a subnet. So the network gets its
+ * `former` subnet if that is still free. Otherwise it is created twice: first without a subnet, to learn which one the engine chooses.
  */
 export async function createNetwork(
   engine: Engine,
@@ -72,7 +73,9 @@ export async function createNetwork(
       throw error;
     }
   };
-  if (former !== undefined && !isOnMachine(former.subnet) && (await createWith(former))) return;
+  // Docker checks the routes only for a subnet that it chooses itself.
+  const isFree = former !== undefined && !isRouted(former.subnet, readOr('/proc/net/route'));
+  if (isFree && (await createWith(former))) return;
   await create(body);
   const path = `/networks/${body.Name}`;
   const chosen = subnetOf(await engine.ask<NetworkState>({ path }));
@@ -81,18 +84,27 @@ export async function createNetwork(
   if (!(await createWith(chosen))) await create(body);
 }
 
-/** Docker does not check that for a subnet that it is given. */
-function isOnMachine(subnet: string): boolean {
+/** Whether `subnet` overlaps a route, such as that of the LAN or a VPN. `routeTable` has the format of /proc/net/route. */
+export function isRouted(subnet: string, routeTable: string): boolean {
   const { first, bits } = parse(subnet);
-  const range = new BlockList();
-  range.addSubnet(textOf(first), bits);
-  return Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => range.check(address)));
+  return routeTable
+    .split('\n')
+    .slice(1)
+    .some((line) => {
+      const [, destination = '', , , , , , mask = ''] = line.split('\t');
+      const routeMask = numberOf(addressOfHex(mask));
+      if (routeMask >>> 24 !== 255) return false; // A default route. VPNs split theirs in two.
+      return ((first ^ numberOf(addressOfHex(destination))) & routeMask & (-1 << (32 - bits))) === 0;
+    });
 }
 
 function parse(subnet: string): { readonly first: number; readonly bits: number } {
   const [address = '', bits] = subnet.split('/');
-  return { first: address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0), bits: Number(bits) };
+  return { first: numberOf(address), bits: Number(bits) };
 }
+
+const numberOf = (address: string): number =>
+  address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
 
 const textOf = (address: number): string =>
   [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');

@@ -1,11 +1,16 @@
 // Which address a container gets, and where the addresses of a service lead. test/apps/networks.test.ts has the real engines.
 
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Redirects } from '../../../agent/network/redirects/redirects.ts';
 import { type Condition, redirectionOf, rulesFor } from '../../../agent/network/redirects/rules.ts';
 import { AddressBook } from '../../../agent/runtimes/containers/address-book.ts';
-import { claimantFor } from '../../../agent/runtimes/containers/addresses.ts';
+import { Addresses, claimantFor } from '../../../agent/runtimes/containers/addresses.ts';
+import { isRouted } from '../../../agent/runtimes/containers/subnets.ts';
+import { identify } from '../../../agent/runtimes/process/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
+import { Engine } from '../../../src/platform/engine/engine.ts';
 import { temporaryDirectory } from '../rig.ts';
 
 /** A network with five addresses. A container is named like its assignment: SERVICE-INDEX-SUFFIX. */
@@ -108,3 +113,52 @@ test('rules are needed only with a second address, and leave calls within a serv
   expect(rulesOf('api-0-a')?.script).not.toContain('10.0.0.4');
   expect(Object.keys(running).filter((name) => rulesOf(name)?.forwards)).toEqual(['api-0-b']);
 });
+
+test.each(['[{"na', '{}', '[null]', '[{"name":"net"}]'])('the damaged file %s counts as empty', (text) => {
+  const { path } = new Network();
+  writeFileSync(path, text);
+  expect(new AddressBook(path).networks).toEqual([]);
+});
+
+test('a container is created without an address if its network cannot be read', async () => {
+  const addresses = new Addresses(new Engine(() => undefined), {
+    agentId: 'a',
+    directory: temporaryDirectory(),
+  });
+  const claimant = claimantFor('api', { assignmentId: 'api', service: 'api', index: 0 }, false);
+  expect(await addresses.lease('net', claimant, async (address) => address ?? 'any')).toBe('any');
+});
+
+test.each([
+  ['10.89.0.0/24', true],
+  ['172.18.0.0/16', true],
+  ['172.19.0.0/16', false],
+])('%s overlaps a route: %s', (subnet, expected) => {
+  // 0.0.0.0/0, 128.0.0.0/1, 10.0.0.0/8 and 172.18.5.0/24.
+  const routes = ['00000000 00000000', '00000080 00000080', '0000000A 000000FF', '000512AC 00FFFFFF'];
+  const lines = routes.map((route) => `eth0\t${route.replace(' ', '\t0\t0\t0\t0\t0\t')}\t0\n`);
+  expect(isRouted(subnet, `Iface\tDestination\n${lines.join('')}`)).toBe(expected);
+});
+
+test.runIf(process.platform === 'linux')(
+  "a container that has entered the node's network gets no rules",
+  async () => {
+    const directory = temporaryDirectory();
+    writeFileSync(join(directory, 'nsenter'), '#!/bin/sh\n: > "$0.called"\n', { mode: 0o755 });
+    vi.stubEnv('PATH', directory);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const network = new Network();
+    for (const name of ['api-0-a', 'api-0-b', 'web-0-a']) network.start(name);
+    const assigned = { assignmentId: 'web-0-a', workload: { runtime: 'container', app: 'shop' } };
+    const addresses: Pick<Addresses, 'book' | 'onChange'> = { book: network.book, onChange: undefined };
+    const redirects = new Redirects({
+      runtimes: { container: { addresses } },
+      supervisor: () => ({ running: [{ assigned, process: identify(process.pid) }], statuses: [] }),
+      log: () => expect.fail('nothing has failed'),
+    } as unknown as ConstructorParameters<typeof Redirects>[0]);
+    redirects.start();
+    await addresses.onChange?.();
+    redirects.close();
+    expect(existsSync(join(directory, 'nsenter.called'))).toBe(false);
+  },
+);
