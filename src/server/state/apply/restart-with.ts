@@ -9,6 +9,7 @@
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { directCausesOf, isStep, restartCausesOf } from '../../../model/services/dependencies.ts';
 import { isEnded, isLive } from '../../../model/services/replica.ts';
+import { createdIndexOf } from '../../../model/uid.ts';
 import type { Overlay } from '../overlay.ts';
 import { currentOf, repeatRevision } from './revision.ts';
 
@@ -32,18 +33,14 @@ export function restartDependents(overlay: Overlay, completed: Service): void {
   for (const service of restarted) repeatRevision(overlay, service);
 }
 
-/** D1, D2. A step is never run a second time. */
+/** D1, D2. It compares log indexes, because the clocks of leaders may differ. A step is never run a second time. */
 function hasOutlived(overlay: Overlay, service: Service, dependency: Service): boolean {
   const began = currentOf(overlay, dependency)?.index;
   if (began === undefined || isStep(service.spec)) return false;
   const replicasOf = ({ metadata }: Service): readonly Assignment[] =>
     overlay.assignmentsOfService(metadata.name).filter(isLive);
   return (
-    replicasOf(dependency).some((one) => createdIndexOf(one) > began) &&
-    replicasOf(service).some((one) => !isEnded(one) && createdIndexOf(one) < began)
+    replicasOf(dependency).some((one) => createdIndexOf(one.metadata.uid) > began) &&
+    replicasOf(service).some((one) => !isEnded(one) && createdIndexOf(one.metadata.uid) < began)
   );
 }
-
-/** The name of an assignment ends with the log index of its creation (assignment.ts). The clocks of leaders may differ. */
-const createdIndexOf = ({ metadata: { name } }: Assignment): number =>
-  Number.parseInt(name.slice(name.lastIndexOf('-') + 1), 36);
