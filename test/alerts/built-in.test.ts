@@ -67,6 +67,10 @@ test('a summary follows a value that changes, but not one that fluctuates', asyn
   it.setCpu({ n1: 99 });
   expect(await it.after(15)).toEqual([]);
   expect(it.status('busy')?.incidents[0]?.summary).toContain('is 99');
+  it.world.lab.time += 3_600_000;
+  const later = it.writes;
+  await it.after(60, (second) => it.setCpu({ n1: 60 + (second % 30) }));
+  expect(it.writes).toBe(later);
 });
 
 test('a crash loop that has ended does not stand for a later outage', async () => {
@@ -291,14 +295,18 @@ test('a member cluster that is away fires until it reconnects', async () => {
   expect(await it.after(10)).toEqual(['resolved cluster-away cabin']);
 });
 
-test('a repository whose polls keep failing fires until one succeeds', async () => {
+test.each([
+  ['access denied', 45],
+  ['Could not resolve host: example.org', 900],
+])('a repository whose polls fail with "%s" fires after %i s, until one succeeds', async (error, seconds) => {
   const it = await AlertWorld.with({});
   const spec = repositoryBodySchema.parse({ url: 'file:///srv/site.git' });
   it.world.run({ kind: 'repository.put', name: 'site', spec });
-  it.poll = { at: '', error: 'access denied', warnings: [] };
+  it.poll = { at: '', error, warnings: [] };
   expect(await it.after(5)).toEqual([]);
-  it.world.lab.time += 45_000;
-  expect(await it.after(5)).toEqual(['firing repository-failing site']);
+  it.world.lab.time += (seconds - 15) * 1_000;
+  expect(await it.after(5)).toEqual([]);
+  expect(await it.after(10)).toEqual(['firing repository-failing site']);
   it.poll = undefined;
   expect(await it.after(10)).toEqual([]);
   it.poll = { at: '', warnings: [] };

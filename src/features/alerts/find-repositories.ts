@@ -6,6 +6,10 @@ import { deploymentOf } from '../git/state/deployments.ts';
 import { downNodes, type Facts, type Finding, withoutOutput } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
+/** Errors that will not end by themselves. */
+const refusedPattern =
+  /denied|authentication failed|could not read (username|password)|host key|not found|not appear to be|no (default )?branch|error: 40[134]/i;
+
 export function* findRepositories(facts: Facts): Generator<Finding> {
   for (const repository of facts.view.table('repository').values()) {
     if (repository.spec.paused) continue;
@@ -27,7 +31,7 @@ function* ofPoll({ view, lastPoll }: Facts, { metadata: { name }, status }: Repo
       causes: hasGit ? [] : downNodes(view),
       severity: 'warning',
       summary: `Repository ${name} cannot be read: ${withoutOutput(poll.error)}`,
-      forMs: builtInDelayMs.repository,
+      forMs: refusedPattern.test(poll.error) ? builtInDelayMs.repositoryRefused : builtInDelayMs.repository,
     };
   }
   if (view.level < 4 || status.unreported.length === 0) return;

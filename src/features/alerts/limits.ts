@@ -30,6 +30,8 @@ export const alertLimits = {
   hoverMs: 300_000,
   /** The text of a firing incident is rewritten after it has been outdated for this long. */
   refreshMs: 10_000,
+  /** If only its numbers are outdated, the delay grows with the age of the incident: to this share of it, up to `hoverMs`. */
+  refreshAgeShare: 0.1,
   /** A rule becomes `unknown` after this long without data. Agents report to a new leader sooner. */
   noDataMs: 20_000,
   /** A pending incident is dropped after this long without data. */
@@ -74,8 +76,10 @@ export const builtInDelayMs = {
   clock: 60_000,
   /** From the moment at which a member cluster becomes `away`. A router takes a minute or two to restart. */
   member: 120_000,
-  /** Failed polls are retried several times meanwhile. */
-  repository: 45_000,
+  /** Longer than a short outage of the internet or the forge. */
+  repository: 900_000,
+  /** For a repository that refuses access or lacks the branch. Its poll is retried several times meanwhile. */
+  repositoryRefused: 45_000,
   /** More than twice `stableMs`, so that a single restart never fires. */
   slowCrashLoop: 75_000,
   /** For work that a user has started: an upgrade, a joining peer, or the start of a replica. */

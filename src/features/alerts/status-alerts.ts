@@ -139,10 +139,9 @@ export const statusFinders: readonly Finder[] = [
     'upgrade',
     'upgrade-failed',
     builtInDelayMs.brief,
-    ({ status: { state, message = '', current } }) => {
-      const causes = [`node-down/${current?.name}`, `peer-down/${current?.name}`];
-      return state === 'failed' && { summary: `The upgrade has failed: ${withoutOutput(message)}`, causes };
-    },
+    ({ metadata, status: { state, message = '' } }) =>
+      state === 'failed' &&
+      `The upgrade has failed: ${withoutOutput(message)}. Repeat it, or give it up with \`orion delete upgrade ${metadata.name}\`.`,
   ),
   findDeadMessages,
   findDnsProblems,

@@ -11,7 +11,7 @@ import type { TableView } from '../../server/state/view.ts';
 import { builtInRules, type Evaluation } from './evaluate.ts';
 import type { Finding, Problem } from './finding.ts';
 import { alertLimits } from './limits.ts';
-import { isOutdated } from './refresh.ts';
+import { refreshDelayMs } from './refresh.ts';
 import type { Alert, AlertUpdate, Incident, OpenIncident } from './schema.ts';
 
 /** By condition: the monotonic time since which this leader has seen it in every evaluation. */
@@ -143,9 +143,9 @@ function refreshed(
   if (incident.state !== 'firing' || summary === undefined) return incident;
   const { affected: _affected, ...fields } = incident;
   const present = { ...fields, summary: cut(summary), ...(affected !== undefined && { affected }) };
+  const delayMs = refreshDelayMs(incident, present, time.wallMs);
   const isDue =
-    isOutdated(incident, present) &&
-    time.lastedMs(`${incident.subject} outdated ${incident.summary}`) >= alertLimits.refreshMs;
+    delayMs !== undefined && time.lastedMs(`${incident.subject} outdated ${incident.summary}`) >= delayMs;
   return isDue ? present : incident;
 }
 
