@@ -106,7 +106,7 @@ export const groups: readonly Stage[] = [
     tests('simulators', [
       ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
       ...filesIn('sim', 'exhaustive mutations sim'),
-      ...filesIn('sim/whole', 'alerts failover mutations schedules survival whole'),
+      ...filesIn('sim/whole', 'alerts apps failover mutations schedules survival whole'),
     ]),
     search('mutants-whole', 'sim/gate-main.js --only whole:'),
     search('mutants-core', 'sim/gate-main.js --without whole:'),

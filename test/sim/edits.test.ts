@@ -8,12 +8,16 @@ import { brokenText, bugs } from '../chaos/broken.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { mutations } from './mutations/all.ts';
 import { applyEdits } from './mutations/mutation.ts';
+import { appMutations } from './whole/apps/mutations.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
 
-test.each([...mutations, ...wholeMutations])('the mutation applies to $file: $name', (mutation) => {
-  const source = readFileSync(join(projectRoot, mutation.file), 'utf8');
-  expect(applyEdits(source, mutation)).not.toBe(source);
-});
+test.each([...mutations, ...wholeMutations, ...appMutations])(
+  'the mutation applies to $file: $name',
+  (mutation) => {
+    const source = readFileSync(join(projectRoot, mutation.file), 'utf8');
+    expect(applyEdits(source, mutation)).not.toBe(source);
+  },
+);
 
 test.each(Object.entries(bugs))('the broken build for the check %s applies', (_check, bug) => {
   expect(brokenText(bug)).toContain(bug.replace[1]);

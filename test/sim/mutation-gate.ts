@@ -65,6 +65,13 @@ export async function simulateVolumes(mutation: Mutation): Promise<(seed: number
   return (seed) => runVolumes(seed);
 }
 
+/** The same for the runs with apps. */
+export async function simulateApps(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
+  const built = await rebuildWith(mutation, 'test/sim/whole/apps/run.ts');
+  const { runApps } = built as { readonly runApps: (seed: number) => Promise<Outcome> };
+  return (seed) => runApps(seed);
+}
+
 async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {
   let patched = false;
   const rebuilt = await rebuild(entry, (path, source) => {

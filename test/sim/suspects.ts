@@ -8,12 +8,14 @@ import {
   rate,
   seedsMax,
   simulate,
+  simulateApps,
   simulateVolumes,
   simulateWhole,
   type Verdict,
 } from './mutation-gate.ts';
 import { mutations } from './mutations/all.ts';
 import { runSeed, type SimResult } from './run.ts';
+import { appMutations } from './whole/apps/mutations.ts';
 import { wholeMutants } from './whole/mutants.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
 import { runWhole } from './whole/run.ts';
@@ -75,6 +77,11 @@ export const suspects: readonly Suspect[] = [
     name: `whole: ${name}`,
     source: lying,
     hunt: (options: HuntOptions) => huntWhole((seed) => runWhole(seed, { parts }), options),
+  })),
+  ...appMutations.map((mutation) => ({
+    name: `whole: apps: ${mutation.name}`,
+    source: mutation.source,
+    hunt: async (options: HuntOptions) => huntWhole(await simulateApps(mutation), options),
   })),
   ...volumeMutations.map((mutation) => ({
     name: `whole: volumes: ${mutation.name}`,

@@ -48,6 +48,7 @@ export interface SimAgentOptions {
   /** With it, the node has a proxy, and its name is its address. */
   readonly probe: ((from: string, probe: MachineProbe) => Promise<ProbeOutcome>) | undefined;
   readonly volumes: AgentVolumes | undefined;
+  readonly hasEngine: boolean;
   readonly box: SimBox;
   readonly time: VirtualTime;
   readonly prng: Prng;
@@ -230,7 +231,7 @@ export class SimAgent {
       address: this.#options.probe === undefined ? '127.0.0.1' : this.box.name,
       labels: {},
       capacity: { cpu: 4, memory: 1_000_000 },
-      runtimes: ['command'],
+      runtimes: this.#options.hasEngine ? ['command', 'container'] : ['command'],
       running: statuses.flatMap(({ assignmentId, pid, startedAt }) =>
         pid === undefined || startedAt === undefined ? [] : [{ assignmentId, pid, startedAt }],
       ),

@@ -1,20 +1,24 @@
 // The machine of a simulated node: the programs that run on it, whether or not an agent does. Owns: their lives, and the guards that end
 // them with the lease of the node. Does not own: which ones shall run (SimSupervisor).
 //
-// B1. A program does what its version says: `good` serves soon, `deaf` never, `crashing` ends soon after each start. An attempt of a job
-//     succeeds soon.
+// B1. A program does what its version says: `good` serves soon, `slow` after seconds, `deaf` never, `crashing` ends soon after each
+//     start, and `unpullable` has no image. An attempt of a job and a `good` step succeed soon.
 // B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/replicas/lease.ts).
 
 import { agentLimits } from '../../../agent/limits.ts';
 import type { Handle } from '../../../agent/runtimes/runtime.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
+import type { Workload } from '../../../src/model/objects.ts';
+import { isStep } from '../../../src/model/services/dependencies.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { versionOf } from './workload.ts';
 
 const serveMs = { from: 50, to: 900 };
+const slowServeMs = { from: 4_000, to: 9_000 };
+const pullMs = { from: 100, to: 2_000 };
 const crashMs = { from: 20, to: 1_500 };
 /** From a signal to the end. */
 const endMs = { from: 5, to: 600 };
@@ -28,6 +32,18 @@ export interface Program {
   isReady: boolean;
   /** Has passed it once. */
   wasReady: boolean;
+  /** When it last began to pass. */
+  readyMs: number;
+  /** An agent or a guard has signalled it. */
+  isStopping: boolean;
+}
+
+/** Sees what really happens on a box, also while no agent runs. */
+export interface BoxWitness {
+  onStart(box: SimBox, program: Program): void;
+  /** Before its first signal takes effect. */
+  onStop?(box: SimBox, program: Program): void;
+  onEnd?(program: Program, code: number): void;
 }
 
 /** Hears of what happens to programs. */
@@ -48,7 +64,11 @@ export class SimBox {
   clockAheadMs = 0;
   readonly #time: VirtualTime;
   readonly #prng: Prng;
-  readonly #onStart: (box: SimBox, program: Program) => void;
+  readonly #witness: BoxWitness;
+  /** Assignments that have had a program. */
+  readonly everStarted = new Set<string>();
+  /** By image: when its pull ends. */
+  readonly #pulls = new Map<string, number>();
   /** How programs ended, as far as it was recorded. */
   readonly #codes = new Map<string, number>();
   #started = 0;
@@ -58,30 +78,53 @@ export class SimBox {
     readonly name: string;
     readonly time: VirtualTime;
     readonly prng: Prng;
-    readonly onStart: (box: SimBox, program: Program) => void;
+    readonly witness: BoxWitness;
   }) {
     this.name = options.name;
     this.#time = options.time;
     this.#prng = options.prng;
-    this.#onStart = options.onStart;
+    this.#witness = options.witness;
+  }
+
+  /** Begins to pull the image, if there is one, and says how far that is. */
+  pull(workload: Workload): 'pulling' | 'done' | 'failed' {
+    const { image } = workload;
+    if (image === undefined) return 'done';
+    const endMs = this.#pulls.get(image) ?? this.#time.now + drawFrom(this.#prng, pullMs);
+    this.#pulls.set(image, endMs);
+    if (this.#time.now < endMs) return 'pulling';
+    return versionOf(workload) === 'unpullable' ? 'failed' : 'done';
+  }
+
+  hasImage(workload: Workload): boolean {
+    return this.#pulls.has(workload.image ?? '') && this.pull(workload) === 'done';
   }
 
   start(assigned: Assigned): Program {
     this.#started += 1;
+    this.everStarted.add(assigned.assignmentId);
     const handle = { pid: this.#started, startTime: String(this.#time.now), bootId: String(this.#boots) };
-    const program: Program = { handle, assigned, isReady: false, wasReady: false };
+    const program: Program = {
+      handle,
+      assigned,
+      isReady: false,
+      wasReady: false,
+      readyMs: 0,
+      isStopping: false,
+    };
     this.programs.set(assigned.assignmentId, program);
     this.#codes.delete(assigned.assignmentId);
     const version = versionOf(assigned.workload);
     if (version === 'crashing')
       this.#after(program, drawFrom(this.#prng, crashMs), () => this.#end(program, 1));
-    if (assigned.workload.run !== undefined) {
+    if (assigned.workload.run !== undefined || (isStep(assigned.workload) && version === 'good')) {
       this.#after(program, drawFrom(this.#prng, crashMs), () => this.#end(program, 0));
-    } else if (version === 'good') {
-      this.#after(program, drawFrom(this.#prng, serveMs), () => this.#setReady(program, true));
+    } else if (version === 'good' || version === 'slow') {
+      const ms = drawFrom(this.#prng, version === 'slow' ? slowServeMs : serveMs);
+      this.#after(program, ms, () => this.#setReady(program, true));
     }
     if (assigned.onIsolation === 'stop') this.#guard(program);
-    this.#onStart(this, program);
+    this.#witness.onStart(this, program);
     return program;
   }
 
@@ -96,6 +139,7 @@ export class SimBox {
   signal({ assignmentId }: Assigned, { pid }: Handle, signal: NodeJS.Signals): void {
     const program = this.programs.get(assignmentId);
     if (program?.handle.pid !== pid) return;
+    this.#onSignal(program);
     if (signal === 'SIGKILL') return this.#end(program, 137);
     this.#after(program, drawFrom(this.#prng, endMs), () => this.#end(program, 0));
   }
@@ -124,14 +168,21 @@ export class SimBox {
   /** B2. */
   #guard(program: Program): void {
     this.#after(program, guardMs, () => {
-      if (this.#time.now - this.heardMs > agentLimits.leaseKillMs) this.#end(program, 137);
-      else this.#guard(program);
+      if (this.#time.now - this.heardMs <= agentLimits.leaseKillMs) return this.#guard(program);
+      this.#onSignal(program);
+      this.#end(program, 137);
     });
+  }
+
+  #onSignal(program: Program): void {
+    if (!program.isStopping) this.#witness.onStop?.(this, program);
+    program.isStopping = true;
   }
 
   #setReady(program: Program, isReady: boolean): void {
     program.isReady = isReady;
     program.wasReady ||= isReady;
+    if (isReady) program.readyMs = this.#time.now;
     this.watch?.onHealth(program);
   }
 
@@ -139,6 +190,7 @@ export class SimBox {
     const { assignmentId } = program.assigned;
     this.programs.delete(assignmentId);
     this.#codes.set(assignmentId, code);
+    this.#witness.onEnd?.(program, code);
     this.watch?.onEnd(program);
   }
 

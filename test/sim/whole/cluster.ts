@@ -4,14 +4,14 @@
 import { asPeerId, type Message, type StoreId } from '../../../raft/types.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { PeerMessage } from '../../../src/server/peer/ports.ts';
-import type { RowChange } from '../../../src/server/state/view.ts';
+import type { RowChange, View } from '../../../src/server/state/view.ts';
 import { digestOf, mix } from '../digest.ts';
 import { calmNetwork } from '../faults.ts';
 import { Violation } from '../observation.ts';
 import type { Trace } from '../trace.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { type AgentVolumes, SimAgent, type SimAgentOptions } from './agent.ts';
-import { SimBox } from './box.ts';
+import { type BoxWitness, SimBox } from './box.ts';
 import { WholeClient } from './client.ts';
 import { Copies } from './copies.ts';
 import { WholeJudge } from './judge.ts';
@@ -41,7 +41,10 @@ export interface WholeClusterOptions {
   readonly trace: Trace;
   readonly parts: WholeParts;
   /** Hears each entry, from every peer that applies it. */
-  readonly onChanges?: (changes: readonly RowChange[]) => void;
+  readonly onChanges?: (changes: readonly RowChange[], view: View, index: number) => void;
+  readonly witness?: Required<BoxWitness>;
+  /** Whether nodes can run containers. */
+  readonly hasEngines?: boolean;
   readonly probe?: SimAgentOptions['probe'];
   readonly volumesOf?: (box: SimBox, time: VirtualTime) => AgentVolumes;
 }
@@ -106,6 +109,7 @@ export class WholeCluster {
           links,
           situations,
           note,
+          hasEngine: options.hasEngines === true,
           probe: options.probe,
           volumes: options.volumesOf?.(box, time),
         }),
@@ -212,7 +216,7 @@ export class WholeCluster {
       },
       onChanges: (view, index, changes) => {
         this.judge.changed(index, changes);
-        this.#options.onChanges?.(changes);
+        this.#options.onChanges?.(changes, view, index);
         this.#copies.changed(index, changes);
         this.judge.guard(() => checkSlots(view, self.peerId));
       },
@@ -228,13 +232,18 @@ export class WholeCluster {
 
   #makeBox(name: string, prng: Prng): SimBox {
     const { time, note } = this;
+    const { witness } = this.#options;
     return new SimBox({
       name,
       time,
       prng,
-      onStart: (box, program) => {
-        note('starts', name, program.assigned.assignmentId);
-        this.judge.guard(() => this.#copies.started(box, program));
+      witness: {
+        ...witness,
+        onStart: (box, program) => {
+          note('starts', name, program.assigned.assignmentId);
+          this.judge.guard(() => this.#copies.started(box, program));
+          witness?.onStart(box, program);
+        },
       },
     });
   }

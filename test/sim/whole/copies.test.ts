@@ -13,7 +13,12 @@ import { Copies } from './copies.ts';
 const time = new VirtualTime();
 const boxes = ['node-1', 'node-2'].map(
   (name) =>
-    new SimBox({ name, time, prng: new Prng(1), onStart: (box, program) => copies.started(box, program) }),
+    new SimBox({
+      name,
+      time,
+      prng: new Prng(1),
+      witness: { onStart: (box, program) => copies.started(box, program) },
+    }),
 );
 let copies = new Copies(boxes);
 const [one, two] = boxes as [SimBox, SimBox];

@@ -31,7 +31,8 @@ export class Decisions {
     this.#stopping.add(assignmentId);
     const row = this.#view.assignments.get(assignmentId);
     const service = row && this.#view.services.get(row.spec.service);
-    const isJudged = service?.metadata.generation === generation && !isRecreated(service);
+    const isJudged =
+      service?.metadata.generation === generation && !isRecreated(service) && service.spec.stopped !== true;
     if (isJudged && this.#view.level >= 2) {
       const unavailable = this.#allowedToLack(service);
       const [needed] = stopsBelowLimit(service, this.#stopping, { view: this.#view, unavailable });
@@ -51,10 +52,10 @@ export class Decisions {
       throw new Violation(`spread: a replica of ${name} moves while another is missing or moving`);
   }
 
-  /** Replicas that are apart may have no place beside the old ones. Those that have no place at all hold up no other. */
+  /** Replicas that are apart, or have a volume, may have no place beside the old ones. Those that have no place at all hold up no other. */
   #allowedToLack({ metadata, spec }: Service): number {
     const { unavailable } = rolloutRules(spec, this.#view.level);
-    if (spec.placement.apart !== true) return unavailable;
+    if (spec.placement.apart !== true && spec.volumes === undefined) return unavailable;
     const live = this.#view.assignmentsOfService(metadata.name).filter(isLive);
     const placed = new Set(live.map((row) => row.spec.index));
     const homeless = Array.from({ length: spec.replicas }, (_, index) => index).filter(

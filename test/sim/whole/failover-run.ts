@@ -4,28 +4,20 @@ import './bounds.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { supportedLevel } from '../../../src/model/level.ts';
-import {
-  type MachineProbe,
-  probeIntervalMs,
-  type ProbeOutcome,
-} from '../../../src/model/network/machine-probe.ts';
-import { FailureDetector } from '../../../src/server/control/failover/detector.ts';
-import { Survey } from '../../../src/server/control/failover/survey.ts';
 import { Trace } from '../trace.ts';
 import type { SimAgent } from './agent.ts';
 import { machineOf } from './alert-run.ts';
 import { WholeCluster } from './cluster.ts';
-import { soundWholeParts, type WholeParts } from './machine.ts';
+import { soundWholeParts } from './machine.ts';
 import { drawWholePlan, quiet } from './plan.ts';
+import { Probes } from './probes.ts';
 import { runUntil } from './run.ts';
 import type { WholePeer } from './whole-peer.ts';
 import { applying, originOf } from './workload.ts';
 
 export class FailoverRun {
   readonly cluster: WholeCluster;
-  /** Whether an attempt gets no response. `from` is a peer or a node. */
-  drops: (from: string, to: string) => boolean = () => false;
-  attempts = 0;
+  readonly probes: Probes = new Probes(() => this.cluster);
   /** By service: when it first lost a replica. */
   readonly #lostMs = new Map<string, number>();
 
@@ -35,8 +27,8 @@ export class FailoverRun {
       prng,
       plan: { ...quiet(drawWholePlan(prng), prng), clients: 0 },
       trace: new Trace(undefined),
-      parts: { ...soundWholeParts, controllers: this.#controllers },
-      probe: (from, probe) => this.#probe(from, probe),
+      parts: { ...soundWholeParts, controllers: this.probes.controllers },
+      probe: this.probes.send,
       onChanges: (changes) => {
         for (const { after } of changes) {
           if (
@@ -96,12 +88,12 @@ export class FailoverRun {
   /** Disconnects a node, but not the peer next to it. */
   cut(node: string): void {
     this.agent(node).cut(this.cluster.peers.map(({ name }) => name));
-    this.drops = (from, to) => from === node || to === node;
+    this.probes.drops = (from, to) => from === node || to === node;
   }
 
   mend(node: string): void {
     this.agent(node).mend();
-    this.drops = () => false;
+    this.probes.drops = () => false;
   }
 
   pullPlug(peer: WholePeer): void {
@@ -115,40 +107,5 @@ export class FailoverRun {
     const startMs = this.cluster.time.now;
     await runUntil(this.cluster, ms, () => false);
     return Object.fromEntries([...this.#lostMs].map(([service, atMs]) => [service, atMs - startMs]));
-  }
-
-  readonly #controllers: NonNullable<WholeParts['controllers']> = (peer, dispatcher, clock) => {
-    const { view } = peer;
-    const { name, run } = present(
-      this.cluster.peers.find((one) => one.run?.peer === peer),
-      'the peer runs',
-    );
-    const probe = (request: MachineProbe): Promise<ProbeOutcome> => this.#probe(name, request, clock);
-    return [
-      new FailureDetector({
-        view,
-        survey: new Survey({ view, probe, clock, log: () => {} }),
-        probe,
-        heardMs: (node) => run?.control?.heardMs(node),
-        callsOf: (node) => dispatcher.agents.sessionOf(node)?.calls,
-        propose: (term, body) => peer.proposeAsLeader(term, body),
-        nowMs: () => clock.monotonicMs(),
-        onError: this.cluster.onBroken,
-      }),
-    ];
-  };
-
-  async #probe(
-    from: string,
-    { address, attempts }: MachineProbe,
-    clock: { after(ms: number, callback: () => void): unknown } = this.cluster.time,
-  ): Promise<ProbeOutcome> {
-    for (let attempt = 0; attempt < attempts; attempt += 1) {
-      this.attempts += 1;
-      const isDropped = this.drops(from, address);
-      await new Promise<void>((resolve) => void clock.after(probeIntervalMs, resolve));
-      if (!isDropped) return 'responds';
-    }
-    return 'silent';
   }
 }

@@ -60,11 +60,11 @@ const doubts: Readonly<Record<string, (run: FailoverRun) => unknown>> = {
   'only its agent has stopped': (run) => run.agent('node-2').kill(),
   'one other node reaches it': (run) => {
     run.cut('node-2');
-    run.drops = (from) => from !== 'node-3';
+    run.probes.drops = (from) => from !== 'node-3';
   },
   'only the leader reaches it': (run) => {
     run.cut('node-2');
-    run.drops = (from) => from !== run.leader.name;
+    run.probes.drops = (from) => from !== run.leader.name;
   },
   'another node is silent, too': (run) => {
     run.cut('node-3');
@@ -101,7 +101,7 @@ test('the lost node itself may have an older agent', async () => {
 
 test('an agent that restarts behind a firewall moves nothing', async () => {
   const run = new FailoverRun();
-  run.drops = () => true;
+  run.probes.drops = () => true;
   await run.start();
   run.agent('node-2').kill();
   await run.pass(7_000);
@@ -134,5 +134,5 @@ test('2 s without any packet move nothing, whenever they begin, even while the a
 test('while all is well, each peer probes each machine once in minutes', async () => {
   const run = await new FailoverRun().start();
   await run.pass(60_000);
-  expect(run.attempts).toBe(9);
+  expect(run.probes.attempts).toBe(9);
 });

@@ -1,15 +1,24 @@
 // Runs the simulation of whole peers. Exits with status 1 after a failure, or if a long run misses one of the rare situations.
-//   npm run sim:whole -- --seeds N [--from SEED]    N seeds
-//   npm run sim:whole -- --seed N --verbose         repeats one seed and prints every step
+// Each seed has two runs: `peers` (run.ts) and `apps` (apps/run.ts).
+//   npm run sim:whole -- --seeds N [--from SEED]           N seeds
+//   npm run sim:whole -- --only apps --seed N --verbose    repeats one run and prints every step
 
 import { parseArgs } from 'node:util';
-import { wholeRegressionSeeds } from './regressions.ts';
+import { runApps } from './apps/run.ts';
+import { appRegressionSeeds, wholeRegressionSeeds } from './regressions.ts';
 import { runWhole } from './run.ts';
 import { Situations } from './situations.ts';
 
-const usage = 'usage: npm run sim:whole -- [--seeds N] [--from SEED] | --seed N [--verbose]\n';
+const scenarios = [
+  { name: 'peers', run: runWhole, regressionSeeds: wholeRegressionSeeds },
+  { name: 'apps', run: runApps, regressionSeeds: appRegressionSeeds },
+];
+
+const usage =
+  'usage: npm run sim:whole -- [--only peers|apps] [--seeds N] [--from SEED] | --seed N [--verbose]\n';
 
 interface Order {
+  readonly chosen: typeof scenarios;
   readonly from: number;
   readonly seeds: number;
   /** Seeds that once failed come first. */
@@ -28,6 +37,7 @@ const isCount = (value: number): boolean => Number.isSafeInteger(value) && value
 function parseOrder(argv: readonly string[]): Order | undefined {
   const options = {
     seeds: { type: 'string' },
+    only: { type: 'string' },
     from: { type: 'string' },
     seed: { type: 'string' },
     verbose: { type: 'boolean' },
@@ -38,7 +48,10 @@ function parseOrder(argv: readonly string[]): Order | undefined {
     const seeds = Number(values.seed === undefined ? (values.seeds ?? 200) : 1);
     const regressions = values.seed === undefined && values.from === undefined;
     const verbose = values.verbose === true;
-    return isCount(from) && isCount(seeds) ? { from, seeds, regressions, verbose } : undefined;
+    const chosen = scenarios.filter(({ name }) => name === (values.only ?? name));
+    return isCount(from) && isCount(seeds) && chosen.length > 0
+      ? { chosen, from, seeds, regressions, verbose }
+      : undefined;
   } catch {
     return undefined; // an option that does not exist
   }
@@ -51,21 +64,23 @@ async function runOrder(order: Order): Promise<number> {
   let ran = 0;
   let failed = 0;
   const seeds = Array.from({ length: order.seeds }, (_, i) => order.from + i);
-  const first = order.regressions ? wholeRegressionSeeds : [];
-  for (const seed of new Set([...first, ...seeds])) {
-    ran += 1;
-    const result = await runWhole(seed, order.verbose ? { print: write } : {});
-    messages += result.messages;
-    situations.merge(result.situations);
-    if (result.failure === undefined) continue;
-    failed += 1;
-    write(`seed ${seed} failed (trace ${result.traceHash}) ${result.failure}`);
-    write(`repeat it: npm run sim:whole -- --seed ${seed} --verbose`);
+  for (const { name, run, regressionSeeds } of order.chosen) {
+    for (const seed of new Set([...(order.regressions ? regressionSeeds : []), ...seeds])) {
+      ran += 1;
+      const result = await run(seed, order.verbose ? { print: write } : {});
+      messages += result.messages;
+      situations.merge(result.situations);
+      if (result.failure === undefined) continue;
+      failed += 1;
+      write(`seed ${seed} failed (trace ${result.traceHash}) ${result.failure}`);
+      write(`repeat it: npm run sim:whole -- --only ${name} --seed ${seed} --verbose`);
+    }
   }
   const seconds = (performance.now() - startedMs) / 1_000;
   write(situations.toString());
   write(`${messages} messages in ${seconds.toFixed(1)} s: ${Math.round(messages / seconds)} per second`);
-  const missing = ran >= longRun ? situations.missing('all') : [];
+  const missing =
+    order.seeds >= longRun && order.chosen.length === scenarios.length ? situations.missing('all') : [];
   for (const situation of missing) write(`never met in ${ran} runs: ${situation}`);
   failed += missing.length;
   write(`${ran + missing.length - failed} passed, ${failed} failed`);

@@ -31,3 +31,5 @@ export const wholeRegressionSeeds: readonly number[] = [
   // A wiped peer told an agent the founders, and the agent forgot the only member.
   1852,
 ];
+
+export const appRegressionSeeds: readonly number[] = [];

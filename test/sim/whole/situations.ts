@@ -1,5 +1,7 @@
 // How often whole peers met each situation: a set of seeds that leaves one at zero proves nothing about it.
 
+import { appSituations } from './apps/situations.ts';
+
 /** Those that some dozens of seeds meet. */
 const frequent = [
   'clusters founded',
@@ -84,7 +86,9 @@ const rare = [
   'disks lost while another one is slow',
 ] as const;
 
-const situations = [...frequent, ...rare];
+const situations = [...frequent, ...rare, ...appSituations.frequent, ...appSituations.rare];
+
+const groups = { all: situations, frequent, 'frequent with apps': appSituations.frequent };
 
 export type WholeSituation = (typeof situations)[number];
 
@@ -103,9 +107,9 @@ export class Situations {
     for (const situation of situations) this.add(situation, other.of(situation));
   }
 
-  /** Those that were never met, of all or of the frequent ones. */
-  missing(among: 'all' | 'frequent'): readonly WholeSituation[] {
-    const judged: readonly WholeSituation[] = among === 'all' ? situations : frequent;
+  /** Those that were never met, of one group. */
+  missing(among: keyof typeof groups): readonly WholeSituation[] {
+    const judged: readonly WholeSituation[] = groups[among];
     return judged.filter((situation) => this.of(situation) === 0);
   }
 

@@ -12,6 +12,7 @@ import {
   step,
 } from '../../../agent/replicas/replica.ts';
 import { type Status, statusOf, withIsolation } from '../../../agent/replicas/status.ts';
+import { StopOrder } from '../../../agent/replicas/stop-order.ts';
 import { defaultTiming } from '../../../agent/timing.ts';
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
@@ -51,6 +52,7 @@ export class SimSupervisor {
   readonly #units = new Map<string, Unit>();
   /** V3, V4. */
   readonly #gate = new LaunchGate({ units: this.#units, launch: (unit) => this.#launch(unit) });
+  readonly #order = new StopOrder(this.#units);
   #isClosed = false;
 
   /** `records`: what the agent before knew of its replicas. `desired`: the last set that it accepted. */
@@ -103,11 +105,15 @@ export class SimSupervisor {
       unit.desired = 'stopped';
       this.#want(unit); // V4
     }
+    for (const { assignmentId, desired } of set) {
+      const unit = this.#units.get(assignmentId);
+      if (unit !== undefined) unit.desired = desired; // V10
+    }
     for (const assigned of set) {
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned));
       unit.forgotten = false;
-      unit.desired = assigned.desired;
-      if (assigned.workload.volumes !== undefined) this.#update(unit, assigned);
+
+      if ((assigned.workload.volumes ?? assigned.workload.image) !== undefined) this.#update(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -116,10 +122,8 @@ export class SimSupervisor {
   /** The machine shuts down. */
   stopAll(): void {
     this.#gate.open();
-    for (const unit of this.#units.values()) {
-      unit.desired = 'stopped';
-      this.#want(unit, this.#isServing(unit));
-    }
+    for (const unit of this.#units.values()) unit.desired = 'stopped';
+    for (const unit of this.#units.values()) this.#want(unit, this.#isServing(unit));
   }
 
   /** V5. */
@@ -146,7 +150,8 @@ export class SimSupervisor {
 
   /** Its claims, its hold and `onIsolation` may change. */
   #update(unit: Unit, assigned: Assigned): void {
-    unit.replica = { ...unit.replica, assigned };
+    const dependencies = assigned.dependencies ?? unit.replica.assigned.dependencies;
+    unit.replica = { ...unit.replica, assigned: { ...assigned, dependencies } };
     this.#options.box.isolate(assigned);
   }
 
@@ -202,6 +207,10 @@ export class SimSupervisor {
         return this.#input(unit, { kind: 'launchFailed', reason: 'STOPPED', message });
       }
       const { assigned } = unit.replica;
+      const pull = box.pull(assigned.workload);
+      if (pull === 'pulling') return this.#launch(unit);
+      if (pull === 'failed')
+        return this.#input(unit, { kind: 'launchFailed', reason: 'IMAGE_FAILED', message: 'no such image' });
       if (assigned.held === true && unit.status.preparation === undefined) this.#report(unit, 'done'); // V9
       if (assigned.held === true || volumes?.mayStart(assigned) === false) return this.#launch(unit);
       const program = box.start(assigned);
@@ -234,9 +243,12 @@ export class SimSupervisor {
   /** V6. */
   #want(unit: Unit, isServing = false): void {
     const { box, time } = this.#options;
+    if (this.#isClosed) return;
     const isOver = time.now - box.heardMs >= agentLimits.leaseMs;
     const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && isOver;
     const wanted = isHeldBack ? 'stopped' : unit.desired;
+    if (wanted === 'stopped' && !isHeldBack && this.#order.delays(unit))
+      return time.after(defaultTiming.stoppingPollMs, () => this.#want(unit, isServing)); // V10
     const isNewAttempt = isAttempt(unit.replica.assigned) && unit.replica.phase.kind === 'new';
     if (isNewAttempt && wanted !== unit.desired) return; // It waits for the lease.
     if (unit.desired === 'stopped' && unit.status.reason === 'ISOLATED') this.#report(unit); // The leader waits for STOPPED.
@@ -265,6 +277,8 @@ export class SimSupervisor {
     const ports = program === undefined ? {} : { http: firstPort + program.handle.pid };
     unit.status = withIsolation(statusOf(replica, ports, nextSequence(), health), replica, unit.desired);
     if (preparation !== undefined) unit.status = { ...unit.status, preparation };
+    if (replica.assigned.workload.image !== undefined && box.everStarted.has(replica.assigned.assignmentId))
+      unit.status = { ...unit.status, data: { mounts: [], imageVolumes: [] } };
     onStatus(unit.status);
   }
 }

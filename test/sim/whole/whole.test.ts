@@ -22,7 +22,10 @@ journey('whole peers under faults', (step) => {
   step.each(slices)('keep every promise and get well again (slice %i of the seeds)', async (slice) => {
     for (const seed of seeds.filter((_, at) => at % slices.length === slice)) {
       const result = await runWhole(seed);
-      expect(result.failure, `seed ${seed}: npm run sim:whole -- --seed ${seed} --verbose`).toBeUndefined();
+      expect(
+        result.failure,
+        `seed ${seed}: npm run sim:whole -- --only peers --seed ${seed} --verbose`,
+      ).toBeUndefined();
       situations.merge(result.situations);
       messages += result.messages;
       ran += 1;

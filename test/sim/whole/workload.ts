@@ -16,7 +16,7 @@ export const serviceNames = ['web', 'db', 'shard'] as const;
 export type ServiceName = (typeof serviceNames)[number];
 
 /** What replicas do (box.ts). */
-const versions = ['good', 'deaf', 'crashing'] as const;
+const versions = ['good', 'slow', 'deaf', 'crashing', 'unpullable'] as const;
 export type Version = (typeof versions)[number];
 
 /** `number` makes it another revision. */
@@ -119,7 +119,7 @@ export function unsettled(view: View, agents: readonly SimAgent[]): string | und
   return `${programs.length} programs run, not ${replicas}; ${rows}`;
 }
 
-function textOf({ metadata, spec, status }: Assignment): string {
+export function textOf({ metadata, spec, status }: Assignment): string {
   const serves = status.ready === true ? ', ready' : '';
   return `${metadata.name} ${spec.index}@${spec.revision} on ${spec.node} ${spec.desired}/${status.state}${serves}`;
 }

@@ -25,6 +25,8 @@ import { SimPlace } from './place.ts';
 const writeMs = 50;
 const lookMs = 100;
 
+const hasVolumes = ({ workload }: Assigned): boolean => workload.volumes !== undefined;
+
 export interface NodeVolumesOptions extends Pick<CopierOptions, 'guard' | 'reach'> {
   readonly box: SimBox;
   readonly time: VirtualTime;
@@ -102,6 +104,7 @@ export class NodeVolumes implements AgentVolumes {
 
   /** N1. */
   mayStart({ workload, volumes: claims = [] }: Assigned): boolean {
+    if (workload.volumes === undefined) return true;
     const { directories } = this.place.disk;
     const created = claims.filter(({ isNew }) => isNew).map(({ name, uid, epoch }) => ({ name, uid, epoch }));
     for (const { name, uid, epoch } of created)
@@ -116,6 +119,7 @@ export class NodeVolumes implements AgentVolumes {
   }
 
   onStart(program: Program): void {
+    if (!hasVolumes(program.assigned)) return;
     const { box, time, ledger, guard } = this.#options;
     const { assignmentId, volumes = [] } = program.assigned;
     const mounted = new Map(
@@ -145,7 +149,8 @@ export class NodeVolumes implements AgentVolumes {
     this.#options.time.after(lookMs, () => {
       if (this.#agent !== undefined) {
         const disk = this.place.problem === undefined ? this.place.disk : undefined;
-        if (disk !== undefined && this.#options.box.programs.size === 0) this.#follow(disk);
+        const isUsed = [...this.#options.box.programs.values()].some(({ assigned }) => hasVolumes(assigned));
+        if (disk !== undefined && !isUsed) this.#follow(disk);
         this.#stage();
         this.#faults.review();
         this.#report();
@@ -241,7 +246,11 @@ export class NodeVolumes implements AgentVolumes {
   #report(): void {
     const { box, time } = this.#options;
     const { directories, copies, kept } = this.place.readable ?? emptyDisk(undefined);
-    const isFenced = this.#agent?.assigned().every(({ onIsolation }) => onIsolation === 'stop') === true;
+    const isFenced =
+      this.#agent
+        ?.assigned()
+        .filter(hasVolumes)
+        .every(({ onIsolation }) => onIsolation === 'stop') === true;
     const owned = this.#orders.groups.filter(({ owner }) => owner === box.name);
     const faults = this.#faults.report();
     const isMissing = (volume: Ordered): boolean =>

@@ -1,0 +1,185 @@
+// The only rules by which orion may stop the last ready replica of a service (stops.ts). Each precondition is checked against what the
+// user asked for and what happened on the boxes. None calls the code that made the decision.
+
+import { agentLimits } from '../../../../agent/limits.ts';
+import { defaultTiming } from '../../../../agent/timing.ts';
+import type { Assignment, Service, Workload } from '../../../../src/model/objects.ts';
+import type { StopCause } from '../../../../src/model/services/stop-cause.ts';
+import type { View } from '../../../../src/server/state/view.ts';
+import type { Program, SimBox } from '../box.ts';
+import { wallStartMs } from '../process.ts';
+import type { AppSituation } from './situations.ts';
+
+export type RuleName = AppSituation extends infer Each
+  ? Each extends `last ready replica: ${infer Name}`
+    ? Name
+    : never
+  : never;
+
+/** The moment of the entry that takes a replica from its node. */
+export interface Decision {
+  /** Its row before the entry. */
+  readonly row: Assignment;
+  /** Undefined if it was deleted. */
+  readonly service: Service | undefined;
+  readonly view: View;
+  readonly nowMs: number;
+  readonly boxOf: (node: string) => SimBox;
+  /** Whether a step has exited with status 0 in this version. */
+  readonly hasSucceeded: (step: Pick<Workload, 'image'>) => boolean;
+  /** Whether another replica of its service was ready until a fault, of which the leader cannot know yet, or still is. */
+  readonly hasCover: boolean;
+}
+
+/** The moment of the signal. */
+interface Signal {
+  readonly box: SimBox;
+  readonly program: Program;
+  readonly nowMs: number;
+  readonly isShutDown: boolean;
+}
+
+interface Rule<Moment> {
+  readonly name: RuleName;
+  /** The leader must name one of these as `stopCause`. Absent: any. */
+  readonly causes?: readonly StopCause[];
+  readonly applies: (moment: Moment) => boolean;
+}
+
+/** From the start of a program until the leader has the report that it is ready. */
+const reportMs = defaultTiming.aliveMs + 200;
+
+const rulesOfLeader: readonly Rule<Decision>[] = [
+  {
+    name: 'the user stopped or deleted the service',
+    causes: ['unwanted', 'deleted'],
+    applies: ({ service }) => service === undefined || service.spec.stopped === true,
+  },
+  {
+    name: 'the user scaled it away',
+    causes: ['unwanted'],
+    applies: isScaledAway,
+  },
+  {
+    name: 'the deadline of its drain has passed',
+    causes: ['evicted'],
+    applies: (decision) => Date.parse(drainOf(decision)?.deadline ?? '') <= wallStartMs + decision.nowMs,
+  },
+  {
+    name: 'a volume has one writer',
+    causes: ['stop-first'],
+    applies: (decision) => decision.row.spec.workload.volumes !== undefined && isPrepared(decision),
+  },
+  {
+    name: 'stop-first, after preparation and steps',
+    causes: ['stop-first'],
+    applies: (decision) => stopsFirst(decision) && isPrepared(decision),
+  },
+  { name: 'its volume moves', causes: ['volume'], applies: hasMovingVolume },
+  {
+    name: 'its app leaves a drained node',
+    causes: ['app-moved'],
+    applies: (decision) => drainOf(decision) !== undefined && hasAppLeft(decision),
+  },
+  {
+    name: 'its fallback leaves a drained node, and must not run twice',
+    causes: ['stop-first'],
+    applies: (decision) =>
+      drainOf(decision) !== undefined &&
+      stopsFirst(decision) &&
+      decision.row.spec.revision === decision.service?.status.fallback?.revision,
+  },
+  { name: 'it was replaced, and must not run twice', applies: isReplacedForGood },
+  { name: 'a fault took the other one', applies: ({ hasCover }) => hasCover },
+  { name: 'it was still starting', applies: isStillStarting },
+];
+
+const rulesOfNode: readonly Rule<Signal>[] = [
+  { name: 'its machine shuts down', applies: ({ isShutDown }) => isShutDown },
+  {
+    name: 'its lease is over',
+    applies: ({ box, program, nowMs }) =>
+      program.assigned.onIsolation === 'stop' && nowMs - box.heardMs >= agentLimits.leaseMs,
+  },
+];
+
+/** `cause`: what the entry names. A row that is dropped names none. */
+export const ruleOfLeader = (decision: Decision, cause: StopCause | undefined): RuleName | undefined =>
+  rulesOfLeader.find(
+    ({ causes, applies }) => (cause === undefined || (causes?.includes(cause) ?? true)) && applies(decision),
+  )?.name;
+
+export const ruleOfNode = (signal: Signal): RuleName | undefined =>
+  rulesOfNode.find(({ applies }) => applies(signal))?.name;
+
+function hasMovingVolume({ row, view }: Decision): boolean {
+  const own = [...view.table('volume').values()].filter(
+    ({ metadata }) => metadata.owner === row.spec.workload.app,
+  );
+  return own.some(({ status }) => status.operation?.kind === 'move');
+}
+
+/** It is surplus, and nothing else is asked for, or it cannot stay until another one serves. */
+function isScaledAway({ row, service }: Decision): boolean {
+  const { replicas = 0, rollout } = service?.spec ?? {};
+  const isInTheWay = rollout?.strategy === 'recreate' && row.spec.revision !== service?.status.revision;
+  return row.spec.index >= replicas && (replicas === 0 || isInTheWay || row.status.state === 'lost');
+}
+
+/** While its node was lost, its app began to serve on another one, or a later revision started that must run alone. */
+function isReplacedForGood(decision: Decision): boolean {
+  const { row, service, boxOf } = decision;
+  if (row.status.state !== 'lost') return false;
+  if (hasAppLeft(decision)) {
+    const { programs } = boxOf(service?.status.appNode?.name ?? '');
+    return [...programs.values()].some(
+      ({ assigned, wasReady }) => wasReady && assigned.workload.app === row.spec.workload.app,
+    );
+  }
+  return (
+    stopsFirst(decision) &&
+    successorsOf(decision).some(
+      ({ metadata, spec }) =>
+        spec.revision > row.spec.revision && boxOf(spec.node).everStarted.has(metadata.name),
+    )
+  );
+}
+
+/** The leader cannot have heard that it is ready. A node that returns has to be asked first. */
+function isStillStarting({ row, boxOf }: Decision): boolean {
+  const box = boxOf(row.spec.node);
+  const program = box.programs.get(row.metadata.name);
+  const isUnreported = program?.isReady !== true || program.readyMs + reportMs > box.heardMs;
+  return row.status.state !== 'lost' && row.status.ready !== true && isUnreported;
+}
+
+const drainOf = ({ row, view }: Decision): { readonly deadline?: string | undefined } | undefined =>
+  view.nodes.get(row.spec.node)?.spec.drain;
+
+const hasAppLeft = ({ row, service }: Decision): boolean =>
+  (service?.status.appNode?.name ?? row.spec.node) !== row.spec.node;
+
+function stopsFirst({ service }: Decision): boolean {
+  const { rollout, replicas = 0 } = service?.spec ?? {};
+  return rollout?.strategy === 'recreate' || (rollout?.unavailable ?? 0) >= replicas;
+}
+
+const successorsOf = ({ row, view }: Decision): readonly Assignment[] =>
+  view
+    .assignmentsOfService(row.spec.service)
+    .filter(({ metadata, spec }) => metadata.name !== row.metadata.name && spec.desired === 'running')
+    .filter(({ status }) => status.state !== 'lost');
+
+/** A successor waits on a node that has its image, and the steps that the service depends on have succeeded. */
+function isPrepared(decision: Decision): boolean {
+  const { service, view, boxOf, hasSucceeded } = decision;
+  const steps = (service?.spec.dependsOn ?? [])
+    .flatMap((name) => view.services.get(name)?.spec ?? [])
+    .filter(({ restart }) => restart === 'never');
+  return successorsOf(decision).some(
+    ({ spec }) =>
+      spec.held === true &&
+      boxOf(spec.node).hasImage(spec.workload) &&
+      (spec.workload.image === decision.row.spec.workload.image || steps.every(hasSucceeded)),
+  );
+}
