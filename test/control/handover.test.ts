@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { isHeld } from '../../src/model/services/replica.ts';
+import { isHeld, isReady } from '../../src/model/services/replica.ts';
 import { namesAt } from '../releases.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 
@@ -60,6 +60,19 @@ test("a replica on the host's network leaves a drained node", async () => {
   await world.settle();
   expect(world.processList()).toEqual(['0@n2:1']);
   expect(world.errors).toEqual([]);
+});
+
+test('a serving replica stays when a new revision follows one whose image is missing', async () => {
+  const world = new DataWorld(4);
+  const spec = { rollout: { onFailure: 'stop' } } as const;
+  await world.deploy(spec);
+  await world.deploy({ ...spec, image: 'missing' });
+  world.apply({ ...spec, image: 'db:3' });
+  const serving: number[] = [];
+  world.onChanges = () => void serving.push(world.rows().filter(isReady).length);
+  await world.settle();
+  expect(world.rows().map((row) => row.spec.workload.image)).toEqual(['db:3']);
+  expect(serving).not.toContain(0);
 });
 
 const recreate = { rollout: { strategy: 'recreate', deadlineSeconds: 60 } } as const;

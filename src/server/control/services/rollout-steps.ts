@@ -13,10 +13,12 @@
 // S6. Whenever an old replica stops first, its successor is prepared beforehand (handover.ts).
 // S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for
 //     the rollout.
+// S8. An old replica that must exit first only because its image is still unknown stops at once, and alone. The rollout
+//     then starts first, so a replica that serves next to it, or returns, stays.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
+import { bindingOf, boundNode, dataMountsOf, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady, isServing } from '../../../model/services/replica.ts';
 import type { StopCause } from '../../../model/services/stop-cause.ts';
@@ -134,8 +136,15 @@ const isSilent = (replica: Assignment, { view }: Planning): boolean =>
 const isHeldCreation = (command: ControlCommand): boolean =>
   command.kind === 'assignment.create' && command.held === true;
 
-const mustWait = (index: number, { service, view }: Planning): boolean =>
-  mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name), view.level).length > 0;
+const blockersOf = (index: number, { service, view }: Planning): readonly Assignment[] =>
+  mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name), view.level);
+
+/** Whether replica `index` stops first whatever its image declares (S5, S8). */
+const mustStopFirst = (service: Service, index: number): boolean =>
+  isRecreated(service) ||
+  service.spec.volumes !== undefined ||
+  dataMountsOf(service.spec).length > 0 ||
+  bindingOf(service, index) !== undefined;
 
 const stops = (replicas: readonly Assignment[], service: Service, cause: StopCause): Step => ({
   commands: replicas.map((one) => stopping(one, service, cause)),
@@ -145,7 +154,7 @@ const stops = (replicas: readonly Assignment[], service: Service, cause: StopCau
 function fill(slot: Slot, planning: Planning): Step {
   const { service, pass, succeeded } = planning;
   const { index } = slot;
-  if (mustWait(index, planning)) return none; // S5
+  if (blockersOf(index, planning).length > 0) return none; // S5
   const placement = pass.place(service, index, succeeded);
   if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
   if (slot.isVacating) return { commands: [], isWaiting: true };
@@ -201,7 +210,10 @@ function replace(
   const { service, pass, succeeded } = planning;
   const { index } = slot;
   const live = slot.old.filter(isLive);
-  if (mayStart && !mustWait(index, planning)) {
+  const blockers = blockersOf(index, planning);
+  if (mayStart && blockers.length > 0 && !blockers.some(isReady) && !mustStopFirst(service, index))
+    return stops(blockers.filter(isLive), service, 'not-serving'); // S8
+  if (mayStart && blockers.length === 0) {
     const placement = pass.place(service, index, [...live, ...succeeded]);
     if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
     if (placement.isDeferred === true) return { commands: [], obstacle: { index, ...placement } };
