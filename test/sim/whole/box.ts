@@ -11,6 +11,7 @@ import { present } from '../../../src/lib/assert.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { isStep } from '../../../src/model/services/dependencies.ts';
+import { startSecondsDefault } from '../../../src/model/services/health.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
@@ -32,6 +33,8 @@ export interface Program {
   isReady: boolean;
   /** Has passed it once. */
   wasReady: boolean;
+  /** A container that has used up its start period. */
+  isOverdue: boolean;
   /** When it last began to pass. */
   readyMs: number;
   /** An agent or a guard has signalled it. */
@@ -109,6 +112,7 @@ export class SimBox {
       assigned,
       isReady: false,
       wasReady: false,
+      isOverdue: false,
       readyMs: 0,
       isStopping: false,
     };
@@ -122,6 +126,12 @@ export class SimBox {
     } else if (version === 'good' || version === 'slow') {
       const ms = drawFrom(this.#prng, version === 'slow' ? slowServeMs : serveMs);
       this.#after(program, ms, () => this.#setReady(program, true));
+    }
+    if (assigned.workload.image !== undefined && version === 'deaf') {
+      this.#after(program, startSecondsDefault * 1_000, () => {
+        program.isOverdue = true;
+        this.watch?.onHealth(program);
+      });
     }
     if (assigned.onIsolation === 'stop') this.#guard(program);
     this.#witness.onStart(this, program);

@@ -272,7 +272,7 @@ export class SimSupervisor {
     const health = program && {
       ready: program.isReady,
       failure: program.isReady ? undefined : 'its check fails',
-      isOverdue: program.wasReady,
+      isOverdue: program.wasReady || program.isOverdue,
     };
     const ports = program === undefined ? {} : { http: firstPort + program.handle.pid };
     unit.status = withIsolation(statusOf(replica, ports, nextSequence(), health), replica, unit.desired);
