@@ -3,7 +3,8 @@
 // F2. A recorded failure ends when its replica recovers or is tried on another node, and with a new revision. Until then
 //     the rollout replaces nothing.
 // F3. A missing replica starts with the last good version. So does one whose new revision fits no node, even before the deadline.
-// F4. A successor that has failed or is held counts as missing. It keeps trying, unless it is in the way.
+// F4. A successor that has failed or is held counts as missing, also one that the current revision has overtaken. It keeps trying,
+//     unless it is in the way.
 // F5. If a later revision has run on the data of a missing replica, that one waits for a user. Only a pause starts the new revision.
 // F6. With `recreate`, two revisions never run side by side, so there is no fallback while a new replica serves.
 // F7. Replicas of the last good version leave a drained node, one at a time.
@@ -120,15 +121,14 @@ const liveIn = ({ current, old }: Slot): readonly Assignment[] =>
   [...(current === undefined ? [] : [current]), ...old].filter(isLive);
 
 /** F4. */
-const isMissing = (slot: Slot, { revision, failure }: Fallback): boolean =>
-  liveIn(slot).every(
-    (one) =>
-      one.spec.revision > revision &&
-      (isHeld(one) ||
-        (failure !== undefined &&
-          !isSettled(one) &&
-          (isStuck(one) || one.metadata.name === failure.replica))),
+function isMissing(slot: Slot, { revision, failure }: Fallback): boolean {
+  const isBroken = (one: Assignment): boolean =>
+    one.metadata.name === failure?.replica ||
+    (isStuck(one) && (failure !== undefined || one !== slot.current));
+  return liveIn(slot).every(
+    (one) => one.spec.revision > revision && (isHeld(one) || (!isSettled(one) && isBroken(one))),
   );
+}
 
 /** F3: the slot is empty, and only the last good version fits a node. */
 function fitsNoNode(slot: Slot, good: LastGood, situation: Situation): boolean {

@@ -22,6 +22,12 @@ export const appMutations: readonly Mutation[] = [
     edits: [{ find: 'rollout.isOver ? undefined : lastGoodOf(service, rowsOf(view))', replace: 'undefined' }],
   },
   {
+    name: 'a broken replica of an overtaken revision keeps the last good version from starting',
+    source: 'F4 of src/server/control/services/fallback.ts; found in this project',
+    file: 'src/server/control/services/fallback.ts',
+    edits: [{ find: ' || one !== slot.current', replace: '' }],
+  },
+  {
     name: 'the last good version starts on data on which a later one has run',
     source: 'G2 of src/server/state/last-good.ts',
     file: 'src/server/state/last-good.ts',
