@@ -32,4 +32,10 @@ export const wholeRegressionSeeds: readonly number[] = [
   1852,
 ];
 
-export const appRegressionSeeds: readonly number[] = [];
+export const appRegressionSeeds: readonly number[] = [
+  // A replica whose image was still unknown made a start-first rollout stop first, and so stopped one that had returned.
+  14,
+  // A replica that never got ready kept the last good version from starting, after the step of the next revision had failed.
+  15,
+  32,
+];
