@@ -107,6 +107,8 @@ export interface RevisionRow {
   readonly changedValues?: readonly string[];
   /** The indexes on whose data a later revision has run while this one was the last complete one. From level 4 on. */
   readonly laterWriters?: readonly number[];
+  /** A replica with `restart: on-failure` has run to its end. From level 4 on. */
+  readonly hasEnded?: true;
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -261,6 +261,42 @@ describe('while a rollout has failed', () => {
     },
   );
 
+  test('the last good version does not start in a directory that a later one has used under another index', async () => {
+    const data = { mounts: [mount], replicas: 2 };
+    const world = await runningApp({ web: data });
+    world.nodeFault = ({ spec }) =>
+      spec.revision > 1 && spec.held !== true
+        ? { reason: 'CRASH_LOOP', message: '', exitCode: 1 }
+        : undefined;
+    await world.deployApp({ web: { ...data, image: 'app:2' } });
+    await reboot(world, 'n1');
+    expect(revisions(world, 'web')).toEqual([]);
+  });
+
+  test('a program that has run to its end does not run again for a later one that fails', async () => {
+    const seed = { ...recreate, restart: 'on-failure' };
+    const world = await runningApp({ seed });
+    await world.exit('seed');
+    await world.deployApp({ seed: { ...seed, image: 'missing' } });
+    expect(revisions(world, 'seed')).toEqual([]);
+  });
+
+  test.for([
+    { other: { restart: 'never', image: 'migrate:2' }, expected: [] },
+    { other: { image: 'app:2' }, expected: [] },
+    { other: { image: 'nginx:2' }, expected: [1] },
+  ])('another member that is updated on the same data: $other', async ({ other, expected }) => {
+    const mounts = [mount];
+    const world = await runningApp({ web: { mounts }, other: { ...other, mounts, image: 'other:1' } });
+    if ('restart' in other) await world.exit('other');
+    world.nodeFault = ({ spec }) =>
+      spec.service === 'web' && spec.revision > 1 ? { reason: 'IMAGE_FAILED', message: '' } : undefined;
+    await world.deployApp({ web: { mounts, image: 'app:2' }, other: { ...other, mounts } });
+    if ('restart' in other) await world.exit('other');
+    await reboot(world, 'n1');
+    expect(revisions(world, 'web')).toEqual(expected);
+  });
+
   test('an app whose migration has failed starts again as it was, and moves as it was', async () => {
     const shop = (version: string): Members => ({
       db: {},

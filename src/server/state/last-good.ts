@@ -1,11 +1,12 @@
 // The last good version of a service whose current revision has not completed. Apply and the controllers share it, so that they agree.
-// G1. It is the last complete revision, if all that it uses still exists. A program that runs at most once has none.
-// G2. It never starts on data on which a later revision has run: that one may have migrated it.
+// G1. It is the last complete revision, if all that it uses still exists. A program that runs at most once has none, nor has one
+//     that has run to its end: it would repeat its work.
+// G2. It never starts on data on which a later version has run (apply/later-writers.ts): that one may have migrated it.
 
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
-import { bindingOf } from '../../model/services/binding.ts';
+import { bindingOf, dataMountsOf } from '../../model/services/binding.ts';
 import { commonData } from '../../model/services/recreate.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
@@ -28,7 +29,7 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const row = revisions.findLast(({ result }) => result === 'complete');
   const current = revisions.at(-1);
   if (rows.level < 4 || row === undefined || current === undefined || row === current) return undefined;
-  if (!canRun(row.spec, service, rows)) return undefined;
+  if (row.hasEnded === true || !canRun(row.spec, service, rows)) return undefined;
   const earlier = serviceAt(row, service, rows);
   const { laterWriters = [] } = row;
   // Below level 4, nothing recorded which replicas have run.
@@ -39,10 +40,17 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
     service: earlier,
     isRepeated: repeats(current, row),
     hasNewerData: (index) =>
-      laterWriters.includes(index) ||
-      (laterWriters.length > 0 && row.spec.volumes !== undefined) ||
+      laterWriters.some((writer) => haveSameData(earlier, writer, index)) ||
       unrecorded.some(({ spec }) => (commonData(row.spec, spec) ?? bindingOf(earlier, index)) !== undefined),
   };
+}
+
+/** All replicas share the volumes, and those on one node its directories. A replica that is not bound may start on any node. */
+function haveSameData(service: Service, index: number, other: number): boolean {
+  if (index === other || service.spec.volumes !== undefined) return true;
+  const [node, otherNode] = [index, other].map((one) => bindingOf(service, one)?.node);
+  const areApart = node !== undefined && otherNode !== undefined && node !== otherNode;
+  return dataMountsOf(service.spec).length > 0 && !areApart;
 }
 
 /** Whether `later` runs the program of `row` again. With `pull: always`, a restart may get another image. */

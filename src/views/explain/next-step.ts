@@ -42,11 +42,15 @@ export function stepAfter(failure: Failure): string | undefined {
 }
 
 /** The choices when the last complete `revision` of a failed rollout does not start by itself. */
-export function stepWithNewerData({ metadata: { name }, status }: Service, revision: number): string {
+export function stepWithNewerData({ metadata: { name }, spec, status }: Service, revision: number): string {
   const volume = status.volumes?.[0]?.name;
+  // Another revision of the service alone would wait for the same failed dependency.
+  const isBlocked = spec.app !== undefined && status.fallback?.failure === undefined;
   return [
     `Revision ${revision} does not start by itself, because a later one has run on its data and may have migrated it.`,
-    `Deploy a fix, try again with \`orion restart ${name}\`, or go back with \`orion rollout undo ${name} --to-revision ${revision}\`.`,
+    isBlocked
+      ? `Deploy a fix, or go back with \`orion rollout undo app/${spec.app}\`.`
+      : `Deploy a fix, try again with \`orion restart ${name}\`, or go back with \`orion rollout undo ${name} --to-revision ${revision}\`.`,
     ...(volume === undefined
       ? []
       : [`\`orion volume history ${volume}\` lists the earlier data that you can restore.`]),

@@ -78,6 +78,7 @@ function revisionView(row: RevisionRow): RevisionView {
     overridesImageSignal: _overrides,
     kept: _kept,
     laterWriters: _writers,
+    hasEnded: _hasEnded,
     image,
     ...view
   } = row;

@@ -4,7 +4,7 @@ import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import { crashesAfter } from '../../../model/services/crashes.ts';
-import { isLive, isReady } from '../../../model/services/replica.ts';
+import { isEnded, isInterrupted, isLive, isReady } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
@@ -27,6 +27,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     }
     if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
     maybeRecordWriter(overlay, reported);
+    maybeRecordEnd(overlay, reported);
     const isOver = report.state === 'exited' || report.state === 'failed';
     // A3: the report of a crash may be in flight when the replica is asked to stop.
     const isStopped =
@@ -36,6 +37,16 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     else overlay.put('assignment', reported);
   }
   return { kind: 'done' };
+}
+
+/** G1 of ../last-good.ts. The assignment itself is deleted when a later revision replaces it. */
+function maybeRecordEnd(overlay: Overlay, replica: Assignment): void {
+  const { service, serviceUid, revision, workload } = replica.spec;
+  if (overlay.level < 4 || workload.restart !== 'on-failure') return;
+  if (!isEnded(replica) || isInterrupted(replica)) return;
+  const row = overlay.revisionsOf(service).find((one) => one.revision === revision);
+  if (row?.serviceUid === serviceUid && row.hasEnded !== true)
+    overlay.putRevision({ ...row, hasEnded: true });
 }
 
 /**
