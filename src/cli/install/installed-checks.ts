@@ -18,7 +18,7 @@ import type { AgentProcess } from './processes.ts';
 import { firstUnsafeIn } from './program.ts';
 import type { System } from './system.ts';
 import { filesOfUnit, flagIn, unitPath, valuesOf, wordsOf } from './unit-files.ts';
-import { agentUnit, type Daemons, peerUnit, podmanDropIn, replicasUnit, shutdownUnit } from './units.ts';
+import { agentUnit, type Daemons, peerUnit, podmanDropIns, replicasUnit, shutdownUnit } from './units.ts';
 
 /** A machine whose agent runs. */
 export interface Installation {
@@ -218,7 +218,7 @@ const builds: Check<Installation> = (machine) => {
 const shutdown: Check<Installation> = ({ system }) => {
   const after = wordsOf(filesOfUnit(shutdownUnit, system), 'After');
   const missing = ['docker.service', 'podman.service'].filter((unit) => !after.includes(unit));
-  if (!fs.existsSync(unitPath(podmanDropIn, system))) missing.push("Podman's scopes");
+  if (!podmanDropIns.every((name) => fs.existsSync(unitPath(name, system)))) missing.push("Podman's scopes");
   if (missing.length === 0) return good('replicas stop before the container engine');
   return wrong(
     `${shutdownUnit} is not ordered after ${missing.join(', ')}: containers delay a shutdown`,

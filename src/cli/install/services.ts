@@ -49,7 +49,7 @@ import {
   daemonsOf,
   installedDaemons,
   peerUnit,
-  podmanDropIn,
+  podmanDropIns,
   programOfUnit,
   replicasUnit,
   shutdownUnit,
@@ -195,7 +195,7 @@ export class Services implements Runner {
   /** The paths that `remove` deletes. */
   installed(): readonly string[] {
     const { system } = this.#options;
-    const units = [peerUnit, agentUnit, shutdownUnit, replicasUnit, podmanDropIn];
+    const units = [peerUnit, agentUnit, shutdownUnit, replicasUnit, ...podmanDropIns];
     const paths = units.map((name) => unitPath(name, system)).filter((path) => existsSync(path));
     return [...paths, ...copyDirectories(system).filter(isCopy)];
   }
@@ -208,8 +208,8 @@ export class Services implements Runner {
     );
     if (units.length > 0) system.run('systemctl', 'disable', '--now', ...units);
     for (const path of paths) rmSync(path, { recursive: true, force: true });
-    const dropIns = dirname(unitPath(podmanDropIn, system));
-    if (existsSync(dropIns) && readdirSync(dropIns).length === 0) rmdirSync(dropIns);
+    for (const directory of podmanDropIns.map((name) => dirname(unitPath(name, system))))
+      if (existsSync(directory) && readdirSync(directory).length === 0) rmdirSync(directory);
     if (units.length > 0) system.run('systemctl', 'daemon-reload');
   }
 }

@@ -24,8 +24,8 @@ export const peerUnit = 'orion-peer.service';
 export const agentUnit = 'orion-agent.service';
 export const shutdownUnit = 'orion-shutdown.service';
 export const replicasUnit = 'orion-replicas.service';
-/** Applies to every scope whose name begins with `libpod-`. */
-export const podmanDropIn = 'libpod-.scope.d/orion.conf';
+/** Each applies to all scopes with its prefix: Podman's containers and their monitors, and its DNS server. */
+export const podmanDropIns = ['libpod-.scope.d/orion.conf', 'run-.scope.d/orion.conf'] as const;
 
 export const defaultDirectory = '/var/lib/orion';
 
@@ -118,7 +118,7 @@ export function unitsOf(
   if (agent !== undefined) {
     const users = Object.entries({ '--run-as': serviceUser, '--proxy-as': proxyUser });
     add(replicasUnit);
-    add(podmanDropIn);
+    for (const name of podmanDropIns) add(name);
     add(shutdownUnit, { ExecStop: `ExecStop=${orion} agent stop --services --data-dir ${agent.dataDir}` });
     if (engineUnit !== undefined)
       units.set(shutdownUnit, `${units.get(shutdownUnit)}\n[Unit]\nAfter=${engineUnit}\n`);
