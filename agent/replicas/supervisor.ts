@@ -696,6 +696,9 @@ export class Supervisor {
     if (exit.outOfMemory !== undefined) {
       this.#options.logs.note(unit.replica.assigned.assignmentId, `this replica ended: ${exit.outOfMemory}`);
     }
+    // V10: it was waiting for its stop, so it has not completed, and is not restarted.
+    if (unit.desired === 'stopped' && unit.replica.assigned.workload.restart !== 'never')
+      unit.replica = { ...unit.replica, wanted: 'stopped' };
     unit.isCleared = live.kind !== 'stopping';
     this.#input(unit, { kind: 'exited', process, exit: { ...exit, leftOthers } });
     unit.isCleared = false;

@@ -16,7 +16,11 @@ async function running({ savingMs = 300, graceSeconds = 60 } = {}) {
     const source = `const note = (text) => require('fs').appendFileSync('journal', '${service} ' + text + '\\n');
       process.on('SIGTERM', () => { note('stops'); setTimeout(() => { note('ends'); process.exit(); }, ${delayMs}); });
       note('runs'); setInterval(() => {}, 1000)`;
-    const workload = script(source, { path, stop: { signal: 'SIGTERM', graceSeconds } });
+    const workload = script(source, {
+      path,
+      restart: 'on-failure',
+      stop: { signal: 'SIGTERM', graceSeconds },
+    });
     return { ...assigned(service, workload), service, dependencies };
   };
   const [db, worker] = [replica('db', 0, []), replica('worker', savingMs, ['db'])];
@@ -51,6 +55,15 @@ test('a dependent that hangs is killed first', async () => {
   await agent.stopAll();
   expect(isPidAlive(pid)).toBe(false);
   expect(journal()).toEqual(['worker stops', 'db stops', 'db ends']);
+});
+
+test('a replica that is ended from outside while it waits has not completed', async () => {
+  const { leader, db, worker, journal } = await running({ savingMs: 1e9, graceSeconds: 5 });
+  const { pid } = await leader.status('db', { state: 'running' });
+  leader.desire({ ...db, desired: 'stopped' }, { ...worker, desired: 'stopped' });
+  await until('the worker stops', () => journal().length > 0);
+  process.kill(pid!, 'SIGTERM');
+  expect(await leader.status('db', { state: 'exited' })).toMatchObject({ reason: 'STOPPED' });
 });
 
 test('a dependent that keeps running delays nothing', async () => {
