@@ -17,7 +17,7 @@
 // S10. A job attempt (attempt.ts) that exited by itself keeps that result, even if it is no longer wanted.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { lastLinesHeading } from '../../src/model/services/replica.ts';
+import { isFinalCrash, lastLinesHeading } from '../../src/model/services/replica.ts';
 import type { Replica, ReplicaEnd, ReplicaPhase } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isSameHandle, type Handle } from '../runtimes/runtime.ts';
@@ -318,7 +318,7 @@ function settle(replica: Replica, ended: ReplicaEnd): Step {
   if (replica.wanted === 'stopped') return end(replica, stoppedWhileRunning(replica, ended.exitCode)); // S1
   const policy = replica.assigned.workload.restart;
   const again = policy === 'always' || (policy === 'on-failure' && ended.state === 'failed');
-  if (!again) return end(replica, ended);
+  if (!again || isFinalCrash(replica.assigned.workload, ended)) return end(replica, ended);
   // Repeated exits with status 0 are a crash loop too: the program has daemonised, or has nothing to do.
   const isOwnEnd = ['CRASHED', 'EXIT_UNKNOWN', 'COMPLETED'].includes(ended.reason);
   const waitsFor: ReplicaEnd =

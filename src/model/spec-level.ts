@@ -104,7 +104,7 @@ const levelIn = (part: object, levels: Readonly<Record<string, number>>): number
     ...Object.entries(levels).map(([field, level]) => (Object.hasOwn(part, field) ? level : firstLevel)),
   );
 
-const containerLevels = { healthcheck: 3, substitute: 4, executable: 4 } as const;
+const containerLevels = { healthcheck: 3, substitute: 4, executable: 4, retry: 4 } as const;
 
 const containerLevel = ({ mounts = [], container = {} }: Pick<ServiceSpec, 'mounts' | 'container'>): number =>
   mounts.reduce(

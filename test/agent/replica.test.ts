@@ -182,6 +182,16 @@ test('a program that shall run always and ends with 0 again and again is a crash
   });
 });
 
+test('without retries, only an interrupted program starts again', () => {
+  const workload = script('', { restart: 'on-failure', container: { retry: false } });
+  const phaseAfter = (code: number | undefined): string =>
+    [runInput, launched, { ...crash, exit: { code, signal: undefined, lastLines: '' } }].reduce(
+      (replica, input) => step(replica, input, timing).replica,
+      newReplica(assigned('a', workload)),
+    ).phase.kind;
+  expect([0, 1, 137, undefined].map(phaseAfter)).toEqual(['ended', 'ended', 'waiting', 'waiting']);
+});
+
 test('a program that goes into the background is told to stay in the foreground', () => {
   const done: ReplicaInput = { ...crash, exit: { ...crash.exit, code: 0, leftOthers: true } };
   expect(play([runInput, launched, done]).replica.phase).toMatchObject({

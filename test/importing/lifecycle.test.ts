@@ -107,6 +107,18 @@ test('a project from before level 4 gets restartWith with its next revision', as
   expect(world.lab.service('app-web').spec.restartWith).toEqual(['app-db']);
 });
 
+test('with restart: "no", a failed program stays ended, from its next revision on', async () => {
+  const world = await upgraded({ restart: 'no' });
+  expect(await start(world, { web: { restart: 'no' } })).toEqual(['unchanged']);
+  await start(world, { web: { restart: 'no', image: 'app:2' } });
+  const { metadata, spec } = world.rows('app-web')[0]!;
+  world.processesOf(spec.node).delete(metadata.name);
+  world.run(world.lab.reporting(metadata.name, 'failed', { reason: 'CRASHED', exitCode: 1 }));
+  await world.pullPlug(spec.node);
+  expect(world.rows('app-web')).toMatchObject([{ status: { state: 'failed' } }]);
+  expect(world.condition('app-web', 'Progressing')).toMatch(/^False ReplicaFailed/);
+});
+
 test('a restart policy that the user writes is a change', async () => {
   const world = await upgraded({ restart: 'always' });
   expect(await start(world, { web: { restart: 'on-failure' } })).toEqual(['updated']);

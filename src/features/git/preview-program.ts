@@ -149,6 +149,7 @@ function previewContainer(
     stdin: options.stdin,
     substitute: options.substitute,
     executable: options.executable,
+    retry: options.retry,
     credentials: options.credentials && scope.value('secret', options.credentials),
     // The network of the preview is private, so the original name can stay in use there.
     aliases:

@@ -182,7 +182,9 @@ function tmpfsIssues(service: Raw): readonly RuleIssue[] {
 /** Without options that say the same as their absence, so that `privileged: false` needs neither a role nor a level. */
 export const storedContainer = (options: ContainerOptions): ContainerOptions =>
   Object.fromEntries(
-    Object.entries(options).filter(([option, value]) => option === 'healthcheck' || isSet(value)),
+    Object.entries(options).filter(
+      ([option, value]) => ['healthcheck', 'retry'].includes(option) || isSet(value),
+    ),
   );
 
 export const storedDevice = ({ source, target = source }: Device): Device =>

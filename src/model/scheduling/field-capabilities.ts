@@ -62,6 +62,7 @@ type Field =
   | 'mounts.remote'
   | 'container.substitute'
   | 'container.executable'
+  | 'container.retry'
   | 'container options';
 
 export const outerFields = Object.keys(fieldCapabilities) as OuterField[];
@@ -82,6 +83,7 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   'mounts.remote': 'level4',
   'container.substitute': 'level4',
   'container.executable': 'level4',
+  'container.retry': 'level4',
   'container options': 'level3',
 };
 
@@ -95,6 +97,7 @@ export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] 
   ...(workload.mounts?.some(({ remote }) => remote) === true ? (['mounts.remote'] as const) : []),
   ...(workload.container?.substitute === undefined ? [] : (['container.substitute'] as const)),
   ...(workload.container?.executable === undefined ? [] : (['container.executable'] as const)),
+  ...(workload.container?.retry === undefined ? [] : (['container.retry'] as const)),
   ...(appOptionsOf(workload).length === 0 ? [] : (['container options'] as const)),
 ];
 

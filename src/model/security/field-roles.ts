@@ -93,6 +93,7 @@ export const optionRoles: Readonly<Record<keyof ContainerOptions, 'developer' | 
   shmSize: 'developer',
   substitute: 'developer',
   executable: 'developer',
+  retry: 'developer',
   tmpfs: 'developer',
   readOnly: 'developer',
   init: 'developer',

@@ -12,12 +12,20 @@ export const composeDefaultsLabel = 'orion/compose-defaults';
 
 /** `spec` as an earlier release would have imported it, if `existing` still has that form. `label`: the value of the label. */
 export function withFormerDefaults(existing: ServiceSpec, spec: ServiceSpec, label: string): ServiceSpec {
-  const { rollout: wanted, restartWith, ...fields } = spec;
+  const { rollout: wanted, restartWith, container, ...fields } = spec;
   const { strategy: _strategy, surge: _surge, unavailable: _unavailable, ...former } = wanted ?? {};
   const rollout = existing.rollout?.strategy === undefined ? former : { ...wanted };
   const restart = label === 'restart' && existing.restart === 'always' ? 'always' : spec.restart;
   const kept = existing.restartWith && restartWith && { restartWith };
-  return { ...fields, restart, ...kept, ...(Object.keys(rollout).length > 0 && { rollout }) };
+  const { retry: _retry, ...formerOptions } = container ?? {};
+  const options = existing.container?.retry === undefined ? formerOptions : { ...container };
+  return {
+    ...fields,
+    restart,
+    ...kept,
+    ...(container && { container: options }),
+    ...(Object.keys(rollout).length > 0 && { rollout }),
+  };
 }
 
 /** The spec of a restart, undo or revert that repeats what an earlier release imported. */

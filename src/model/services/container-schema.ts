@@ -170,6 +170,12 @@ export const containerSchema = z.strictObject({
     'Variables of `env` whose values replace ${NAME} in `command`, `args` and `files`.',
   ),
   executable: listOf(lineSchema).describe('The paths of those `files` that are executable.'),
+  retry: z
+    .literal(false)
+    .optional()
+    .describe(
+      'false: with `restart: on-failure`, it stays ended after it has exited with a status from 1 to 127.',
+    ),
 });
 
 export const mountRulesSchema = z.strictObject({

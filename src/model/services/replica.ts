@@ -6,9 +6,20 @@ import type { Assignment, Node, Service, ServiceSpec, Workload } from '../object
 /** Its program exited and will not be restarted. It keeps its slot, but reserves nothing. */
 export function isEnded({ spec, status }: Assignment): boolean {
   if (status.state === 'exited') return spec.workload.restart !== 'always' && status.reason !== 'ISOLATED';
-  if (status.state === 'failed') return spec.workload.restart === 'never';
-  return false;
+  return (
+    status.state === 'failed' && (spec.workload.restart === 'never' || isFinalCrash(spec.workload, status))
+  );
 }
+
+/** With `container.retry: false`, a program that fails by itself is not restarted. A status from 128 on stands for a signal. */
+export const isFinalCrash = (
+  { restart, container }: Pick<Workload, 'restart' | 'container'>,
+  {
+    reason,
+    exitCode = 128,
+  }: { readonly reason?: string | undefined; readonly exitCode?: number | undefined },
+): boolean =>
+  restart === 'on-failure' && container?.retry === false && reason === 'CRASHED' && exitCode < 128;
 
 /** Its program exited successfully by itself and will not be restarted. */
 export function isCompleted(assignment: Assignment): boolean {

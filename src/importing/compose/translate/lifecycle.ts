@@ -97,9 +97,11 @@ function restartPolicyOf(service: Field): string | undefined {
   return long?.get('condition')?.text() ?? short ?? (long && 'any');
 }
 
-function setRestart({ service, draft }: Member, { project, storage }: App, isStep: boolean): void {
+function setRestart({ service, draft, container }: Member, { project, storage }: App, isStep: boolean): void {
   const written = restartPolicyOf(service);
   const isOff = written === undefined || /^(?:no|none|false|)$/.test(written);
+  // Coolify adds `unless-stopped`.
+  const staysEnded = storage.hasLevel4 && project.template === undefined;
   if (isStep) {
     draft.set('restart', 'never');
     draft.note(
@@ -109,14 +111,19 @@ function setRestart({ service, draft }: Member, { project, storage }: App, isSte
     if (!isOff)
       draft.say(`Left out: restart: ${written}. If it fails: orion restart ${draft.name}`, 'restart');
   } else if (written === undefined) {
-    // Coolify adds `unless-stopped`.
-    const staysEnded = storage.hasLevel4 && project.template === undefined;
     if (staysEnded) draft.set('restart', 'on-failure');
     const when = staysEnded ? 'unless it exits with status 0' : 'whenever it exits';
     draft.note(`It has no restart policy in Compose. orion restarts it ${when}.`);
   } else if (isOff || written.startsWith('on-failure')) {
     draft.set('restart', 'on-failure');
-    if (written !== 'on-failure') {
+    // An empty policy is usually a variable that is not set.
+    if (isOff && written !== '' && staysEnded) {
+      container['retry'] = false;
+      draft.say(
+        `Compose has "restart: ${written}". orion restarts it only if it was interrupted.`,
+        'restart',
+      );
+    } else if (written !== 'on-failure') {
       draft.say(`Compose has "restart: ${written}". orion restarts it after every failure.`, 'restart');
     }
   } else if (!['always', 'unless-stopped', 'any'].includes(written)) {
