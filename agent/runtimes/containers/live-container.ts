@@ -4,6 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { isFinalCrash } from '../../../src/model/services/replica.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
@@ -108,7 +109,7 @@ export class LiveContainer {
       await logs.complete();
       return true;
     });
-    const end = exit?.code === 0 && (await this.#isCutShort()) ? undefined : exit;
+    const end = exit !== undefined && (await this.#isCutShort(exit)) ? undefined : exit;
     this.#end = end;
     try {
       if (end !== undefined && !this.#isDropped) writeRun(runFile, { ...run, process: handle, end });
@@ -118,10 +119,11 @@ export class LiveContainer {
     this.#isOver = true;
   }
 
-  /** Whether its exit status of 0 must not count as a success. */
-  async #isCutShort(): Promise<boolean> {
+  /** Whether its exit status would leave it ended, although it did not exit by itself. */
+  async #isCutShort({ code }: ContainerEnd): Promise<boolean> {
     const { engine, container, assigned } = this.#options;
     if (this.isStopping || assigned.workload.restart !== 'on-failure') return false;
+    if (code !== 0 && !isFinalCrash(assigned.workload, { reason: 'CRASHED', exitCode: code })) return false;
     return (await this.#retry(() => wasInterrupted(engine, container))) ?? true;
   }
 

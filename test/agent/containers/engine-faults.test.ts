@@ -14,6 +14,7 @@ import { runCommandContainer } from '../../../agent/runtimes/containers/command-
 import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
 import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
 import { runInContainer } from '../../../agent/runtimes/containers/exec.ts';
+import { wasInterrupted } from '../../../agent/runtimes/containers/interruption.ts';
 import { LogPositionFile } from '../../../agent/runtimes/containers/log-position.ts';
 import { podmanNamesProblem } from '../../../agent/runtimes/containers/podman-names.ts';
 import { guardFileOf } from '../../../agent/runtimes/process/lease-guard.ts';
@@ -64,6 +65,26 @@ const saying =
   (value: unknown) =>
   (response: ServerResponse): void =>
     void response.end(JSON.stringify(value));
+
+test.for([
+  { version: '4.3.1', actions: ['die', 'cleanup'], expected: false },
+  { version: '4.3.1', actions: ['die', 'cleanup', 'cleanup'], expected: true },
+  { version: '4.3.1', actions: ['kill', 'die', 'cleanup'], expected: true },
+  { version: '5.4.0', actions: [], StoppedByUser: true, expected: true },
+])(
+  'a stop from outside on Podman $version: $actions',
+  async ({ version, actions, StoppedByUser, expected }) => {
+    const { socket } = await play({
+      '/_ping': (response) => void response.setHeader('libpod-api-version', version).end('OK'),
+      '/v4.0.0/libpod/containers/a/json': saying({
+        State: { StartedAt: '2026-01-01T00:00:00Z', StoppedByUser },
+      }),
+      '/events': (response) =>
+        void response.end(actions.map((Action) => JSON.stringify({ Action })).join('\n')),
+    });
+    expect(await wasInterrupted(new Engine(() => socket), 'a')).toBe(expected);
+  },
+);
 
 test('an agent fetches the image of a service before a replica starts, and tells why it cannot', async () => {
   const { socket } = await play({
