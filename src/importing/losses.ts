@@ -10,9 +10,10 @@ import type { UnsetUse } from '../model/commit-plan.ts';
 import { asService, programsIn } from '../model/jobs/jobs.ts';
 import { importLabel } from '../model/metadata.ts';
 import type { Job, Service, ServiceSpec } from '../model/objects.ts';
+import { isWithin } from '../model/security/privileges.ts';
 import { normalPath } from '../model/services/binding.ts';
 import { isSystemPath } from './compose/translate/system-paths.ts';
-import { passwordParts } from './variable-values.ts';
+import { passwordsOf } from './variable-values.ts';
 
 export interface Loss {
   /** One line. Consent is given to this text. */
@@ -59,9 +60,12 @@ export function lossesOf(change: Change): readonly Loss[] {
       unset: change.unset.filter((use) => use.program === name),
       isTakeover: old.metadata.name === name && isTakeover(old, program, change),
     };
-    return [...lostVariables(versions), ...lostWords(versions), ...lostMounts(versions)].map(
-      ({ text, variables }) => ({ text: `${name}: ${text}`, variables }),
-    );
+    return [
+      ...lostVariables(versions),
+      ...lostWords(versions),
+      ...lostMounts(versions),
+      ...lostFiles(versions),
+    ].map(({ text, variables }) => ({ text: `${name}: ${text}`, variables }));
   });
 }
 
@@ -138,15 +142,11 @@ function isDamaged(
   use: UnsetUse,
   { isTakeover, changedSecrets }: Versions,
 ): boolean {
-  if (changedSecrets.some((secret) => old.includes(`\${secrets.${secret}}`))) return true;
-  if (old === value) return false;
-  const passwordsIn = (text: string): readonly string[] =>
-    passwordParts(name, text).filter((_, at) => at % 2 === 1);
-  return (
-    isTakeover ||
-    (use.isEmpty && isSubsequence(value, old)) ||
-    passwordsIn(old).some((password) => !passwordsIn(value).includes(password))
-  );
+  const isPasswordChanged =
+    changedSecrets.some((secret) => old.includes(`\${secrets.${secret}}`)) ||
+    passwordsOf(name, old).some((password) => !passwordsOf(name, value).includes(password));
+  if (isPasswordChanged && use.hasOwnPassword !== true) return true;
+  return old !== value && (isTakeover || (use.isEmpty && isSubsequence(value, old)));
 }
 
 function isSubsequence(part: string, whole: string): boolean {
@@ -162,19 +162,17 @@ interface Data {
   readonly title: string;
   readonly path?: string;
   readonly volume?: string;
-  /** It is read-only, or a VOLUME of the image, which returns by itself. */
+  /** It is read-only, a path of the system, or a VOLUME of the image, which returns by itself. */
   readonly mayGo: boolean;
 }
 
 const dataOf = ({ mounts = [], volumes = [] }: ServiceSpec): readonly Data[] => [
-  ...mounts
-    .filter(({ source }) => !isSystemPath(source))
-    .map(({ source, target, readOnly }) => ({
-      target: normalPath(target),
-      title: normalPath(source),
-      path: source,
-      mayGo: readOnly === true,
-    })),
+  ...mounts.map(({ source, target, readOnly }) => ({
+    target: normalPath(target),
+    title: normalPath(source),
+    path: source,
+    mayGo: readOnly === true || isSystemPath(source),
+  })),
   ...volumes.map(({ volume, target, subPath, readOnly, fromImage }) => ({
     target: target && normalPath(target),
     title: `${subPath === undefined ? '' : `${subPath} in `}the volume ${volume}`,
@@ -190,6 +188,7 @@ function lostMounts(versions: Versions): readonly Loss[] {
     old.title === next.title || (next.volume !== undefined && converted?.get(old.path ?? '') === next.volume);
   const added = after.find((next) => !next.mayGo && !before.some((old) => isSame(old, next)));
   return before.flatMap((old) => {
+    if (old.path !== undefined && isSystemPath(old.path)) return [];
     const next = after.find(({ target }) => target !== undefined && target === old.target);
     if (next === undefined) {
       const isLost =
@@ -199,11 +198,36 @@ function lostMounts(versions: Versions): readonly Loss[] {
     const use = useOf(versions, 'mount', old.target);
     const isOtherFile = old.mayGo && old.path !== undefined && next.path !== undefined;
     if (isSame(old, next) || (isOtherFile && !isTakeover && use === undefined)) return [];
-    return lossOf(`${old.target} would be ${next.title} instead of ${old.title}`, use, old.path);
+    return lossOf(`${old.target} would be ${next.title} instead of ${old.title}`, use, valueFor(old, use));
   });
 }
 
-/** For a command that deploys from the user's files, which can simply be corrected. */
+/** The value that would bring a directory back, such as `/srv` for `/srv/db` and `${DIR}/db`. */
+function valueFor({ path }: Data, use: UnsetUse | undefined): string | undefined {
+  const suffix = use?.suffix;
+  if (suffix === undefined || path?.endsWith(suffix) !== true) return undefined;
+  return path.slice(0, path.length - suffix.length);
+}
+
+/** The paths in the container of the files that the cluster distributes. */
+const filePathsOf = ({ mountedFiles = [], files = [], secrets }: ServiceSpec): readonly string[] => [
+  ...mountedFiles.map(({ target }) => target),
+  ...[...files, ...(secrets?.files ?? [])].map(({ path }) => path),
+];
+
+/** A mounted path that a commit lacks, such as an ignored configuration file, becomes an empty volume. */
+function lostFiles({ before, after }: Versions): readonly Loss[] {
+  const kept = filePathsOf(after);
+  const gone = filePathsOf(before).filter((path) => !isWithin(path, kept));
+  const mounted = new Set(dataOf(before).map(({ target }) => target));
+  return (after.volumes ?? []).flatMap(({ volume, target, readOnly }) => {
+    if (target === undefined || readOnly !== true || mounted.has(normalPath(target))) return [];
+    return gone.some((path) => isWithin(path, [target]))
+      ? lossOf(`${target} would be the volume ${volume} instead of the project's files`, undefined)
+      : [];
+  });
+}
+
 export const lossesText = (losses: readonly Loss[]): string =>
   ['this would take values or data from the running version:', ...losses.map(({ text }) => `  ${text}`)].join(
     '\n',

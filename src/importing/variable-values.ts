@@ -25,6 +25,9 @@ export function passwordParts(name: string, value: string): readonly string[] {
   return value.split(new RegExp(`(${embedded.source})`, 'i'));
 }
 
+export const passwordsOf = (name: string, value: string): readonly string[] =>
+  passwordParts(name, value).filter((_, at) => at % 2 === 1);
+
 export const holdsPassword = (name: string, value: string): boolean => passwordParts(name, value).length > 1;
 
 /** The names of those variables that hold a password. */

@@ -32,6 +32,10 @@ const unsetUseSchema = z.strictObject({
   variables: z.array(z.string()),
   /** One of them has no default. */
   isEmpty: z.boolean(),
+  /** The value has a password that does not depend on them. */
+  hasOwnPassword: z.literal(true).optional(),
+  /** Of a mount whose source begins with its only variable: the rest of that source. */
+  suffix: z.string().optional(),
 });
 
 export type UnsetUse = z.infer<typeof unsetUseSchema>;

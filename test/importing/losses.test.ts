@@ -27,11 +27,13 @@ async function losses(before: Files, after: Files, isTakeover = false): Promise<
       commit,
       cluster,
     });
-    return { manifests: parseManifests(plan.manifests, 'json'), unset };
+    return { manifests: parseManifests(plan.manifests, 'json'), unset, values: plan.values };
   };
   const lab = new Lab();
   lab.raiseLevel(4);
-  lab.run({ kind: 'manifest.apply', manifests: (await planOf(before)).manifests, prune: false });
+  const { manifests, values } = await planOf(before);
+  for (const { name, data } of values) lab.run({ kind: 'setting.put', name, data });
+  lab.run({ kind: 'manifest.apply', manifests, prune: false });
   const service = lab.service('shop-web');
   const running = [isTakeover ? { ...service, metadata: { ...service.metadata, labels: {} } } : service];
   return lossesOf({ ...(await planOf(after)), running, changedSecrets: [] });
@@ -95,6 +97,34 @@ test.each<[string, Files, Files, string, string[]]>([
     'shop-a would no longer',
     [],
   ],
+  [
+    'a variable in an env_file',
+    { ...web('env_file: app.env', 'X=hunter2'), 'app.env': 'A=$X' },
+    { ...web('env_file: app.env'), 'app.env': 'A=$X' },
+    'A would be empty',
+    ['X=VALUE'],
+  ],
+  [
+    'a default password in a URL',
+    variable('A=db://app:${X:-app}@db', 'X=hunter2'),
+    variable('A=db://app:${X:-app}@db'),
+    'another value',
+    ['X=VALUE'],
+  ],
+  [
+    'a directory that becomes one of the system',
+    web('volumes: ["${DIR}/etc:/config"]', 'DIR=/srv/app'),
+    web('volumes: ["${DIR}/etc:/config"]'),
+    '/config would be /etc instead of /srv/app/etc',
+    ['DIR=/srv/app'],
+  ],
+  [
+    'a mounted file that the commit lacks',
+    { ...web('volumes: ["./app.conf:/app.conf:ro"]'), 'app.conf': 'password=hunter2' },
+    web('volumes: ["./app.conf:/app.conf:ro"]'),
+    "instead of the project's files",
+    [],
+  ],
 ])('%s needs consent', async (_what, before, after, text, variables) => {
   const found = await losses(before, after);
   expect(found).toEqual([{ text: expect.stringContaining(text), variables }]);
@@ -107,6 +137,11 @@ test.each<[string, Files, Files]>([
   ['a removed key', variable('A=one'), web('')],
   ['another default', variable('A=${X:-one}'), variable('A=${X:-two}')],
   ['an edit next to an empty variable', variable('A=one $X'), variable('A=two $X')],
+  [
+    'a new password next to a default',
+    variable('A=db://${USER:-app}:$X@db', 'X=one'),
+    variable('A=db://${USER:-app}:$X@db', 'X=two'),
+  ],
   ['a removed mount', web('volumes: [a:/data]'), web('')],
 ])('%s is deliberate, except in a takeover', async (_what, before, after) => {
   expect(await losses(before, after)).toEqual([]);

@@ -10,7 +10,7 @@ import { describeIssue } from '../../../views/issue-text.ts';
 import { errorIn } from '../../validation.ts';
 import type { ProjectDisk } from './budget.ts';
 import { errorAt, Field, type Origin } from './field.ts';
-import { interpolate, type Scope } from './interpolation.ts';
+import { interpolate, type Scope, type UnsetVariable } from './interpolation.ts';
 
 const mergeTags = ['!reset', '!override'] as const;
 
@@ -60,20 +60,13 @@ export function fieldOf(
     const written = document.writtenAt(path);
     const source = written ?? (typeof value === 'string' ? value : JSON.stringify(value));
     const text = written !== undefined && given === undefined ? plainText(written) : source;
-    const missing = new Map<string, boolean>();
+    const unset: UnsetVariable[] = [];
     const filled = interpolate(text, {
-      valueOf: (name) => {
-        if (!origin.variables.has(name) && !missing.has(name)) missing.set(name, false);
-        return origin.variables.get(name);
-      },
-      whenUnset: (name) => {
-        const standIn = whenUnset(name, (other) => origin.variables.get(other));
-        missing.set(name, standIn === '');
-        return standIn;
-      },
+      valueOf: (name) => origin.variables.get(name),
+      whenUnset,
       errorOf: (message) => errorAt(place, message),
+      onUnset: (variable) => unset.push(variable),
     });
-    const unset = [...missing].map(([name, isEmpty]) => ({ name, isEmpty }));
     return new Field(filled, { ...place, unset }, { tag, written: written === text ? undefined : written });
   };
   const { value } = document;

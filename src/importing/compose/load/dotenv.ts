@@ -5,11 +5,13 @@ import { OrionError } from '../../../lib/errors.ts';
 import { oddCharacterIn } from '../../../lib/odd-characters.ts';
 import { withLineFeeds } from '../../../lib/text-encoding.ts';
 import type { ProjectDisk } from './budget.ts';
-import { interpolate, type Scope } from './interpolation.ts';
+import { interpolate, type Scope, type UnsetVariable } from './interpolation.ts';
 
-interface Options extends Omit<Scope, 'errorOf'> {
+interface Options extends Pick<Scope, 'valueOf' | 'whenUnset'> {
   /** `format: raw`: quotes and dollar signs are ordinary characters. */
   readonly isRaw?: boolean;
+  /** Receives, for each name in the file, the variables that its value lacks. */
+  readonly unsetIn?: Map<string, readonly UnsetVariable[]>;
 }
 
 const blank = /(?:\s+|#[^\n]*)/y;
@@ -43,10 +45,12 @@ export function readDotenv(
     const [, key = '', separator] = take(isRaw ? rawHead : head);
     const name = key.trimEnd();
     if (!(isRaw ? /^\S+$/ : /^[\p{L}\p{N}_.[\]-]+$/u).test(name)) throw errorOf(nameProblem(key));
-    const scope = { valueOf, whenUnset, errorOf };
+    const unset: UnsetVariable[] = [];
+    const scope = { valueOf, whenUnset, errorOf, onUnset: (variable: UnsetVariable) => unset.push(variable) };
     if (separator === '') {
       const inherited = options.valueOf(name);
-      if (inherited !== undefined) variables.set(name, inherited);
+      if (inherited === undefined) unset.push({ name, standIn: '', isEmpty: true });
+      else variables.set(name, inherited);
     } else if (isRaw) variables.set(name, (take(restOfLine)[0] ?? '').replace(/\r$/, ''));
     else {
       const [, double, single, unclosed] = take(quoted);
@@ -58,6 +62,7 @@ export function readDotenv(
         variables.set(name, interpolate(value.trimEnd(), scope));
       }
     }
+    options.unsetIn?.set(name, unset);
     disk.spend(file, { values: 1, chars: variables.get(name)?.length ?? 0 });
   }
 }

@@ -8,7 +8,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import { join, resolve } from '../../../lib/posix-path.ts';
 import { describeIssue } from '../../../views/issue-text.ts';
 import type { Cost, ProjectDisk } from './budget.ts';
-import type { Variables } from './interpolation.ts';
+import type { UnsetVariable, Variables } from './interpolation.ts';
 
 /** What the fields of one file have in common. */
 export interface Origin {
@@ -25,8 +25,8 @@ export interface Place {
   readonly line: number | undefined;
   /** Such as `services.web.ports[0]`. */
   readonly path: string;
-  /** The variables in its text that are not set. `isEmpty`: nothing stands in for it. */
-  readonly unset?: readonly { readonly name: string; readonly isEmpty: boolean }[];
+  /** The variables in its text that are not set. */
+  readonly unset?: readonly UnsetVariable[];
 }
 
 export type Content = string | null | Field[] | Map<string, Field>;

@@ -6,11 +6,20 @@ import { nestingMax } from '../../../model/documents/yaml-value.ts';
 
 export type Variables = ReadonlyMap<string, string>;
 
+export interface UnsetVariable {
+  readonly name: string;
+  /** The text that takes its place. */
+  readonly standIn: string;
+  /** It has no default, and no value is generated for it. */
+  readonly isEmpty: boolean;
+}
+
 export interface Scope {
   readonly valueOf: (name: string) => string | undefined;
   /** The text for a variable that has neither a value nor a default. */
   readonly whenUnset: (name: string, valueOf: Scope['valueOf']) => string;
   readonly errorOf: (message: string) => Error;
+  readonly onUnset?: (variable: UnsetVariable) => void;
 }
 
 const reference = /\$(?:\$|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-+?]))?)/;
@@ -23,16 +32,20 @@ export function interpolate(template: string, scope: Scope, depth = 0): string {
     const [whole, bare, name = bare, operator = '}'] = match;
     text += rest.slice(0, match.index);
     rest = rest.slice(match.index + whole.length);
-    if (whole === '$$') text += '$';
+    let value: string;
+    if (whole === '$$') value = '$';
     else if (name === undefined) throw scope.errorOf(malformed);
-    else if (operator === '}') text += scope.valueOf(name) ?? scope.whenUnset(name, scope.valueOf);
+    else if (operator === '}') value = scope.valueOf(name) ?? scope.whenUnset(name, scope.valueOf);
     else {
       const end = closingBraceIn(rest);
       if (end < 0) throw scope.errorOf(malformed);
       const word = rest.slice(0, end);
-      text += chosen(name, operator, () => interpolate(word, scope, depth + 1), scope);
+      value = chosen(name, operator, () => interpolate(word, scope, depth + 1), scope);
       rest = rest.slice(end + 1);
     }
+    if (name !== undefined && scope.valueOf(name) === undefined)
+      scope.onUnset?.({ name, standIn: value, isEmpty: operator === '}' && value === '' });
+    text += value;
     // Variables that refer to each other can double at every step.
     if (text.length > limits.settingBytesMax) throw scope.errorOf('with its variables, it is too long');
   }

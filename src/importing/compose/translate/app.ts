@@ -8,7 +8,7 @@ import type { Findings, ServiceDraft } from '../../draft.ts';
 import { shortNameOf } from '../../image-ports.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import type { Scope } from '../load/interpolation.ts';
+import type { Scope, UnsetVariable } from '../load/interpolation.ts';
 import type { LoadOptions, Project } from '../load/project.ts';
 import type { Names } from './names.ts';
 import type { Protection, Storage } from './storage.ts';
@@ -73,6 +73,8 @@ export interface Member {
   readonly container: Record<string, unknown>;
   readonly placement: Record<string, unknown>;
   readonly env: Map<string, string>;
+  /** By the name of a value of `env`: the variables that it lacks. */
+  readonly unsetIn: Map<string, readonly UnsetVariable[]>;
   readonly ports: Port[];
 }
 

@@ -7,7 +7,7 @@ import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 
 /** Fills `member.env` with the values that Compose would give the container. */
-export function readEnvironment({ service, draft, env }: Member, { project, unset }: App): void {
+export function readEnvironment({ service, draft, env, unsetIn }: Member, { project, unset }: App): void {
   const own = new Map<string, string | undefined>();
   for (const [name, field] of service.get('environment')?.entries() ?? []) {
     const value = field.content === null ? field.variable(name) : field.text();
@@ -28,14 +28,19 @@ export function readEnvironment({ service, draft, env }: Member, { project, unse
     const isRaw = item.get('format')?.text() === 'raw';
     const given = file === join(project.directory, '.env') ? unset.given : undefined;
     if (project.disk.isFile(file))
-      readDotenv(project.disk, file, env, { valueOf, whenUnset: unset.textFor, isRaw });
+      readDotenv(project.disk, file, env, { valueOf, whenUnset: unset.textFor, isRaw, unsetIn });
     else if (given !== undefined) draft.note('The given variables stand in for its env_file.');
     else if (isRequired) throw item.error(`there is no file ${file}`);
     else draft.note(`Its optional env_file ${file} does not exist.`);
     for (const [name, value] of Object.entries(given ?? {})) {
       item.spend({ values: 1, chars: name.length + value.length });
       env.set(name, value);
+      unsetIn.delete(name);
     }
+  }
+  for (const [name, { content, place }] of service.get('environment')?.entries() ?? []) {
+    const isMissing = content === null && !place.origin.variables.has(name);
+    unsetIn.set(name, isMissing ? [{ name, standIn: '', isEmpty: true }] : (place.unset ?? []));
   }
   for (const [name, value] of own) {
     if (value !== undefined) env.set(name, value);

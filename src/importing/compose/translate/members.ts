@@ -20,7 +20,16 @@ export function membersOf(project: Project, findings: Findings): ReadonlyMap<str
     const draft = new ServiceDraft(names.of(title), (text) => service.spend(costOfText(text)));
     const build = buildOf(project, service);
     const image = service.get('image')?.text() ?? '';
-    const member = { title, service, draft, container: {}, placement: {}, env: new Map(), ports: [] };
+    const member = {
+      title,
+      service,
+      draft,
+      container: {},
+      placement: {},
+      env: new Map(),
+      unsetIn: new Map(),
+      ports: [],
+    };
     if (typeof build === 'object') members.set(title, { ...member, build });
     else if (image !== '') {
       members.set(title, { ...member, build: undefined });

@@ -3,48 +3,53 @@
 import { relative } from '../../../lib/posix-path.ts';
 import type { UnsetUse } from '../../../model/commit-plan.ts';
 import { normalPath } from '../../../model/services/binding.ts';
+import { passwordsOf } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
+import type { UnsetVariable } from '../load/interpolation.ts';
 import type { App, Member } from './app.ts';
 
 /** Call it after the translation, because it marks fields as read. */
-export function unsetUsesOf({ service, draft }: Member, { project }: App): readonly UnsetUse[] {
+export function unsetUsesOf({ service, draft, env, unsetIn }: Member, { project }: App): readonly UnsetUse[] {
   const program = draft.name;
-  const useOf = (
-    field: UnsetUse['field'],
-    key: string,
-    parts: readonly (Field | undefined)[],
-  ): UnsetUse[] => {
-    const unset = parts.flatMap((part) => part?.place.unset ?? []);
+  const useOf = (field: UnsetUse['field'], key: string, unset: readonly UnsetVariable[]): UnsetUse[] => {
     const variables = [...new Set(unset.map(({ name }) => name))];
     const isEmpty = unset.some((one) => one.isEmpty);
-    return variables.length === 0 ? [] : [{ program, field, key, variables, isEmpty }];
-  };
-  const wordsOf = (key: string): readonly (Field | undefined)[] => {
-    const field = service.get(key);
-    return Array.isArray(field?.content) ? field.content : [field];
+    const hasOwnPassword = field === 'env' && isPasswordSet(key, env.get(key) ?? '', unset);
+    return variables.length === 0
+      ? []
+      : [{ program, field, key, variables, isEmpty, ...(hasOwnPassword && { hasOwnPassword }) }];
   };
   return [
-    ...(service.get('environment')?.entries() ?? []).flatMap(([key, field]): UnsetUse[] =>
-      field.content === null && field.variable(key) === undefined
-        ? [{ program, field: 'env', key, variables: [key], isEmpty: true }]
-        : useOf('env', key, [field]),
-    ),
+    ...[...unsetIn].flatMap(([name, unset]) => useOf('env', name, unset)),
     ...(service.get('env_file')?.items() ?? [])
       .map((item) => (item.get('path') ?? item).filePath())
       .filter((file) => !project.disk.isFile(file))
-      .map((file): UnsetUse => {
-        return {
-          program,
-          field: 'env_file',
-          key: relative(project.directory, file),
-          variables: [],
-          isEmpty: true,
-        };
-      }),
-    ...useOf('image', '', [service.get('image')]),
-    ...useOf('command', '', [...wordsOf('entrypoint'), ...wordsOf('command')]),
+      .map((file) => relative(project.directory, file))
+      .map((key): UnsetUse => ({ program, field: 'env_file', key, variables: [], isEmpty: true })),
+    ...useOf('image', '', unsetOf(service.get('image'))),
+    ...useOf('command', '', [...unsetOf(service.get('entrypoint')), ...unsetOf(service.get('command'))]),
     ...(service.get('volumes')?.items() ?? []).flatMap((item) =>
-      useOf('mount', normalPath(item.get('target')?.text()), [item.get('source')]),
+      useOf('mount', normalPath(item.get('target')?.text()), unsetOf(item.get('source'))).map((use) =>
+        Object.assign(use, suffixOf(item.get('source'))),
+      ),
     ),
   ];
+}
+
+const unsetOf = (field: Field | undefined): readonly UnsetVariable[] =>
+  Array.isArray(field?.content) ? field.content.flatMap(unsetOf) : (field?.place.unset ?? []);
+
+function suffixOf(source: Field | undefined): Pick<UnsetUse, 'suffix'> {
+  const [variable, ...others] = unsetOf(source);
+  const text = source?.text() ?? '';
+  if (variable === undefined || others.length > 0 || !text.startsWith(variable.standIn)) return {};
+  return { suffix: text.slice(variable.standIn.length).replace(/\/+$/, '') };
+}
+
+/** Whether the value has a password to which none of the `unset` variables contributes. */
+function isPasswordSet(name: string, value: string, unset: readonly UnsetVariable[]): boolean {
+  const passwords = passwordsOf(name, value);
+  const isApart = (password: string): boolean =>
+    unset.every(({ standIn }) => !password.includes(standIn) && !standIn.includes(password));
+  return passwords.length > 0 && passwords.every(isApart);
 }
