@@ -35,6 +35,17 @@ test('consent covers the losses that were shown, for one deployment', async () =
   expect(rig.shop.status.deployments[0]).not.toHaveProperty('accepted');
 });
 
+test('a developer gives no consent for a repository with the role admin, not even before the grant', async () => {
+  const rig = atLevel4();
+  rig.run(applying('shop', app('photos', { PASSWORD: 'hunter2' })));
+  const id = idIn((await rig.push(app('photos')))?.message);
+  expect(rig.asDeveloper({ kind: 'repository.accept', name: 'shop', id })).toBe('OK');
+  rig.run(following('shop', { role: 'admin' }));
+  await rig.pass();
+  expect(rig.shop.status.deployments[0]).toMatchObject({ state: 'failed' });
+  expect(rig.asDeveloper({ kind: 'repository.accept', name: 'shop', id })).toBe('FORBIDDEN');
+});
+
 test('after a takeover that changed nothing, a commit may remove a variable', async () => {
   const rig = atLevel4();
   rig.run(applying('shop', app('photos', { MODE: 'fast' })));

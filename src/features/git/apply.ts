@@ -14,6 +14,7 @@ import type { Applier, FeatureState, SectionApplier } from '../../server/state/f
 import type { Overlay } from '../../server/state/overlay.ts';
 import type { Privileges } from '../../server/state/privileged.ts';
 import { same } from '../../server/state/same.ts';
+import { withField } from '../../server/state/with-field.ts';
 import {
   finishDeployments,
   putStatus,
@@ -52,7 +53,7 @@ export const gitState = {
     'repository.put': { name: 'developer', spec: reasonForSpec },
     'repository.pause': { name: 'developer', paused: 'developer' },
     'repository.retry': { name: 'developer' },
-    'repository.accept': { name: 'developer', id: 'developer' },
+    'repository.accept': { name: 'developer', id: reasonForConsent },
     'repository.delete': { name: 'developer' },
     'deployment.start': {
       name: 'developer',
@@ -98,6 +99,11 @@ function reasonForSpec(
   if (spec.role === 'admin') return ['admin-repository'];
   if (sameIn(accessFields, privileges.rows.get('repository', name)?.spec, spec)) return undefined;
   return spec.credentials === undefined ? undefined : privileges.protectionOfSecret(spec.credentials);
+}
+
+/** A commit of such a repository may change privileged services, which a developer must not leave without their passwords. */
+function reasonForConsent({ name }: { readonly name: string }, { rows }: Privileges): Reason | undefined {
+  return rows.get('repository', name)?.spec.role === 'admin' ? ['consent-needs-admin', name] : undefined;
 }
 
 function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): ApplyResult {
@@ -148,9 +154,11 @@ function statusFor({ spec: before, status }: Repository, spec: Spec, level: numb
   const choosesFiles =
     level >= 4 &&
     (before.path !== spec.path || before.variables?.['COMPOSE_FILE'] !== spec.variables?.['COMPOSE_FILE']);
-  const deployments = withRetry(
-    choosesFiles ? status.deployments.map((one) => ({ ...one, files: [] })) : status.deployments,
-    ({ state }) => (state === 'failed' ? mayFix : isNewSource && state !== 'expired'),
+  const kept = status.deployments
+    .map((one) => (choosesFiles ? { ...one, files: [] } : one))
+    .map((one) => (mayFix ? withField(one, 'accepted', undefined) : one)); // G7
+  const deployments = withRetry(kept, ({ state }) =>
+    state === 'failed' ? mayFix : isNewSource && state !== 'expired',
   );
   return before.url === spec.url ? { ...status, deployments } : { deployments, unreported: [] };
 }

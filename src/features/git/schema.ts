@@ -7,6 +7,7 @@
 // G5. The entry that ends a deployment also queues its commit status, which stays until the forge has it.
 // G6. Each commit is deployed from the same files as the one before, until the user names others.
 // G7. A commit that would empty a value or replace a mount fails. Consent covers the losses that were shown, for one deployment.
+//     It needs the repository's role, and ends with a change of the source or of that role.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
@@ -234,6 +235,8 @@ export const gitModel = {
     'credentials-missing': () =>
       'The credentials name no secret: create one with `orion secret set NAME -f FILE`.',
     'admin-repository': () => 'Only an admin can grant the role admin to a repository.',
+    'consent-needs-admin': (name: string) =>
+      `The repository "${name}" has the role admin, so only an admin can accept its losses.`,
     'preview-name-taken': (name: string) => `Another app has the name "${name}": rename the branch.`,
     'preview-conflict': (kind: string, name: string) =>
       `The ${toNoun(kind)} "${name}" has a ${kind === 'Route' ? 'host' : 'name'} that the preview needs: rename the branch.`,
