@@ -10,6 +10,7 @@ import { packageFile, siteFile } from '../model/defining-files.ts';
 import { manifestNames } from '../model/manifest/file-names.ts';
 import { assertInCheckout } from './checkout.ts';
 import { chooseProgram, dockerfileProgram, isDockerfile } from './detect/dockerfile.ts';
+import { isStarted } from './detect/origin.ts';
 import { packageProgram } from './detect/packages.ts';
 import { detectedIn, programAt } from './detect/paths.ts';
 import { processFileAt } from './detect/process-files.ts';
@@ -33,6 +34,20 @@ export function detectDefinition(directory: string, cluster: ClusterFacts): Defi
     return { kind: 'compose', files: inside(compose, overrideFileIn({ isFile: existsSync }, directory)) };
   const processes = processFileAt(directory);
   if (processes !== undefined) return { kind: 'processes', files: inside(processes) };
+  return detectProgram(directory, cluster);
+}
+
+/** For a push, which remembers no files. As in `orion start`, a single program stays one if a Compose file is added. */
+export function programNextToCompose(directory: string, cluster: ClusterFacts): Definition | undefined {
+  const { service, data } = cluster;
+  const isAlone = data?.services.length === 1;
+  if (service === undefined || !isStarted(service) || !isAlone) return undefined;
+  return detectDefinition(directory, cluster)?.kind === 'compose'
+    ? detectProgram(directory, cluster)
+    : undefined;
+}
+
+function detectProgram(directory: string, cluster: ClusterFacts): Definition | undefined {
   const found = detectedIn(directory);
   if (found === undefined) return undefined;
   const program = chooseProgram(found, cluster.service, cluster.lacksEngine !== true);

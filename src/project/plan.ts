@@ -25,7 +25,7 @@ import { renderManifests } from '../model/manifest/manifest.ts';
 import { ownedManifest } from '../model/manifest/owned.ts';
 import { isHttpPort } from '../model/network/port-schemes.ts';
 import { assertInCheckout, inCheckout } from './checkout.ts';
-import { type Definition, definitionBy, detectDefinition } from './definition.ts';
+import { type Definition, definitionBy, detectDefinition, programNextToCompose } from './definition.ts';
 import { labelAsImported } from './detect/origin.ts';
 import { isContainer, type Program } from './detect/program.ts';
 import { type PublishedPort, startedService } from './detect/service.ts';
@@ -113,6 +113,12 @@ async function projectIn(directory: string, request: PlanRequest): Promise<Proje
   if (readdirSync(directory).every((name) => name === '.git'))
     throw new OrionError('USAGE', 'the commit has no files');
   const { app, cluster, files: kept = [] } = request;
+  const program = request.files === undefined ? programNextToCompose(directory, cluster) : undefined;
+  if (program !== undefined) {
+    const project = await projectBy(program, directory, request);
+    const note = `the Compose file is not used, because ${app} is a single program. To use it, commit the result of orion import as orion.yaml`;
+    return { ...project, notes: [...project.notes, note] };
+  }
   const command = `orion git follow ${app}`;
   if (kept.length === 0) return projectBy(detectDefinition(directory, cluster), directory, request);
   const definition = definitionBy(kept, directory, `choose another file with ${command} --file FILE`);
