@@ -27,7 +27,7 @@ const killMs = 100;
 const refusals = {
   'CPU weight': /cpu\.(weight|shares)|set cpu limit|controller .cpu\b|cgroup.*(permission denied|read-only)/i,
   'memory limit':
-    /memory\.(max|swap\.max|(memsw\.)?limit_in_bytes).*(no such file|permission denied)|set memory limit|controller .memory\b|cgroup.*(permission denied|read-only)/i,
+    /memory\.(max|swap\.max|(memsw\.)?limit_in_bytes).*(no such file|permission denied)|(cannot|unable to) set memory limit|controller .memory\b|cgroup.*(permission denied|read-only)/i,
 };
 
 const input = createInterface(process.stdin);

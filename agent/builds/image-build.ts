@@ -34,7 +34,7 @@ export interface BuildTools {
   readonly secrets: SecretOpening;
 }
 
-/** A lane runs one build at a time, which takes its name as an id. No replica has such an id. */
+/** Each lane runs one build at a time, so its name serves as the assignment id of that build. No replica has such an id. */
 export type Lane = 'build' | 'preview';
 
 type ImageBuild = BuildTools & BaseOptions & { readonly lane: Lane };
@@ -92,6 +92,7 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
   );
   const opening = build.secrets.writeRequest(assigned);
   const mark = markOf(build.agentId, build.lane);
+  // BuildKit ignores a limit.
   const memoryBytes = recipe.needsBuildKit ? undefined : memoryLimitOf(workload);
   const end = await runBuildProcess(
     {
@@ -114,7 +115,7 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
   throw end.isFaultOfNode ? new Error(end.error) : new OrionError('INVALID', end.error + hintFor(end.error));
 }
 
-/** A whole number of MiB. BuildKit ignores a limit. */
+/** In bytes, rounded up to a whole MiB. */
 function memoryLimitOf({ resources }: Workload): number {
   const { memoryShare, memoryBytesMin } = buildLimits;
   const bytes = Math.max(os.totalmem() * memoryShare, memoryBytesMin, resources.limits?.memory ?? 0);

@@ -64,7 +64,7 @@ export class Build {
   #privilegedOn: string | undefined;
   /** All builds of this leader. An agent's response does not count one that is about to start. */
   readonly #all: () => Iterable<Build>;
-  /** B6: on its builder. */
+  /** B6. Whether its builder runs it as a build for previews. */
   #isPreview = false;
   #hasWaited = false;
 
@@ -136,12 +136,9 @@ export class Build {
     const [best] = idle.toSorted(
       (a, b) => b.cachedAtMs - a.cachedAtMs || hasReplica(b.node) - hasReplica(a.node),
     );
-    if (best !== undefined) await this.#start(best.node, waiting, isPrivileged);
-    else
-      this.#relay(
-        waiting,
-        this.#hasWaited ? '' : `[orion] waiting for other builds on ${candidates.join(', ')}\n`,
-      );
+    const notice = this.#hasWaited ? '' : `[orion] waiting for other builds on ${candidates.join(', ')}\n`;
+    if (best === undefined) this.#relay(waiting, notice);
+    else await this.#start(best.node, waiting, isPrivileged);
     this.#hasWaited = best === undefined;
     return false;
   }
