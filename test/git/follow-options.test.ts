@@ -1,11 +1,7 @@
 // What a repeated `orion git follow` keeps, changes and deletes.
 
 import { expect, test } from 'vitest';
-import {
-  type FollowOptions,
-  mergeOptions,
-  previewsEndedBy,
-} from '../../src/cli/commands/git/follow-options.ts';
+import { deletionsBy, type FollowOptions, mergeOptions } from '../../src/cli/commands/git/follow-options.ts';
 import type { Repository } from '../../src/features/git/schema.ts';
 import { FollowRig } from './follow-rig.ts';
 
@@ -36,6 +32,7 @@ test.each<[Partial<FollowOptions>, object]>([
   [{ unset: ['previews-max'] }, { previews: { ...previews, max: undefined } }],
   [{ unset: ['previews', 'branch'] }, { previews: undefined, branch: undefined }],
   [{ given: { url: 'https://git.example.org/new.git' } }, { url: 'https://git.example.org/new.git' }],
+  [{ given: { forgeUrl: `${kept.forgeUrl}/git` } }, { forgeUrl: `${kept.forgeUrl}/git` }],
 ])('%j changes nothing else, and repeats no grant', (options, changed) => {
   expect(merged(options)).toEqual({ body: { ...kept, ...changed }, dropped: [] });
 });
@@ -64,12 +61,21 @@ test.each<[Partial<FollowOptions>, string]>([
 test('a change names the previews that it would delete', async () => {
   const rig = new FollowRig({ previews });
   for (const branch of ['main', 'feat/cart', 'feat/pay'])
-    await rig.push({ services: [{ name: 'web', image: 'web' }] }, { branch });
+    await rig.push(
+      { services: [{ name: 'web', image: 'web', mounts: [{ volume: 'data', target: '/data' }] }] },
+      { branch },
+    );
   const nowMs = Date.parse(rig.shop.status.deployments.at(-1)!.startedAt) + 3_600_000;
-  const endedBy = (options: Partial<FollowOptions>): readonly string[] =>
-    previewsEndedBy(rig.shop, merged(options, rig.shop.spec).body, nowMs);
-  expect(endedBy({ given: { everySeconds: 300 }, previews: { max: 1 } })).toEqual([]);
-  expect(endedBy({ previews: { branches: 'feat/c*' } })).toEqual(['feat/pay']);
-  expect(endedBy({ previews: { expireSeconds: 60 } })).toEqual(['feat/cart', 'feat/pay']);
-  expect(endedBy({ unset: ['previews'] })).toEqual(['feat/cart', 'feat/pay']);
+  const volumes = [...rig.state.table('volume').values()];
+  const deletedBy = (options: Partial<FollowOptions>): string | undefined =>
+    deletionsBy(rig.shop, merged(options, rig.shop.spec).body, volumes, nowMs);
+  expect(deletedBy({ given: { everySeconds: 300 }, previews: { max: 1 } })).toBeUndefined();
+  expect(deletedBy({ previews: { branches: 'feat/c*' } })).toBe(
+    'this deletes the previews of feat/pay, and the data in volume/data--feat-pay',
+  );
+  expect(deletedBy({ previews: { expireSeconds: 60 } })).toContain('of feat/cart, feat/pay,');
+  expect(deletedBy({ unset: ['previews'] })).toContain('of feat/cart, feat/pay,');
+  expect(deletedBy({ given: { url: '/srv/git/fork' } })).toContain(
+    'data--feat-pay unless the new repository',
+  );
 });

@@ -5,6 +5,10 @@ import type { Deployment, Repository, RepositoryBody } from '../../../features/g
 import { matchesGlob } from '../../../lib/branch-glob.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { parseGitUrl } from '../../../model/git-remote.ts';
+import type { Volume } from '../../../model/objects.ts';
+import { markOf } from '../../../model/preview-mark.ts';
+import { printable } from '../../../views/text.ts';
+import { objectName } from '../../kinds.ts';
 
 type Previews = NonNullable<RepositoryBody['previews']>;
 type Optional<T> = { readonly [Key in keyof T]?: T[Key] | undefined };
@@ -48,6 +52,9 @@ function serverOf(url = ''): string {
   return `${protocol}://${hostname?.toLowerCase()}:${port}`;
 }
 
+/** The URL of a forge may have no path. */
+const hostOf = (url = ''): string | undefined => parseGitUrl(`${url}/`)?.hostname.toLowerCase();
+
 /** `dropped`: the options that stay behind with the earlier server. Throws `USAGE`. */
 export function mergeOptions(
   before: Repository['spec'] | undefined,
@@ -76,14 +83,9 @@ export function mergeOptions(
     variables: variables.length === 0 ? undefined : Object.fromEntries(variables),
     previews: previewsOf(kept({ ...before?.previews }), options),
   };
-  const hosts = [url, old.forgeUrl].map((known) => parseGitUrl(known ?? '')?.hostname);
   const isNewForge =
-    given.forgeUrl !== undefined && !hosts.includes(parseGitUrl(`${given.forgeUrl}/`)?.hostname);
-  if (
-    isNewForge &&
-    given.forgeUrl !== old.forgeUrl &&
-    (given.credentials ?? old.credentials) !== given.credentials
-  )
+    given.forgeUrl !== undefined && ![url, old.forgeUrl].map(hostOf).includes(hostOf(given.forgeUrl));
+  if (isNewForge && old.credentials !== undefined && given.credentials === undefined)
     throw new OrionError(
       'USAGE',
       `--forge-url names another host, which would get the credentials: add --credentials ${old.credentials} to allow that`,
@@ -114,8 +116,31 @@ function assertUnsettable(before: Repository['spec'] | undefined, options: Follo
   }
 }
 
+/** What the user must confirm, if `body` makes the next poll delete previews, or may make it delete their data. */
+export function deletionsBy(
+  before: Repository,
+  body: RepositoryBody,
+  volumes: readonly Volume[],
+  nowMs: number,
+): string | undefined {
+  const dataOf = (branches: readonly string[]): string =>
+    volumes
+      .filter((volume) => branches.some((branch) => markOf(volume) === `${before.metadata.name}#${branch}`))
+      .map(({ metadata }) => objectName('Volume', metadata.name))
+      .join(', ');
+  const ended = previewsEndedBy(before, body, nowMs);
+  const others = before.status.deployments.map(({ branch }) => branch).filter((one) => !ended.includes(one));
+  const lost = dataOf(ended);
+  const atRisk = body.url === before.spec.url ? '' : dataOf(others);
+  const parts = [
+    ended.length > 0 && `the previews of ${ended.join(', ')}${lost && `, and the data in ${lost}`}`,
+    atRisk !== '' && `the data in ${atRisk} unless the new repository has the branches of their previews`,
+  ].filter((part) => part !== false);
+  return parts.length === 0 ? undefined : printable(`this deletes ${parts.join('; and ')}`);
+}
+
 /** The branches whose previews the next poll would delete, because of `body`. */
-export function previewsEndedBy(
+function previewsEndedBy(
   { spec, status }: Repository,
   body: RepositoryBody,
   nowMs: number,

@@ -9,15 +9,13 @@ import { gitLimits } from '../../../features/git/limits.ts';
 import type { Repository, RepositoryBody } from '../../../features/git/schema.ts';
 import { parseDuration, parseLifetime } from '../../../lib/duration.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
-import { markOf } from '../../../model/preview-mark.ts';
-import { printable } from '../../../views/text.ts';
 import { parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { findObject } from '../inspect/observe.ts';
-import { type FollowOptions, mergeOptions, previewsEndedBy } from './follow-options.ts';
+import { deletionsBy, type FollowOptions, mergeOptions } from './follow-options.ts';
 
 const attemptsMax = 5;
 
@@ -121,14 +119,8 @@ export class GitFollowCommand extends OutputCommand {
   }
 
   async #confirmDeletions(client: OrionClient, before: Repository, body: RepositoryBody): Promise<void> {
-    const branches = previewsEndedBy(before, body, Date.now());
-    if (branches.length === 0) return;
-    const marks = new Set(branches.map((branch) => `${this.name}#${branch}`));
-    const volumes = (await listIfKnown(client, 'volumes'))
-      .filter((volume) => marks.has(markOf(volume) ?? ''))
-      .map(({ metadata }) => objectName('Volume', metadata.name));
-    const data = volumes.length === 0 ? '' : `, and the data in ${volumes.join(', ')}`;
-    const consequence = printable(`this deletes the previews of ${branches.join(', ')}${data}`);
+    const consequence = deletionsBy(before, body, await listIfKnown(client, 'volumes'), Date.now());
+    if (consequence === undefined) return;
     if (this.yes) this.say(`warning: ${consequence}`);
     else await confirm(this.context, consequence);
   }
