@@ -38,4 +38,6 @@ export const appRegressionSeeds: readonly number[] = [
   // A replica that never got ready kept the last good version from starting, after the step of the next revision had failed.
   15,
   32,
+  // An app that had moved during a failed rollout moved again because of the missing image, and stopped its last good version.
+  52,
 ];

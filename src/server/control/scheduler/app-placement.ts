@@ -3,7 +3,8 @@
 //     placement, or cannot take a replica that the app needs, or its data is on another node.
 // P2. An app that has to leave keeps running until another node fits all of it.
 // P3. A member that cannot start because of its node moves the app only in the revision with which the app was placed. A
-//     later rollout with a wrong image must not stop the other members. Each node is tried once.
+//     later rollout with a wrong image must not stop the other members. Nor does it move while an earlier revision of a member
+//     serves. Each node is tried once.
 // P4. An app prefers the node of its running replicas, then that of its released data, then one whose engine has the
 //     networks that it joins, then the least used one; with `binpack` in any member, the most used one.
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
@@ -43,7 +44,7 @@ import {
   unmetPaths,
 } from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
-import { isFaultOfNode, isLive } from '../../../model/services/replica.ts';
+import { isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
@@ -157,6 +158,9 @@ function mayLeaveForPath({ members, replicas }: App, home: Node): boolean {
 
 /** Describes a failed start that lets the app move: one in the revision with which it was placed (P3). */
 function startFailureOf({ members, replicas }: App, home: string | undefined): string | undefined {
+  const isEarlier = ({ spec }: Assignment): boolean =>
+    members.some(({ metadata, status }) => metadata.name === spec.service && spec.revision < status.revision);
+  if (replicas.some((one) => isReady(one) && isEarlier(one))) return undefined;
   for (const { metadata, status } of members) {
     if (status.appNode?.revision !== status.revision) continue;
     const own = replicas.filter(

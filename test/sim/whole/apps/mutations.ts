@@ -48,6 +48,12 @@ export const appMutations: readonly Mutation[] = [
     ],
   },
   {
+    name: 'a missing image moves an app whose last good version serves',
+    source: 'P3 of src/server/control/scheduler/app-placement.ts; found in this project',
+    file: 'src/server/control/scheduler/app-placement.ts',
+    edits: [{ find: 'isReady(one) && isEarlier(one)', replace: 'false' }],
+  },
+  {
     name: 'a scale-down stops the only replica that serves',
     source: 'Q1 of src/server/control/services/excess.ts; found in this project',
     file: 'src/server/control/services/excess.ts',
