@@ -13,13 +13,18 @@ import type { Job, Service, ServiceSpec } from '../model/objects.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { normalPath } from '../model/services/binding.ts';
 import { isSystemPath } from './compose/translate/system-paths.ts';
-import { passwordsOf } from './variable-values.ts';
+import { holdsPassword, passwordsOf } from './variable-values.ts';
 
 export interface Loss {
   /** One line. Consent is given to this text. */
   readonly text: string;
   /** `NAME=VALUE` for each variable that would prevent it. VALUE is a placeholder, a path or a reference to a secret. */
   readonly variables: readonly string[];
+}
+
+interface Texts {
+  readonly old: string;
+  readonly value: string;
 }
 
 export interface Change {
@@ -29,6 +34,8 @@ export interface Change {
   readonly unset: readonly UnsetUse[];
   /** The existing secrets that may get another value. */
   readonly changedSecrets: readonly string[];
+  /** The existing settings that the deployment sets, by name. */
+  readonly settings: ReadonlyMap<string, Texts>;
   /** An earlier commit was deployed from the same source, even if it has left some programs unchanged. */
   readonly isSuccessor?: boolean;
   /** The volumes that `--protect` fills, by the path that they replace. */
@@ -36,7 +43,7 @@ export interface Change {
 }
 
 /** The two versions of one program. */
-interface Versions extends Pick<Change, 'unset' | 'changedSecrets' | 'converted'> {
+interface Versions extends Pick<Change, 'unset' | 'changedSecrets' | 'settings' | 'converted'> {
   readonly before: ServiceSpec;
   readonly after: ServiceSpec;
   readonly isTakeover: boolean;
@@ -60,12 +67,9 @@ export function lossesOf(change: Change): readonly Loss[] {
       unset: change.unset.filter((use) => use.program === name),
       isTakeover: old.metadata.name === name && isTakeover(old, program, change),
     };
-    return [
-      ...lostVariables(versions),
-      ...lostWords(versions),
-      ...lostMounts(versions),
-      ...lostFiles(versions),
-    ].map(({ text, variables }) => ({ text: `${name}: ${text}`, variables }));
+    return [lostVariables, lostWords, lostArguments, lostContents, lostMounts, lostFiles]
+      .flatMap((lost) => lost(versions))
+      .map(({ text, variables }) => ({ text: `${name}: ${text}`, variables }));
   });
 }
 
@@ -135,10 +139,46 @@ function lostWords(versions: Versions): readonly Loss[] {
   });
 }
 
+function lostArguments(versions: Versions): readonly Loss[] {
+  return Object.entries(versions.before.dockerfile?.args ?? {}).flatMap(([name, old]) => {
+    const use = useOf(versions, 'build_arg', name);
+    const value = versions.after.dockerfile?.args?.[name] ?? '';
+    return use !== undefined && old !== '' && isDamaged(name, { old, value }, use, versions)
+      ? lossOf(`the build argument ${name} would ${value === '' ? 'be empty' : 'get another value'}`, use)
+      : [];
+  });
+}
+
+const fileAt = (
+  { files = [], secrets }: ServiceSpec,
+  path: string,
+): { readonly setting?: string; readonly secret?: string } | undefined =>
+  [...files, ...(secrets?.files ?? [])].find((file) => file.path === path);
+
+/** The `configs` and `secrets` of a Compose file. A secret cannot be compared, so any change of it counts. */
+function lostContents(versions: Versions): readonly Loss[] {
+  const { before, after, unset, settings, changedSecrets } = versions;
+  return unset.flatMap((use) => {
+    if (use.field !== 'file') return [];
+    const [old, next] = [fileAt(before, use.key), fileAt(after, use.key)];
+    if (old === undefined || next === undefined) return [];
+    const isReplaced = old.secret !== next.secret || old.setting !== next.setting;
+    const texts = isReplaced ? undefined : settings.get(next.setting ?? '');
+    const isChanged =
+      texts === undefined
+        ? isReplaced || changedSecrets.includes(next.secret ?? '')
+        : texts.old !== texts.value;
+    // A default may have replaced a password.
+    const isPassword = use.variables.some((name) => holdsPassword(name, 'value'));
+    const isLost = isPassword || (texts === undefined ? use.isEmpty : isDamaged('', texts, use, versions));
+    return isChanged && isLost ? lossOf(`the file ${use.key} would change`, use) : [];
+  });
+}
+
 /** Whether the variables of `use` explain the change of a value, rather than an edit of the text around them (L1). */
 function isDamaged(
   name: string,
-  { old, value }: { readonly old: string; readonly value: string },
+  { old, value }: Texts,
   use: UnsetUse,
   { isTakeover, changedSecrets }: Versions,
 ): boolean {

@@ -26,8 +26,8 @@ export const planLimits = {
 /** A value of a Compose service that depends on variables which are not set, or an `env_file` that is missing. */
 const unsetUseSchema = z.strictObject({
   program: z.string(),
-  field: z.enum(['env', 'env_file', 'image', 'command', 'mount']),
-  /** The name of the value in `env`, the file, or the target of the mount. */
+  field: z.enum(['env', 'env_file', 'image', 'command', 'mount', 'build_arg', 'file']),
+  /** The name of the variable or build argument, the `env_file`, or the path of the mount or file in the container. */
   key: z.string(),
   variables: z.array(z.string()),
   /** One of them has no default. */

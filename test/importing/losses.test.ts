@@ -31,13 +31,60 @@ async function losses(before: Files, after: Files, isTakeover = false): Promise<
   };
   const lab = new Lab();
   lab.raiseLevel(4);
-  const { manifests, values } = await planOf(before);
-  for (const { name, data } of values) lab.run({ kind: 'setting.put', name, data });
-  lab.run({ kind: 'manifest.apply', manifests, prune: false });
+  const [first, next] = [await planOf(before), await planOf(after)];
+  for (const { name, data } of first.values) lab.run({ kind: 'setting.put', name, data });
+  lab.run({ kind: 'manifest.apply', manifests: first.manifests, prune: false });
   const service = lab.service('shop-web');
   const running = [isTakeover ? { ...service, metadata: { ...service.metadata, labels: {} } } : service];
-  return lossesOf({ ...(await planOf(after)), running, changedSecrets: [] });
+  const settings = new Map(
+    next.values.map(({ name, data }, at) => [name, { old: first.values[at]?.data ?? data, value: data }]),
+  );
+  return lossesOf({ ...next, running, changedSecrets: [], settings });
 }
+
+const envFile = (text: string, fields = ''): Files => ({
+  ...web(`env_file: app.env, ${fields}`),
+  'app.env': text,
+});
+const built = (argument: string): Files => ({
+  ...web(`build: { args: [${argument}] }`),
+  Dockerfile: 'FROM web',
+});
+const config = (definition: string): Files => ({
+  'compose.yaml': `services:\n  web: { image: web, configs: [c] }\nconfigs: { c: { ${definition} } }`,
+});
+const withX = (files: Files): Files => ({ ...files, '.env': `X=hunter2\n${files['.env'] ?? ''}` });
+
+test.each<[string, Files, string]>([
+  ['an env_file', envFile('A=${X}'), 'A would be empty'],
+  ['an earlier line of an env_file', envFile('B=$X\nA="a-$B"'), 'A would get another value'],
+  ['a name in an env_file', envFile('X'), 'X would be removed'],
+  ['.env', variable('A=$B', 'B=$X'), 'A would be empty'],
+  ['.env, for a name without a value', variable('A', 'A=$X'), 'A would be empty'],
+  ['a build argument', built('A=$X'), 'the build argument A would be empty'],
+  ['a build argument without a value', built('X'), 'the build argument X would be empty'],
+  ['the content of a config', config('content: "a: $X"'), 'the file /c would change'],
+  ['the variable of a config', { ...config('environment: A'), '.env': 'A=a$X' }, 'the file /c would change'],
+])('a variable that is no longer set in %s needs consent', async (_what, files, text) => {
+  expect(await losses(withX(files), files)).toContainEqual({
+    text: `shop-web: ${text}, because X is not set`,
+    variables: ['X=VALUE'],
+  });
+  expect(await losses(files, files)).toEqual([]);
+});
+
+test.each<[string, Files, Files]>([
+  ['an overridden line of an env_file', withX(envFile('A=$X')), envFile('A=$X', 'environment: [A=]')],
+  ['an edit of a config', config('content: "one $X"'), config('content: "two $X"')],
+])('%s needs no consent', async (_what, before, after) => {
+  expect(await losses(before, after)).toEqual([]);
+});
+
+test('a variable of a config that is not set is an error', async () => {
+  await expect(losses(withX(config('environment: X')), config('environment: X'))).rejects.toThrow(
+    'X is not set',
+  );
+});
 
 const optional = 'env_file: [{ path: app.env, required: false }]';
 const library = 'volumes: ["${DIR:-./library}:/data"]';

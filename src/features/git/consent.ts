@@ -14,7 +14,7 @@ export function consentFor(
   { host, repository }: Scope,
   { owner, preview }: Target,
   { unset = [] }: CommitPlan,
-  { manifests, secrets }: CommitContent,
+  { manifests, secrets, settings }: CommitContent,
 ): { readonly message: string; readonly losses: readonly string[] } | undefined {
   const { view } = host.peer;
   if (preview === true || view.level < 4) return undefined;
@@ -26,6 +26,12 @@ export function consentFor(
     manifests,
     unset,
     changedSecrets: secrets.map(({ name }) => name),
+    settings: new Map(
+      settings.map(({ name, data }) => [
+        name,
+        { old: view.settings.get(name)?.spec.data ?? data, value: data },
+      ]),
+    ),
     isSuccessor: last !== undefined && ((last.files ?? []).length > 0 || last.state !== 'failed'),
   })
     .map(({ text, variables }) => ({ text: lineOf(text), variables }))

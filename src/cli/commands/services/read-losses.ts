@@ -4,6 +4,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { type Change, type Loss, lossesOf } from '../../../importing/losses.ts';
 import type { StoredValue } from '../../../model/commit-plan.ts';
 import type { Environment } from '../../connection/context-file.ts';
+import { findObject } from '../inspect/observe.ts';
 import { ownerOf, programsIn } from './start-owner.ts';
 import { mayChangeSecret } from './stored-values.ts';
 
@@ -19,8 +20,13 @@ export async function readLosses(
 ): Promise<readonly Loss[]> {
   const running = (await programsIn(client)).filter((one) => ownerOf(one) === app);
   const changedSecrets: string[] = [];
-  for (const value of running.length > 0 && change.unset.length > 0 ? stored : [])
-    if (value.kind === 'secret' && (await mayChangeSecret(client, value, env)))
-      changedSecrets.push(value.name);
-  return lossesOf({ ...change, running, changedSecrets });
+  const settings = new Map<string, { readonly old: string; readonly value: string }>();
+  for (const value of running.length > 0 && change.unset.length > 0 ? stored : []) {
+    const { kind, name, data } = value;
+    if (kind === 'setting') {
+      const old = (await findObject(client, 'settings', name))?.spec.data;
+      if (old !== undefined) settings.set(name, { old, value: data });
+    } else if (await mayChangeSecret(client, value, env)) changedSecrets.push(name);
+  }
+  return lossesOf({ ...change, running, changedSecrets, settings });
 }

@@ -39,7 +39,7 @@ export function documentsIn(
 /** The value at `root` in `document`. */
 export function fieldOf(
   document: SourceDocument,
-  { origin, whenUnset }: { readonly origin: Origin } & Pick<Scope, 'whenUnset'>,
+  { origin, ...scope }: { readonly origin: Origin } & Pick<Scope, 'whenUnset' | 'unsetOf'>,
   root?: string,
 ): Field {
   const read = (value: unknown, path: ValuePath): Field => {
@@ -62,8 +62,8 @@ export function fieldOf(
     const text = written !== undefined && given === undefined ? plainText(written) : source;
     const unset: UnsetVariable[] = [];
     const filled = interpolate(text, {
+      ...scope,
       valueOf: (name) => origin.variables.get(name),
-      whenUnset,
       errorOf: (message) => errorAt(place, message),
       onUnset: (variable) => unset.push(variable),
     });

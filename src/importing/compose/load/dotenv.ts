@@ -5,9 +5,9 @@ import { OrionError } from '../../../lib/errors.ts';
 import { oddCharacterIn } from '../../../lib/odd-characters.ts';
 import { withLineFeeds } from '../../../lib/text-encoding.ts';
 import type { ProjectDisk } from './budget.ts';
-import { interpolate, type Scope, type UnsetVariable } from './interpolation.ts';
+import { inheritedMax, interpolate, type Scope, type UnsetVariable } from './interpolation.ts';
 
-interface Options extends Pick<Scope, 'valueOf' | 'whenUnset'> {
+interface Options extends Pick<Scope, 'valueOf' | 'whenUnset' | 'unsetOf'> {
   /** `format: raw`: quotes and dollar signs are ordinary characters. */
   readonly isRaw?: boolean;
   /** Receives, for each name in the file, the variables that its value lacks. */
@@ -37,6 +37,8 @@ export function readDotenv(
     return match;
   };
   const valueOf = (name: string): string | undefined => options.valueOf(name) ?? variables.get(name);
+  const unsetOf = (name: string): readonly UnsetVariable[] | undefined =>
+    options.valueOf(name) === undefined ? options.unsetIn?.get(name) : options.unsetOf?.(name);
   while (at < text.length) {
     if (take(blank).length > 0) continue;
     const start = at;
@@ -45,12 +47,21 @@ export function readDotenv(
     const [, key = '', separator] = take(isRaw ? rawHead : head);
     const name = key.trimEnd();
     if (!(isRaw ? /^\S+$/ : /^[\p{L}\p{N}_.[\]-]+$/u).test(name)) throw errorOf(nameProblem(key));
-    const unset: UnsetVariable[] = [];
-    const scope = { valueOf, whenUnset, errorOf, onUnset: (variable: UnsetVariable) => unset.push(variable) };
+    let unset: UnsetVariable[] = [];
+    const scope = {
+      valueOf,
+      whenUnset,
+      unsetOf,
+      errorOf,
+      onUnset: (variable: UnsetVariable) => unset.push(variable),
+    };
     if (separator === '') {
       const inherited = options.valueOf(name);
       if (inherited === undefined) unset.push({ name, standIn: '', isEmpty: true });
-      else variables.set(name, inherited);
+      else {
+        variables.set(name, inherited);
+        unset = unsetOf(name)?.slice(0, inheritedMax) ?? [];
+      }
     } else if (isRaw) variables.set(name, (take(restOfLine)[0] ?? '').replace(/\r$/, ''));
     else {
       const [, double, single, unclosed] = take(quoted);

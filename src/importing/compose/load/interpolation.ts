@@ -20,7 +20,12 @@ export interface Scope {
   readonly whenUnset: (name: string, valueOf: Scope['valueOf']) => string;
   readonly errorOf: (message: string) => Error;
   readonly onUnset?: (variable: UnsetVariable) => void;
+  /** The variables that a value of `valueOf` lacks. A text that uses the value lacks them, too. */
+  readonly unsetOf?: (name: string) => readonly UnsetVariable[] | undefined;
 }
+
+/** Per use of a value. Values that refer to each other can double the number at every step. */
+export const inheritedMax = 16;
 
 const reference = /\$(?:\$|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-+?]))?)/;
 
@@ -45,6 +50,8 @@ export function interpolate(template: string, scope: Scope, depth = 0): string {
     }
     if (name !== undefined && scope.valueOf(name) === undefined)
       scope.onUnset?.({ name, standIn: value, isEmpty: operator === '}' && value === '' });
+    else if (name !== undefined)
+      for (const one of scope.unsetOf?.(name)?.slice(0, inheritedMax) ?? []) scope.onUnset?.(one);
     text += value;
     // Variables that refer to each other can double at every step.
     if (text.length > limits.settingBytesMax) throw scope.errorOf('with its variables, it is too long');

@@ -6,7 +6,7 @@ import type { ProjectDisk } from './budget.ts';
 import { documentsIn, fieldOf } from './document.ts';
 import { readDotenv } from './dotenv.ts';
 import { Field, type Origin, withPart, withParts } from './field.ts';
-import type { Scope, Variables } from './interpolation.ts';
+import type { Scope, UnsetVariable, Variables } from './interpolation.ts';
 import { longFormOf } from './long-forms.ts';
 import { merge } from './merge.ts';
 import type { Template } from './template.ts';
@@ -24,9 +24,17 @@ export class ModelReader {
   /** The services of the files that `extends` names, by the variables that they were read with. */
   readonly #bases = new Map<Variables, Map<string, Field | undefined>>();
   readonly #template: Template | undefined;
+  readonly #unsetIn: Map<string, readonly UnsetVariable[]>;
   #filesRead = 0;
 
-  constructor(disk: ProjectDisk, whenUnset: Scope['whenUnset'], template?: Template) {
+  /** `unsetIn`: the variables that each value of the project's dotenv files lacks. `withDotenv` adds to them. */
+  constructor(
+    disk: ProjectDisk,
+    whenUnset: Scope['whenUnset'],
+    unsetIn: Map<string, readonly UnsetVariable[]>,
+    template?: Template,
+  ) {
+    this.#unsetIn = unsetIn;
     this.#template = template;
     this.#disk = disk;
     this.#whenUnset = whenUnset;
@@ -36,7 +44,11 @@ export class ModelReader {
   withDotenv(variables: Variables, files: readonly string[]): Variables {
     const own = new Map<string, string>();
     const scope = { valueOf: (name: string) => variables.get(name), whenUnset: this.#whenUnset };
-    for (const file of files) readDotenv(this.#disk, file, own, scope);
+    const unsetIn = new Map<string, readonly UnsetVariable[]>();
+    for (const file of files)
+      readDotenv(this.#disk, file, own, { ...scope, unsetIn, unsetOf: (name) => this.#unsetIn.get(name) });
+    for (const [name, found] of unsetIn)
+      if (!variables.has(name) && found.length > 0) this.#unsetIn.set(name, found);
     return new Map([...own, ...variables]);
   }
 
@@ -66,6 +78,7 @@ export class ModelReader {
       const root = fieldOf(this.#template?.document(document) ?? document, {
         origin: { ...context, disk: this.#disk, file },
         whenUnset: this.#whenUnset,
+        unsetOf: (name) => this.#unsetIn.get(name),
       });
       const services = root.get('services')?.entries() ?? [];
       return withParts(

@@ -8,7 +8,7 @@ import type { Disk } from './disk.ts';
 import { documentsIn, fieldOf } from './document.ts';
 import type { Field } from './field.ts';
 import { isComposeName, mainFileIn, overrideFileIn } from './file-names.ts';
-import type { Scope, Variables } from './interpolation.ts';
+import type { Scope, UnsetVariable, Variables } from './interpolation.ts';
 import { withUniqueItems } from './merge.ts';
 import { ModelReader } from './model.ts';
 import { type Template, templateIn } from './template.ts';
@@ -36,6 +36,8 @@ export interface Project {
   /** Absolute. */
   readonly directory: string;
   readonly variables: Variables;
+  /** By the name of one of `variables`: the variables that its value lacks. */
+  readonly unsetIn: ReadonlyMap<string, readonly UnsetVariable[]>;
   /** The merged files. */
   readonly model: Field;
   /** Those of the chosen profiles. */
@@ -59,7 +61,8 @@ export function loadProject(
   whenUnset: Scope['whenUnset'],
 ): Project {
   const disk = withBudget(source);
-  const envReader = new ModelReader(disk, whenUnset);
+  const unsetIn = new Map<string, readonly UnsetVariable[]>();
+  const envReader = new ModelReader(disk, whenUnset, unsetIn);
   const [first = '.'] = paths;
   const shell = new Map(
     Object.entries(options.env).filter((pair): pair is [string, string] => pair[1] !== undefined),
@@ -77,7 +80,7 @@ export function loadProject(
   const texts = { ...disk, textOf: (file: string) => template?.text(disk.textOf(file)) ?? disk.textOf(file) };
   const name = nameOf(files, options.name, { disk: texts, directory, variables: known, whenUnset });
   const variables = new Map(known).set('COMPOSE_PROJECT_NAME', name);
-  const reader = new ModelReader(texts, template?.withDefaults(whenUnset) ?? whenUnset, template);
+  const reader = new ModelReader(texts, template?.withDefaults(whenUnset) ?? whenUnset, unsetIn, template);
   const merged = reader.read(files, { directory, variables });
   const model = template?.model(merged) ?? merged;
   const chosen =
@@ -104,6 +107,7 @@ export function loadProject(
     files,
     directory,
     variables,
+    unsetIn,
     model,
     services,
     inactive,

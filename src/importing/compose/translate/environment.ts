@@ -4,6 +4,8 @@ import { join } from '../../../lib/posix-path.ts';
 import { agentVariables } from '../../../model/manifest/rules.ts';
 import { readDotenv } from '../load/dotenv.ts';
 import type { Field } from '../load/field.ts';
+import { inheritedMax, type UnsetVariable } from '../load/interpolation.ts';
+import type { Project } from '../load/project.ts';
 import type { App, Member } from './app.ts';
 
 /** Fills `member.env` with the values that Compose would give the container. */
@@ -22,13 +24,17 @@ export function readEnvironment({ service, draft, env, unsetIn }: Member, { proj
     }
   }
   const valueOf = (name: string): string | undefined => project.variables.get(name) ?? own.get(name);
+  const unsetOf = (name: string): readonly UnsetVariable[] | undefined =>
+    project.variables.has(name)
+      ? project.unsetIn.get(name)
+      : service.get('environment')?.get(name)?.place.unset;
   for (const item of service.get('env_file')?.items() ?? []) {
     const file = (item.get('path') ?? item).filePath();
     const isRequired = item.get('required')?.flag() ?? true;
     const isRaw = item.get('format')?.text() === 'raw';
     const given = file === join(project.directory, '.env') ? unset.given : undefined;
     if (project.disk.isFile(file))
-      readDotenv(project.disk, file, env, { valueOf, whenUnset: unset.textFor, isRaw, unsetIn });
+      readDotenv(project.disk, file, env, { valueOf, whenUnset: unset.textFor, isRaw, unsetIn, unsetOf });
     else if (given !== undefined) draft.note('The given variables stand in for its env_file.');
     else if (isRequired) throw item.error(`there is no file ${file}`);
     else draft.note(`Its optional env_file ${file} does not exist.`);
@@ -38,10 +44,8 @@ export function readEnvironment({ service, draft, env, unsetIn }: Member, { proj
       unsetIn.delete(name);
     }
   }
-  for (const [name, { content, place }] of service.get('environment')?.entries() ?? []) {
-    const isMissing = content === null && !place.origin.variables.has(name);
-    unsetIn.set(name, isMissing ? [{ name, standIn: '', isEmpty: true }] : (place.unset ?? []));
-  }
+  for (const [name, field] of service.get('environment')?.entries() ?? [])
+    unsetIn.set(name, unsetInPair(name, field, project));
   for (const [name, value] of own) {
     if (value !== undefined) env.set(name, value);
     else {
@@ -55,6 +59,17 @@ export function readEnvironment({ service, draft, env, unsetIn }: Member, { proj
   for (const name of agentVariables) {
     if (env.delete(name)) draft.say(`Left out: ${name}, which orion sets itself.`, 'env');
   }
+}
+
+/** The variables that the value of `name` lacks. Without a value, it has that of the variable `name`. */
+export function unsetInPair(
+  name: string,
+  { content, place }: Field,
+  project: Project,
+): readonly UnsetVariable[] {
+  if (content !== null) return place.unset ?? [];
+  if (!place.origin.variables.has(name)) return [{ name, standIn: '', isEmpty: true }];
+  return project.unsetIn.get(name)?.slice(0, inheritedMax) ?? [];
 }
 
 export function labelsOf(service: Field, { project, unset }: App): Map<string, string> {

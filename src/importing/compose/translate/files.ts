@@ -16,6 +16,13 @@ export const filesOf = (member: Member, app: App): readonly (Mount | File | Bind
     (member.service.get(section)?.items() ?? []).map((item) => fileOf(member, app, section, item)),
   );
 
+/** The path in the container. */
+export const targetOf = (section: 'secrets' | 'configs', item: Field): string =>
+  resolve(
+    section === 'secrets' ? '/run/secrets' : '/',
+    (item.get('target') ?? item.get('source'))?.text() ?? '',
+  );
+
 function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: Field): Mount | File | Bind {
   const { project, cluster, findings, unset } = app;
   const isSecret = section === 'secrets';
@@ -23,7 +30,7 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
   if (source === undefined) throw item.error('it needs a "source"');
   const key = source.text();
   const definition = definitionOf(project, section, source);
-  const path = resolve(isSecret ? '/run/secrets' : '/', item.get('target')?.text() ?? key);
+  const path = targetOf(section, item);
   const kind = isSecret ? 'secret' : 'setting';
   const external = externalNameOf(definition, key);
   if (external !== undefined) {

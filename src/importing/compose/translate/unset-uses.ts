@@ -6,10 +6,15 @@ import { normalPath } from '../../../model/services/binding.ts';
 import { passwordsOf } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { UnsetVariable } from '../load/interpolation.ts';
-import type { App, Member } from './app.ts';
+import { type App, definitionOf, type Member } from './app.ts';
+import { unsetInPair } from './environment.ts';
+import { targetOf } from './files.ts';
 
 /** Call it after the translation, because it marks fields as read. */
-export function unsetUsesOf({ service, draft, env, unsetIn }: Member, { project }: App): readonly UnsetUse[] {
+export function unsetUsesOf(
+  { service, draft, build, env, unsetIn }: Member,
+  { project }: App,
+): readonly UnsetUse[] {
   const program = draft.name;
   const useOf = (field: UnsetUse['field'], key: string, unset: readonly UnsetVariable[]): UnsetUse[] => {
     const variables = [...new Set(unset.map(({ name }) => name))];
@@ -19,8 +24,23 @@ export function unsetUsesOf({ service, draft, env, unsetIn }: Member, { project 
       ? []
       : [{ program, field, key, variables, isEmpty, ...(hasOwnPassword && { hasOwnPassword }) }];
   };
+  const filesIn = (section: 'secrets' | 'configs'): UnsetUse[] =>
+    (service.get(section)?.items() ?? []).flatMap((item) => {
+      const definition = definitionOf(project, section, item.get('source') ?? item);
+      const variable = definition.get('environment')?.text();
+      const unset =
+        variable === undefined
+          ? unsetOf(definition.get('content'))
+          : unsetInPair(variable, definition.part(null), project);
+      return useOf('file', targetOf(section, item), unset);
+    });
   return [
     ...[...unsetIn].flatMap(([name, unset]) => useOf('env', name, unset)),
+    ...(build?.field.get('args')?.entries() ?? []).flatMap(([name, field]) =>
+      useOf('build_arg', name, unsetInPair(name, field, project)),
+    ),
+    ...filesIn('secrets'),
+    ...filesIn('configs'),
     ...(service.get('env_file')?.items() ?? [])
       .map((item) => (item.get('path') ?? item).filePath())
       .filter((file) => !project.disk.isFile(file))
