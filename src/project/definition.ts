@@ -1,5 +1,5 @@
-// The files that define the deployment of a commit. Their names also decide its kind, so a list of files is all that a followed
-// repository must remember to deploy each commit as it did the first.
+// The files that define the deployment of a commit. Their names also decide its kind, so a list of files is all that a push
+// or a followed repository must remember to deploy each commit as it did the first.
 
 import { existsSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
@@ -10,7 +10,6 @@ import { packageFile, siteFile } from '../model/defining-files.ts';
 import { manifestNames } from '../model/manifest/file-names.ts';
 import { assertInCheckout } from './checkout.ts';
 import { chooseProgram, dockerfileProgram, isDockerfile } from './detect/dockerfile.ts';
-import { isStarted } from './detect/origin.ts';
 import { packageProgram } from './detect/packages.ts';
 import { detectedIn, programAt } from './detect/paths.ts';
 import { processFileAt } from './detect/process-files.ts';
@@ -34,20 +33,6 @@ export function detectDefinition(directory: string, cluster: ClusterFacts): Defi
     return { kind: 'compose', files: inside(compose, overrideFileIn({ isFile: existsSync }, directory)) };
   const processes = processFileAt(directory);
   if (processes !== undefined) return { kind: 'processes', files: inside(processes) };
-  return detectProgram(directory, cluster);
-}
-
-/** For a push, which remembers no files. As in `orion start`, a single program stays one if a Compose file is added. */
-export function programNextToCompose(directory: string, cluster: ClusterFacts): Definition | undefined {
-  const { service, data } = cluster;
-  const isAlone = data?.services.length === 1;
-  if (service === undefined || !isStarted(service) || !isAlone) return undefined;
-  return detectDefinition(directory, cluster)?.kind === 'compose'
-    ? detectProgram(directory, cluster)
-    : undefined;
-}
-
-function detectProgram(directory: string, cluster: ClusterFacts): Definition | undefined {
   const found = detectedIn(directory);
   if (found === undefined) return undefined;
   const program = chooseProgram(found, cluster.service, cluster.lacksEngine !== true);

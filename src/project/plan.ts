@@ -25,7 +25,7 @@ import { renderManifests } from '../model/manifest/manifest.ts';
 import { ownedManifest } from '../model/manifest/owned.ts';
 import { isHttpPort } from '../model/network/port-schemes.ts';
 import { assertInCheckout, inCheckout } from './checkout.ts';
-import { type Definition, definitionBy, detectDefinition, programNextToCompose } from './definition.ts';
+import { type Definition, definitionBy, detectDefinition } from './definition.ts';
 import { labelAsImported } from './detect/origin.ts';
 import { isContainer, type Program } from './detect/program.ts';
 import { type PublishedPort, startedService } from './detect/service.ts';
@@ -42,8 +42,10 @@ export interface PlanRequest {
   readonly cluster: ClusterFacts;
   /** For a Compose file. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
-  /** For a followed repository: the files to deploy from, relative to `path`. Empty: they are detected. */
+  /** The files to deploy from, relative to `path`. Empty: they are detected. */
   readonly files?: readonly string[] | undefined;
+  /** The user chooses `files` with an option of `git push`, not of `orion git follow`. */
+  readonly isPush?: boolean;
   /** As `orion start --port`. */
   readonly publish?: PublishedPort | undefined;
   /** As `orion start --yes`. */
@@ -112,23 +114,21 @@ async function projectIn(directory: string, request: PlanRequest): Promise<Proje
     throw new OrionError('USAGE', `the commit has no directory ${directory}`);
   if (readdirSync(directory).every((name) => name === '.git'))
     throw new OrionError('USAGE', 'the commit has no files');
-  const { app, cluster, files: kept = [] } = request;
-  const program = request.files === undefined ? programNextToCompose(directory, cluster) : undefined;
-  if (program !== undefined) {
-    const project = await projectBy(program, directory, request);
-    const note = `the Compose file is not used, because ${app} is a single program. To use it, commit the result of orion import as orion.yaml`;
-    return { ...project, notes: [...project.notes, note] };
-  }
-  const command = `orion git follow ${app}`;
+  const { cluster, files: kept = [] } = request;
   if (kept.length === 0) return projectBy(detectDefinition(directory, cluster), directory, request);
-  const definition = definitionBy(kept, directory, `choose another file with ${command} --file FILE`);
+  const definition = definitionBy(kept, directory, `choose another file with ${choiceOf(['FILE'], request)}`);
   const project = await projectBy(definition, directory, request);
   const found = detectQuietly(directory, cluster);
   if (found.every((file) => kept.includes(file))) return project;
-  const options = found.map((file) => `--file ${file}`).join(' ');
-  const note = `it is deployed from ${kept.join(', ')}. To use ${found.join(', ')} instead: ${command} ${options}`;
+  const note = `it is deployed from ${kept.join(', ')}. To use ${found.join(', ')} instead: ${choiceOf(found, request)}`;
   return { ...project, notes: [...project.notes, note] };
 }
+
+/** How the user chooses `files`. */
+const choiceOf = (files: readonly string[], { app, isPush }: PlanRequest): string =>
+  isPush === true
+    ? `${files.map((file) => `-o file=${file}`).join(' ')} in the next push`
+    : `orion git follow ${app} ${files.map((file) => `--file ${file}`).join(' ')}`;
 
 /** A file that is not deployed must not fail the commit. */
 function detectQuietly(directory: string, cluster: ClusterFacts): readonly string[] {
@@ -186,7 +186,7 @@ async function imported(draft: ManifestDraft, file: string, request: PlanRequest
     new OrionError('USAGE', [reason, ...(edits.length > 0 ? edits : notes)].join('\n  '));
   if (programsOf(draft).length === 0) throw refusal(`nothing in ${file} can be started`);
   if (request.ignoresEdits !== true && edits.length > 0) {
-    const choice = request.files?.length ? `, and run orion git follow ${request.app} --file orion.yaml` : '';
+    const choice = request.files?.length ? `, and choose it with ${choiceOf(['orion.yaml'], request)}` : '';
     throw refusal(
       `${file} needs an edit: change it, or commit the result of orion import as orion.yaml${choice}`,
     );

@@ -5,11 +5,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { parseRemoteUrl } from '../../src/cli/deploy/push-arguments.ts';
-import { clusterFactsOf, commitPlanSchema } from '../../src/model/commit-plan.ts';
+import { commitPlanSchema } from '../../src/model/commit-plan.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { planCommit, type PlannedCommit, type PlanRequest } from '../../src/project/plan.ts';
 import { folderWith } from '../importing/folder.ts';
-import { Lab } from '../state/lab.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -173,19 +172,3 @@ test.each([['compose.yaml'], ['Dockerfile'], ['package.json'], ['orion.yaml']])(
     await expect(planIn(root, { files: [file] })).rejects.toThrow(/the commit has no .* --file FILE/);
   },
 );
-
-test('a pushed program stays one when a commit adds a Compose file', async () => {
-  const lab = new Lab();
-  lab.raiseLevel(4);
-  const { plan: first } = await planIn(folderWith(node));
-  lab.run({ kind: 'manifest.apply', manifests: parseManifests(first.manifests, 'json'), prune: false });
-  const running = clusterFactsOf('shop', {
-    ...cluster,
-    level: 4,
-    voters: 1,
-    services: [lab.service('shop')],
-  });
-  const { plan } = await planIn(folderWith({ ...node, ...compose('') }), { cluster: running });
-  expect(plan.basis).toBe('detected');
-  expect(plan.notes.at(-1)).toContain('the Compose file is not used');
-});

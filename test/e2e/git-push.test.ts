@@ -79,6 +79,44 @@ test('a push deploys the commit of a plain project, and the next keeps its repli
   await cluster.until('the app lists no commit', async () => (await clone.git('ls-remote', 'orion')) === '');
 });
 
+test('later pushes keep the files of the first, until -o file chooses others', async () => {
+  const clone = await cloneFor('kept');
+  const first = await clone.commit({ 'package.json': '{}', 'server.js': server('one') });
+  await clone.git(...push);
+  const second = await clone.commit({
+    'server.js': server('two'),
+    'compose.yaml': 'services: { db: { image: db } }',
+  });
+  const output = await clone.git(...push, '-o', 'prune');
+  expect(output).toContain('-o file=compose.yaml');
+  await expectServed(output, `two ${second} `);
+
+  await client.putSetting(
+    'git-push-kept',
+    JSON.stringify({ deployed: { commit: first, ref: 'refs/heads/main', hasPrograms: true } }), // As 0.3.0 wrote it.
+  );
+  expect(await clone.git(...push, '--dry-run')).toContain('it is deployed from package.json');
+
+  await clone.commit(site('kept'));
+  expect(await clone.refused(...push, '-o', 'file=none.yaml')).toContain('has no none.yaml');
+  await expectServed(await clone.git(...push, '-o', 'file=./orion.yaml'), 'kept');
+  await clone.commit();
+  expect(await clone.git(...push)).toContain('service/kept unchanged');
+});
+
+test('a first push that fails keeps its -o file', async () => {
+  const clone = await cloneFor('chosen');
+  const files = (build: string): Record<string, string> => ({
+    'live.yaml': site('chosen', build)['orion.yaml'] ?? '',
+    'index.html': 'chosen',
+    'compose.yaml': 'services: { db: { image: db } }',
+  });
+  await clone.commit(files('false'));
+  await clone.refused(...push, '-o', 'file=live.yaml');
+  await clone.commit(files('true'));
+  await expectServed(await clone.git(...push), 'chosen');
+});
+
 test('a program gets an address with the first commit that listens', async () => {
   const clone = await cloneFor('late');
   await clone.commit({ 'package.json': '{}', 'server.js': 'setInterval(() => {}, 1000)' });

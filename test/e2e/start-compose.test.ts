@@ -1,6 +1,6 @@
 // What `orion start` stores in a cluster for a Compose file. Its nodes have no engine: test/apps runs the containers.
 
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
@@ -66,6 +66,14 @@ test('a secure cluster gets the passwords as secrets, and a second start changes
   expect(servicesIn(await orion(['start', directory, '--no-wait'], env))).toBe(unchanged);
   expect(await versions()).toEqual(first);
   expect((await client.get('services', 'shop-db')).status.revision).toBe(1);
+
+  const override = join(directory, 'compose.override.yaml');
+  writeFileSync(override, 'services: { web: { image: localhost/web:dev } }');
+  expect(await orion(['start', directory, '--no-wait'], env)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('shop was started from compose.yaml, and would now run'),
+  });
+  rmSync(override);
 
   writeFileSync(join(directory, '.env'), 'PASSWORD=battery-staple\n');
   await orion(['start', directory, '--no-wait'], env);

@@ -1,7 +1,9 @@
 // The URL, refs and options of a push.
 
+import { normalize } from 'node:path/posix';
 import { parseDuration } from '../../lib/duration.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { definingFilesSchema } from '../../model/defining-files.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import type { PublishedPort } from '../../project/detect/service.ts';
 import { parsePublishedPort } from '../arguments.ts';
@@ -38,6 +40,8 @@ export function refusalOf({ source, ref }: RefUpdate, all: readonly RefUpdate[])
 
 export interface PushOptions {
   publish?: PublishedPort;
+  /** Empty: those of the last push. */
+  files: string[];
   prune: boolean;
   ignoresEdits: boolean;
   timeout: string;
@@ -45,19 +49,25 @@ export interface PushOptions {
 
 /** Throws `USAGE`. */
 export function parsePushOptions(given: readonly string[]): PushOptions {
-  const options: PushOptions = { prune: false, ignoresEdits: false, timeout: '30m' };
+  const options: PushOptions = { files: [], prune: false, ignoresEdits: false, timeout: '30m' };
   for (const option of given) {
     const [, name, value = ''] = /^(\w+)=(.*)$/.exec(option) ?? [];
     if (option === 'prune') options.prune = true;
     else if (option === 'yes') options.ignoresEdits = true;
     else if (name === 'port') options.publish = parsePublishedPort(value, '-o port');
+    else if (name === 'file') options.files.push(value && normalize(value));
     else if (name === 'timeout') options.timeout = value;
     else
       throw new OrionError(
         'USAGE',
-        `unknown push option "${option}": use port=PORT, prune, timeout=DURATION or yes`,
+        `unknown push option "${option}": use file=FILE, port=PORT, prune, timeout=DURATION or yes`,
       );
   }
   parseDuration(options.timeout, '-o timeout');
+  if (!definingFilesSchema.safeParse(options.files).success)
+    throw new OrionError(
+      'USAGE',
+      '-o file names a file of the commit, as in -o file=compose.yaml, at most 16 times',
+    );
   return options;
 }

@@ -7,33 +7,14 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { z } from 'zod';
 import type { OrionClient } from '../../client/index.ts';
-import { validName } from '../../importing/compose/translate/names.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
-import { commitIdSchema } from '../../model/commit.ts';
 import type { Setting } from '../../model/objects.ts';
+import { type Deployed, type PushRecord, recordNameOf, recordSchema } from '../../project/pushed.ts';
 import { findObject } from '../commands/inspect/observe.ts';
 import { ownerOf, programsIn } from '../commands/services/start-owner.ts';
 
 const lockTimes = { pollMs: 500, renewMs: 10_000, expiryMs: 30_000 };
-
-const deployedSchema = z.object({
-  commit: commitIdSchema,
-  ref: z.string().regex(/^refs\/heads\/\w+$/),
-  /** It has services or jobs. Once they are all deleted, it is no longer deployed. */
-  hasPrograms: z.boolean(),
-  /** A later push was applied, and did not complete. */
-  isOverwritten: z.boolean().optional(),
-});
-
-export type Deployed = z.infer<typeof deployedSchema>;
-
-const recordSchema = z.strictObject({ deployed: deployedSchema.optional(), lock: z.string().optional() });
-
-type PushRecord = z.infer<typeof recordSchema>;
-
-const nameOf = (app: string): string => validName(`git-push-${app}`);
 
 function recordIn(setting: Setting | undefined): PushRecord {
   if (setting === undefined) return {};
@@ -55,7 +36,7 @@ async function deployedIn(
 }
 
 export const readDeployed = async (client: OrionClient, app: string): Promise<Deployed | undefined> =>
-  deployedIn(client, app, recordIn(await findObject(client, 'settings', nameOf(app))));
+  deployedIn(client, app, recordIn(await findObject(client, 'settings', recordNameOf(app))));
 
 interface LockOptions {
   readonly signal: AbortSignal;
@@ -68,6 +49,7 @@ export class PushLock {
   readonly #name: string;
   #version: string | undefined;
   #deployed: Deployed | undefined;
+  #firstFiles: string[] | undefined;
   #writing: Promise<unknown> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
 
@@ -79,7 +61,7 @@ export class PushLock {
   /** Waits for other pushes to `app`. */
   static async acquire(client: OrionClient, app: string, options: LockOptions): Promise<PushLock> {
     const { signal, onWait, times = lockTimes } = options;
-    const lock = new PushLock(client, nameOf(app));
+    const lock = new PushLock(client, recordNameOf(app));
     let changedAtMs = 0;
     for (let attempt = 0; ; attempt += 1) {
       const setting = await findObject(client, 'settings', lock.#name);
@@ -88,6 +70,7 @@ export class PushLock {
       lock.#version = setting?.metadata.resourceVersion;
       if (record.lock === undefined || performance.now() - changedAtMs > times.expiryMs) {
         lock.#deployed = await deployedIn(client, app, record);
+        lock.#firstFiles = record.firstFiles;
         if (await lock.#write(randomUUID())) break;
       }
       if (attempt === 0) onWait();
@@ -103,7 +86,9 @@ export class PushLock {
   }
 
   /** Throws `CONFLICT` if the lock was lost. */
-  async record(deployed: Deployed | undefined): Promise<void> {
+  async record(deployed: Deployed | undefined, chosen: string[] = []): Promise<void> {
+    if (deployed !== undefined) this.#firstFiles = undefined;
+    else if (chosen.length > 0) this.#firstFiles = chosen;
     this.#deployed = deployed;
     if (await this.#write(randomUUID())) return;
     throw new OrionError('CONFLICT', 'this push has lost its lock, perhaps to another push: push again');
@@ -118,15 +103,15 @@ export class PushLock {
   /** L1. Resolves with false if the setting has changed. */
   #write(lock: string | undefined): Promise<boolean> {
     const write = async (): Promise<boolean> => {
-      const deployed = this.#deployed;
+      const [deployed, firstFiles] = [this.#deployed, this.#firstFiles];
       const condition = this.#version === undefined ? { ifNoneMatch: true } : { ifMatch: this.#version };
       try {
-        if (deployed === undefined && lock === undefined)
+        if (deployed === undefined && firstFiles === undefined && lock === undefined)
           await this.#client.delete('settings', this.#name, condition);
         else {
           const { metadata } = await this.#client.putSetting(
             this.#name,
-            JSON.stringify({ deployed, lock }),
+            JSON.stringify({ deployed, firstFiles, lock }),
             condition,
           );
           this.#version = metadata.resourceVersion;

@@ -3,17 +3,20 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../client/index.ts';
-import { messageOf, OrionError } from '../../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { ClusterFacts } from '../../model/commit-plan.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import type { Service } from '../../model/objects.ts';
 import { isStarted } from '../../project/detect/origin.ts';
 import { planCommit, type PlannedCommit } from '../../project/plan.ts';
+import { type Deployed, pushedFiles, recordNameOf } from '../../project/pushed.ts';
+import { runningFiles } from '../../project/running-files.ts';
 import { SeenLines } from '../../protocol/agent/seen-lines.ts';
 import type { Endpoints } from '../../views/apps/endpoints.ts';
 import { commitText, shortCommit } from '../../views/commit-text.ts';
 import { printable } from '../../views/text.ts';
-import { type Objects, objectsNow } from '../commands/inspect/observe.ts';
+import { findObject, type Objects, objectsNow } from '../commands/inspect/observe.ts';
 import { renderChanges, warningsOf } from '../commands/services/apply.ts';
 import { FollowCommand } from '../commands/services/follow-command.ts';
 import { changedServices } from '../commands/services/trace-ids.ts';
@@ -44,6 +47,7 @@ import { PushLock, readDeployed } from './push-record.ts';
 interface Push extends PushOptions {
   readonly commit: string;
   readonly ref: string;
+  readonly deployed: Deployed | undefined;
   /** Undefined in a dry run. */
   readonly lock: PushLock | undefined;
   readonly signal: AbortSignal;
@@ -124,7 +128,9 @@ export class RemoteHelperCommand extends FollowCommand {
       if (!isDryRun) lock = await PushLock.acquire(this.client(), this.#app, { signal, onWait });
       const deployed = lock === undefined ? await readDeployed(this.client(), this.#app) : lock.deployed;
       const conflict = await this.#repository.conflictOf(update, commit, deployed?.commit);
-      return conflict ?? (await this.#deploy({ ...options, commit, ref: update.ref, lock, signal }));
+      return (
+        conflict ?? (await this.#deploy({ ...options, commit, ref: update.ref, deployed, lock, signal }))
+      );
     } catch (error) {
       if (signal.aborted) return 'interrupted';
       this.reportError(error);
@@ -141,11 +147,22 @@ export class RemoteHelperCommand extends FollowCommand {
       readClusterFacts(this.client(), app),
       assertNotFollowed(this.client(), app),
     ]);
+    const files = await this.#filesFor(push, cluster);
     const { directory: root, details: commit, remove } = await this.#repository.checkOut(push.commit);
     let planned: PlannedCommit | undefined;
     try {
       this.say(`deploying ${commitText(commit)}`);
-      planned = await planCommit({ root, path: '.', app, commit, cluster, publish, ignoresEdits });
+      planned = await planCommit({
+        root,
+        path: '.',
+        app,
+        commit,
+        cluster,
+        files,
+        isPush: true,
+        publish,
+        ignoresEdits,
+      });
       for (const note of planned.plan.notes) this.say(`note: ${printable(note)}`);
       return await this.#rollOut(planned, push);
     } finally {
@@ -154,11 +171,51 @@ export class RemoteHelperCommand extends FollowCommand {
     }
   }
 
+  /** What was detected first stays, until `-o file` changes it. Empty if the commit decides. */
+  async #filesFor({ files, deployed, commit }: Push, cluster: ClusterFacts): Promise<readonly string[]> {
+    if (files.length > 0) return files;
+    if (deployed?.files !== undefined) return deployed.files;
+    const [{ items }, record, followed] = await Promise.all([
+      this.client().listAll('services'),
+      findObject(this.client(), 'settings', recordNameOf(this.#app)),
+      findObject(this.client(), 'repositories', this.#app),
+    ]);
+    const services = items.filter(({ metadata }) => metadata.owner === this.#app);
+    const recorded = (services.length > 0 ? pushedFiles(record) : undefined) ?? followed?.spec.files;
+    if (recorded !== undefined) return recorded;
+    return runningFiles(services, { deployed: deployed?.commit, commit }, (id) =>
+      this.#detectIn(id, cluster),
+    );
+  }
+
+  async #detectIn(id: string, cluster: ClusterFacts): Promise<readonly string[] | undefined> {
+    if ((await this.#repository.commitOf(id)) === undefined) return undefined;
+    const { directory: root, details: commit, remove } = await this.#repository.checkOut(id);
+    try {
+      const { plan, files } = await planCommit({
+        root,
+        path: '.',
+        app: this.#app,
+        commit,
+        cluster,
+        files: [],
+        ignoresEdits: true,
+      });
+      files.release();
+      return plan.files;
+    } catch (error) {
+      if (isOrionError(error)) return undefined;
+      throw error;
+    } finally {
+      remove();
+    }
+  }
+
   async #rollOut(
     planned: PlannedCommit,
-    { commit, ref, lock, signal, prune, timeout, ignoresEdits }: Push,
+    { commit, ref, lock, signal, prune, timeout, ignoresEdits, files: chosen }: Push,
   ): Promise<Rejection> {
-    const { files } = planned;
+    const { files, plan } = planned;
     const client = this.client();
     const { env, stderr } = this.context;
     const options = { app: this.#app, prune, env, stderr, say: (text: string) => this.say(text) };
@@ -171,7 +228,7 @@ export class RemoteHelperCommand extends FollowCommand {
     // The upload may take long, so Ctrl-C and a lost lock are checked after it.
     await uploadFiles(client, files, stderr);
     signal.throwIfAborted();
-    await lock.record(lock.deployed && { ...lock.deployed, isOverwritten: true });
+    await lock.record(lock.deployed && { ...lock.deployed, files: plan.files, isOverwritten: true }, chosen);
     const { response, changed } = await applyCommit(client, planned, options);
     this.say(renderChanges(response).trimEnd());
     this.warn(warningsOf(response, files));
@@ -184,7 +241,12 @@ export class RemoteHelperCommand extends FollowCommand {
     if (end !== 'complete') return end === 'failed' ? 'rollout failed' : 'rollout not finished';
     const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Route']);
     const addresses = addressLines(this.#app, objects, await readEndpoints(client));
-    await lock.record({ commit, ref, hasPrograms: files.manifests.flatMap(programsIn).length > 0 });
+    await lock.record({
+      commit,
+      ref,
+      files: plan.files,
+      hasPrograms: files.manifests.flatMap(programsIn).length > 0,
+    });
     this.say([`deployed ${shortCommit(commit)} to ${this.#app}`, ...addresses].join('\n'));
     return undefined;
   }

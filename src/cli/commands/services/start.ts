@@ -45,6 +45,7 @@ import { FollowCommand } from './follow-command.ts';
 import { settledApp } from './protect/progress.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
 import type { ComposeStart } from './start-compose.ts';
+import { changeOfFiles, type Imported, recordFiles } from './start-files.ts';
 import { assertSameProject, isListed, ownerOf, programsIn } from './start-owner.ts';
 import { changedServices } from './trace-ids.ts';
 
@@ -127,7 +128,7 @@ export class StartCommand extends FollowCommand {
     const file = isNew ? await this.#processFile(client, first) : undefined;
     if (file !== undefined) {
       const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
-      return this.#startImported(client, { ...draft, name: this.#nameOf(draft) });
+      return this.#startImported(client, { ...draft, name: this.#nameOf(draft), files: [file] });
     }
     if (this.prune)
       throw new OrionError('USAGE', '--prune is for Compose files, ecosystem files and Procfiles');
@@ -234,7 +235,7 @@ export class StartCommand extends FollowCommand {
   }
 
   /** Applies the manifest of an import, and follows its rollout. */
-  async #startImported(client: OrionClient, draft: ManifestDraft, compose?: ComposeStart): Promise<void> {
+  async #startImported(client: OrionClient, draft: Imported, compose?: ComposeStart): Promise<void> {
     const { prune } = this;
     const given = this.names.join(' ');
     const names = draft.services.map(({ name }) => name);
@@ -244,10 +245,14 @@ export class StartCommand extends FollowCommand {
     }
     const programs = await programsIn(client);
     assertSameProject(draft, programs, { given, isNamed: this.name !== undefined });
+    const { env } = this.context;
+    const change = changeOfFiles(draft, programs, { given: this.names, env });
+    if (change !== undefined && !this.yes) await confirm(this.context, change);
     if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
       await confirm(this.context, `${given} needs an edit; see EDIT above, and orion import ${given}`);
     }
     const response = await this.#apply(client, draft, compose);
+    recordFiles(draft, await programsIn(client), { env, say: (text) => this.say(text) });
     for (const one of programs.filter((program) => ownerOf(program) === draft.name)) {
       const { name } = one.metadata;
       if (isListed(draft, one)) {

@@ -1,0 +1,41 @@
+// The content of the setting `git-push-APP`, which cli/deploy/push-record.ts writes.
+
+import { z } from 'zod';
+import { validName } from '../importing/compose/translate/names.ts';
+import { commitIdSchema } from '../model/commit.ts';
+import { definingFilesSchema } from '../model/defining-files.ts';
+import type { Setting } from '../model/objects.ts';
+
+const deployedSchema = z.object({
+  commit: commitIdSchema,
+  ref: z.string().regex(/^refs\/heads\/\w+$/),
+  /** It has services or jobs. Once they are all deleted, it is no longer deployed. */
+  hasPrograms: z.boolean(),
+  /** The files that later pushes deploy from. Release 0.3.0 does not record them. */
+  files: z.array(z.string()).optional(),
+  /** A later push was applied, and did not complete. */
+  isOverwritten: z.boolean().optional(),
+});
+
+export type Deployed = z.infer<typeof deployedSchema>;
+
+export const recordSchema = z.strictObject({
+  deployed: deployedSchema.optional(),
+  /** What `-o file` has chosen, until the first push succeeds. */
+  firstFiles: z.array(z.string()).optional(),
+  lock: z.string().optional(),
+});
+
+export type PushRecord = z.infer<typeof recordSchema>;
+
+export const recordNameOf = (app: string): string => validName(`git-push-${app}`);
+
+/** Undefined if `setting` records no files, or is not the record of a push. */
+export function pushedFiles(setting: Setting | undefined): readonly string[] | undefined {
+  try {
+    const { deployed, firstFiles } = recordSchema.parse(JSON.parse(setting?.spec.data ?? '{}'));
+    return definingFilesSchema.optional().parse(deployed?.files ?? firstFiles);
+  } catch {
+    return undefined;
+  }
+}
