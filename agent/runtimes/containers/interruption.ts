@@ -10,11 +10,17 @@ import { tryRun } from '../../../src/platform/process/run.ts';
 
 /** `podman stop` records its events only after it has noticed the exit. */
 const podmanEventsMs = 1_000;
+/** The exit after a shorter run is reported at once. Otherwise a program that fails at its start would count as running meanwhile. */
+const shortRunMs = 2_000;
 const queryMs = 5_000;
 
 interface PodmanContainer {
   /** Older releases omit `StoppedByUser`. */
-  readonly State: { readonly StartedAt: string; readonly StoppedByUser?: boolean };
+  readonly State: {
+    readonly StartedAt: string;
+    readonly FinishedAt: string;
+    readonly StoppedByUser?: boolean;
+  };
 }
 
 /** For a container that has exited. Throws EngineGone. */
@@ -44,10 +50,13 @@ async function didDockerStop(engine: Engine, container: string): Promise<boolean
 }
 
 async function didPodmanStop(engine: Engine, container: string): Promise<boolean> {
-  await sleep(podmanEventsMs, undefined, { ref: false });
-  const { State } = await engine.ask<PodmanContainer>({
-    path: `/v4.0.0/libpod/containers/${container}/json`,
-  });
+  const inspect = (): Promise<PodmanContainer> =>
+    engine.ask({ path: `/v4.0.0/libpod/containers/${container}/json` });
+  let { State } = await inspect();
+  if (Date.parse(State.FinishedAt) - Date.parse(State.StartedAt) >= shortRunMs) {
+    await sleep(podmanEventsMs, undefined, { ref: false });
+    ({ State } = await inspect());
+  }
   if (State.StoppedByUser === true) return true;
   const filters = JSON.stringify({ container: [container] });
   const query = { since: State.StartedAt, stream: 'false', filters };
