@@ -202,3 +202,22 @@ test('bindTo refuses a new directory for a service whose data is on another node
   });
   expect(await world.bindTo('n3', more)).toMatchObject({ kind: 'applied' });
 });
+
+test.for([
+  { access: {}, expected: [] },
+  { access: { readOnly: true }, expected: ['0@n1:1'] },
+] as const)(
+  'the last good version does not start in a shared directory that a later one could write to: $access',
+  async ({ access, expected }) => {
+    const world = new PathWorld({ n1: [directory.source] });
+    const mounts = [{ ...directory, shared: true as const, ...access }];
+    const spec = { mounts, rollout: { strategy: 'recreate' as const } };
+    world.nodeFault = ({ spec: { revision, held } }) =>
+      revision > 1 && held !== true ? { reason: 'CRASH_LOOP', message: '', exitCode: 1 } : undefined;
+    await world.deploy(spec);
+    await world.poll();
+    expect(world.processList()).toEqual(['0@n1:1']);
+    await world.deploy({ ...spec, image: 'db:2' });
+    expect(world.processList().filter((one) => one.endsWith(':1'))).toEqual(expected);
+  },
+);

@@ -38,6 +38,10 @@ export const normalPath = (path = ''): string =>
 export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
   mounts.filter(isDataMount).map(({ source }) => normalPath(source));
 
+/** The directories that it writes to and that every node has. They bind no replica. */
+export const sharedMountsOf = ({ mounts = [] }: Storage): string[] =>
+  dataMountsOf({ mounts: mounts.flatMap(({ shared, ...mount }) => (shared === true ? mount : [])) });
+
 /** The image volumes in `data` that replicas of `spec` still use. */
 export function keptVolumesOf(
   { container, image, dockerfile, mounts = [], volumes = [], mountedFiles = [] }: Storage,

@@ -6,7 +6,7 @@
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
-import { bindingOf, dataMountsOf } from '../../model/services/binding.ts';
+import { bindingOf, dataMountsOf, sharedMountsOf } from '../../model/services/binding.ts';
 import { commonData } from '../../model/services/recreate.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
@@ -45,9 +45,10 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   };
 }
 
-/** All replicas share the volumes, and those on one node its directories. A replica that is not bound may start on any node. */
+/** All replicas share the volumes and `shared` mounts, and those on one node its directories. An unbound one may start on any node. */
 function haveSameData(service: Service, index: number, other: number): boolean {
-  if (index === other || service.spec.volumes !== undefined) return true;
+  if (index === other || service.spec.volumes !== undefined || sharedMountsOf(service.spec).length > 0)
+    return true;
   const [node, otherNode] = [index, other].map((one) => bindingOf(service, one)?.node);
   const areApart = node !== undefined && otherNode !== undefined && node !== otherNode;
   return dataMountsOf(service.spec).length > 0 && !areApart;

@@ -4,7 +4,7 @@
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
-import { dataMountsOf, keptVolumesOf, sharesMount } from '../../../model/services/binding.ts';
+import { dataMountsOf, keptVolumesOf, sharedMountsOf, sharesMount } from '../../../model/services/binding.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
 import { isHeld, type ReplicaReason } from '../../../model/services/replica.ts';
 import { volumeNamesOf, writesVolume } from '../../../model/services/volumes.ts';
@@ -65,6 +65,7 @@ function firstIndexOf(overlay: Overlay, { spec }: Assignment): number {
 
 const writesDataOf = (row: RevisionRow, { spec, status }: Assignment): boolean =>
   sharesMount(row.spec, status.data ?? { mounts: dataMountsOf(spec.workload) }) ||
+  sharedMountsOf(row.spec).some((source) => sharedMountsOf(spec.workload).includes(source)) ||
   volumeNamesOf(row.spec).some((name) => writesVolume(spec.workload, name));
 
 function addWriters(overlay: Overlay, row: RevisionRow, indexes: readonly number[]): void {
