@@ -57,6 +57,8 @@ export interface NewReplica {
   readonly replaces?: string | undefined;
   /** From level 3 on: it is prepared, and starts with `assignment.release`. */
   readonly held?: true | undefined;
+  /** From level 4 on, with `held`: it takes no slot, and only prepares its node for a move. */
+  readonly trial?: 'planned' | 'requested' | undefined;
   /** From level 3 on: the move is recorded in `spreadAttempts` of the replica that it replaces. */
   readonly spreads?: true | undefined;
   /** From level 4 on: it runs this revision, the last complete one, instead of the current one. */

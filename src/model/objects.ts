@@ -556,6 +556,12 @@ const assignmentSchema = z.strictObject({
         .literal(true)
         .optional()
         .describe('Its agent prepares it, but starts it only after the replica that it replaces has ended.'),
+      trial: z
+        .enum(['planned', 'requested'])
+        .optional()
+        .describe(
+          'It is held, only prepares the target of a move, and never starts. requested: a user asked for the move.',
+        ),
       unbound: z.literal(true).optional().describe('Set by `orion unbind`: its data binds nothing any more.'),
       builder: z.string().optional().describe('The node that builds its image, while it waits for that.'),
       buildFailure: z.string().optional().describe('Why its image could not be built. It never starts.'),

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { unreachable } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { nodeOfApp } from '../../src/model/scheduling/app.ts';
+import { isTrial } from '../../src/model/services/replica.ts';
 import { applyingApp, AppWorld } from './app-world.ts';
 import { mount, nodes } from './data-world.ts';
 import { drained } from './world.ts';
@@ -25,12 +26,13 @@ const stepArbitrary = fc.record({
 type Step = typeof stepArbitrary extends fc.Arbitrary<infer T> ? T : never;
 
 class Story {
-  readonly world = new AppWorld();
+  readonly world: AppWorld;
   /** Commands of the controllers so far. */
   readonly #past: CommandBody[] = [];
   readonly #hasData: boolean;
 
-  constructor(hasData: boolean) {
+  constructor(hasData: boolean, level: number) {
+    this.world = new AppWorld(level);
     this.#hasData = hasData;
   }
 
@@ -160,10 +162,11 @@ class Story {
 test('an app is never split, and runs in the end, under node losses, drains, rollouts and outdated commands', async () => {
   const property = fc.asyncProperty(
     fc.boolean(),
+    fc.constantFrom(3, 4),
     fc.nat(12),
     fc.array(stepArbitrary, { maxLength: 80, size: 'max' }),
-    async (hasData, headStart, steps) => {
-      const story = new Story(hasData);
+    async (hasData, level, headStart, steps) => {
+      const story = new Story(hasData, level);
       const { world } = story;
       story.apply(0);
       for (let round = 0; round < headStart; round += 1) await story.advance();
@@ -175,6 +178,7 @@ test('an app is never split, and runs in the end, under node losses, drains, rol
       const node = nodeOfApp({ members: world.lab.state.membersOf('shop') });
       expect(world.where()).toEqual(['cache', 'db', 'web', 'web'].map((name) => `${name}@${node}`));
       expect(world.condition('web', 'Progressing')).toMatch(/^True Complete/);
+      expect([...world.lab.state.assignments.values()].filter(isTrial)).toEqual([]);
     },
   );
   await fc.assert(property, { numRuns: 30 });

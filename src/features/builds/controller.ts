@@ -1,7 +1,7 @@
 // Runs a build for each image and architecture that a replica waits for, and deletes built images that nothing names.
 
 import type { Assignment } from '../../model/objects.ts';
-import { isLive } from '../../model/services/replica.ts';
+import { isLive, isTrial } from '../../model/services/replica.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import { builtImageName, unusedBuilds } from '../../server/state/apply/built-images.ts';
 import type { RowChange } from '../../server/state/view.ts';
@@ -81,7 +81,11 @@ export class BuildController extends LeaderLoop {
 
 export function isWaiting(replica: Assignment): boolean {
   const { workload, storedImage, buildFailure } = replica.spec;
-  return workload.dockerfile !== undefined && (storedImage ?? buildFailure) === undefined && isLive(replica);
+  return (
+    workload.dockerfile !== undefined &&
+    (storedImage ?? buildFailure) === undefined &&
+    (isLive(replica) || isTrial(replica))
+  );
 }
 
 /** A new revision may evict an old one. */

@@ -32,6 +32,7 @@ import { letResume } from '../../server/state/apply/maintenance.ts';
 import { withdrawn } from '../../server/state/apply/succession.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { switchToVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch } from './apply-epoch.ts';
@@ -150,17 +151,20 @@ function begin(
   return { kind: 'done' };
 }
 
-/** X4. One replica of each service is enough to fetch its image and run its build. */
+/** X4. One replica of each service is enough to fetch its image and run its build. A trial stands in for an earlier revision. */
 function prepareTarget(overlay: Overlay, users: readonly Service[], node: string): void {
   // The name of an assignment has the start of its service's name, and must be unique in this entry.
   const distinct = new Map(users.map((user) => [user.metadata.name.slice(0, 40), user]));
   for (const user of [...distinct.values()].slice(0, volumeLimits.preparedMax)) {
     const { metadata, spec, status } = user;
-    const old = overlay
-      .assignmentsOfService(metadata.name)
+    const leaving = overlay.assignmentsOfService(metadata.name);
+    const old = leaving
       .filter((one) => one.spec.serviceUid === metadata.uid && one.spec.revision === status.revision)
       .find((one) => holdsSlot(one) && !isEnded(one) && !isHeld(one));
-    if (old !== undefined && spec.restart !== 'never')
+    const trial = trialFor(user, { node, leaving }, overlay);
+    if (trial !== undefined && (old === undefined || trial.fallback !== undefined))
+      placeReplica(overlay, versionToStart(user, overlay), trial);
+    else if (old !== undefined && spec.restart !== 'never')
       placeReplica(overlay, user, { index: old.spec.index, node, replaces: old.metadata.name, held: true });
   }
 }

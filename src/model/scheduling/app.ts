@@ -89,6 +89,9 @@ export const pinsText = (pins: readonly Pin[]): string =>
     .map(({ member, node }, at) => `${member.metadata.name} ${at === 0 ? 'has data ' : ''}on ${node}`)
     .join(', and ');
 
+/** The reason of a move that `service.move` has requested. */
+export const movedByUser = 'a user moved it';
+
 export const splitDataHint =
   'bring the data to one node (copy mounted directories, then run `orion unbind SERVICE --to NODE`), or remove `together`';
 

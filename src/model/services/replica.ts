@@ -40,6 +40,9 @@ export function isUnknown({ spec, status }: Assignment): boolean {
 /** Its agent prepares it, but does not start it (src/server/control/services/handover.ts). */
 export const isHeld = ({ spec }: Assignment): boolean => spec.held === true;
 
+/** It is held, and only prepares the target of a move (trials.ts). */
+export const isTrial = ({ spec }: Assignment): boolean => spec.trial !== undefined;
+
 /** Its agent has not started it yet. The message gives the reason. */
 export const isWaiting = ({ reason }: Pick<Assignment['status'], 'reason'>): boolean =>
   reason === ('WAITING' satisfies ReplicaReason);
@@ -67,10 +70,10 @@ export function messageOfReplica(assignment: Assignment): string {
 }
 
 /**
- * It is desired and its node is not down. It holds its slot unless another replica replaces it (`holdsSlot`).
+ * It is desired, is no trial, and its node is not down. It holds its slot unless another replica replaces it (`holdsSlot`).
  */
 export function isLive({ spec, status }: Assignment): boolean {
-  return spec.desired === 'running' && status.state !== 'lost';
+  return spec.desired === 'running' && status.state !== 'lost' && spec.trial === undefined;
 }
 
 /**
@@ -107,7 +110,7 @@ export const holdsSlot = (assignment: Assignment): boolean =>
  * reported.
  */
 export function isReserving(assignment: Assignment): boolean {
-  return assignment.status.state !== 'lost' && !isEnded(assignment);
+  return assignment.status.state !== 'lost' && !isEnded(assignment) && !isTrial(assignment);
 }
 
 /** Replicas preempt those of services with a lower priority. */

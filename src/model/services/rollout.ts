@@ -10,7 +10,7 @@ import { listsCapability } from '../capabilities.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
 import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
 import { isRevert } from './progress.ts';
-import { holdsSlot, isEnded, isUnknown, messageOfReplica } from './replica.ts';
+import { holdsSlot, isEnded, isTrial, isUnknown, messageOfReplica } from './replica.ts';
 import { isAsleep, sleepText } from './sleep.ts';
 
 /** A replica of the current revision that does not run, and will not without intervention. */
@@ -46,7 +46,7 @@ export interface Rollout {
 /** `assignments` must include all with the service's name. Others are ignored. */
 export function rolloutOf(service: Service, assignments: Iterable<Assignment>): Rollout {
   const { metadata, spec, status } = service;
-  const own = [...assignments].filter((one) => one.spec.serviceUid === metadata.uid);
+  const own = [...assignments].filter((one) => one.spec.serviceUid === metadata.uid && !isTrial(one));
   const current = own.filter((one) => holdsSlot(one) && one.spec.revision === status.revision);
   const wanted = current.filter((one) => isAskedFor(service, one.spec));
   const failed = wanted.filter(hasFailed).map(failureOf);

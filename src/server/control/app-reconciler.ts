@@ -1,11 +1,16 @@
 // Gives an app its node (scheduler/app-placement.ts). The reconcilers of its services and jobs then create their replicas
 // there. Pure, like those.
+// An app that runs moves only after trials have prepared its new node (services/trials.ts). Data on that node forces the move.
 
-import { appOf, nodeOfApp } from '../../model/scheduling/app.ts';
+import { appOf, nodeOfApp, pinsOf } from '../../model/scheduling/app.ts';
+import { isTrial } from '../../model/services/replica.ts';
+import type { View } from '../state/view.ts';
+import { stopping } from './plan.ts';
 import { claimOfApp } from './scheduler/app-placement.ts';
 import { preemptForApp } from './scheduler/preemption.ts';
 import type { SchedulingPass, SchedulingView } from './scheduler/scheduler.ts';
 import type { ServicePlan } from './services/service-reconciler.ts';
+import { preparation } from './services/trials.ts';
 
 const prefix = 'app/';
 
@@ -15,7 +20,15 @@ export const keyOfApp = (app: string): string => `${prefix}${app}`;
 export const appOfKey = (key: string): string | undefined =>
   key.startsWith(prefix) ? key.slice(prefix.length) : undefined;
 
-export function reconcileApp(name: string, view: SchedulingView, pass: SchedulingPass): ServicePlan {
+/** `view`: `state` with its jobs in the form of services. */
+export function reconcileApp(
+  name: string,
+  {
+    view,
+    state,
+    pass,
+  }: { readonly view: SchedulingView; readonly state: View; readonly pass: SchedulingPass },
+): ServicePlan {
   const app = appOf(name, view);
   const decision = pass.decisionOn(name);
   if (decision.kind === 'wait') {
@@ -24,8 +37,15 @@ export function reconcileApp(name: string, view: SchedulingView, pass: Schedulin
     return { commands: preemption?.commands ?? [], unplaced: true, claim };
   }
   const claim = decision.node === undefined ? undefined : claimOfApp(app, decision.node);
-  if (decision.kind === 'stay') return { commands: [], unplaced: false, claim };
+  if (decision.kind === 'stay') {
+    const trials = app.replicas.filter(isTrial);
+    const commands = trials.map((one) => stopping(one, view.services.get(one.spec.service), 'unwanted'));
+    return { commands, unplaced: false, claim };
+  }
   const { node, reason, avoided } = decision;
+  const trials =
+    pinsOf(app).length > 0 ? undefined : preparation(app.members, { node, replicas: app.replicas }, state);
+  if (trials !== undefined) return { commands: trials, unplaced: true, claim };
   const from = nodeOfApp(app);
   const command = {
     kind: 'app.place',

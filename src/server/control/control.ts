@@ -430,7 +430,7 @@ export class Control {
     const app = appOfKey(name);
     const suspended = volumes().planOfSuspended(name, view); // K12
     if (suspended !== undefined) return suspended;
-    if (app !== undefined) return reconcileApp(app, withJobs(view), pass);
+    if (app !== undefined) return reconcileApp(app, { view: withJobs(view), state: view, pass });
     const job = jobNameOf(name);
     if (job !== undefined) return run.jobs.reconcile(job, pass, nowMs());
     return reconcileService(name, { view, pass, ledSinceMs: run.wallMs });

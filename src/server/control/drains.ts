@@ -14,8 +14,9 @@ import { appOf, canStartAgain, runsOnce } from '../../model/scheduling/app.ts';
 import { blockedReason, drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
 import { boundNode, unbindHint } from '../../model/services/binding.ts';
 import { progressingType } from '../../model/services/progress.ts';
-import { isLive, isReserving } from '../../model/services/replica.ts';
+import { isLive, isReserving, isTrial } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
+import { isFailedTrial, trialFailure } from '../../model/services/trials.ts';
 import { usersAsApp, usersOf } from '../../model/volumes/operations.ts';
 import { lastGoodOf } from '../state/last-good.ts';
 import { rowsOf } from '../state/rows.ts';
@@ -23,6 +24,7 @@ import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import { waitText } from './scheduler/app-placement.ts';
 import type { SchedulingPass } from './scheduler/scheduler.ts';
+import { trialsOf } from './services/trials.ts';
 
 /** Obstacles that a node's condition lists; the rest are only counted. */
 const obstaclesShownMax = 5;
@@ -139,8 +141,11 @@ function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining
   const fallsBack = spec.revision !== service.status.revision && canStartAgain(service, spec.revision);
   const version = (fallsBack ? lastGoodOf(service, rowsOf(view))?.service : undefined) ?? service;
   const { revision, conditions } = version.status;
+  const trials = trialsOf(service, spec.index, view);
+  if (trials[0] !== undefined && trials.every(isFailedTrial)) return trialFailure(trials[0]);
   const successor = view
     .assignmentsOfService(spec.service)
+    .filter((one) => !isTrial(one))
     .find((one) => one.spec.index === spec.index && one.spec.revision === revision && one !== assignment);
   if (successor !== undefined) {
     if (!hasFailed(successor)) return undefined;

@@ -3,7 +3,9 @@
 import { OrionError } from '../../lib/errors.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { resultOf } from '../../model/services/progress.ts';
+import { isLive } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
+import { isFailedTrial, trialFailure, trialsOn } from '../../model/services/trials.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 
 export const isReplacement = (
@@ -22,12 +24,29 @@ export function assertReplacement(
   throw new OrionError('CONFLICT', `The replacement of ${assignment} on ${to} is not running: ${why}.`);
 }
 
-/** Whether the move of an app is complete. Throws CONFLICT if a member has failed, or the app has gone elsewhere. */
+const trialsOf = ({ app, to }: PlannedMove, assignments: readonly Assignment[]): readonly Assignment[] =>
+  trialsOn(to, assignments).filter(({ spec }) => spec.workload.app === app);
+
+/** Whether the target of an app is being prepared, or its replicas have been asked to stop. */
+export const hasAppMoveBegun = (move: PlannedMove, assignments: readonly Assignment[]): boolean =>
+  trialsOf(move, assignments).length > 0 ||
+  !assignments.some((one) => one.metadata.name === move.assignment && isLive(one));
+
+/** Whether the move of an app is complete. Throws CONFLICT if a member or a trial has failed, or the app stays or has gone elsewhere. */
 export function hasAppMoved(
-  { app, to, assignment }: PlannedMove,
+  move: PlannedMove,
   services: readonly Service[],
   assignments: readonly Assignment[],
 ): boolean {
+  const { app, from, to, assignment } = move;
+  const trial = trialsOf(move, assignments).find(isFailedTrial);
+  if (trial !== undefined || !hasAppMoveBegun(move, assignments)) {
+    const cause =
+      trial === undefined
+        ? `it has changed, or no longer fits ${to}`
+        : `${trialFailure(trial)}; \`orion node cordon ${to}\` cancels it`;
+    throw new OrionError('CONFLICT', `The app ${app} keeps running on ${from}: ${cause}.`);
+  }
   if (assignments.some(({ metadata }) => metadata.name === assignment)) return false;
   const members = services.filter(({ spec }) => spec.app === app && spec.stopped !== true);
   const failed = members.find(({ status }) => resultOf(status.conditions) === 'failed');

@@ -30,6 +30,7 @@ import {
   shownState,
   type ShownState,
 } from '../../model/services/replica.ts';
+import { isFailedTrial, trialFailure } from '../../model/services/trials.ts';
 import { placeProblem } from '../../model/volumes/places.ts';
 import { appLines, type AppObjects, withApp } from './why-app.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
@@ -101,6 +102,7 @@ export function whyService(service: Service, objects: WhyObjects): Why {
       ...unserved(name, objects.nodes),
       ...sourceWarnings(service, own, objects.nodes),
       ...unnamed(service, own, objects.nodes),
+      ...unprepared(service, assignments),
     ],
     missing: missingReplicas(service, assignments),
     bindings: [...bindingLines(service), ...volumeLines(volumes)],
@@ -114,6 +116,22 @@ export function whyService(service: Service, objects: WhyObjects): Why {
 /** Ports of a service that proxies cannot listen on: one condition, if there are any. */
 const unserved = (service: string, nodes: readonly Node[]): readonly Condition[] =>
   proxyCondition('Published', `service ${service} `, nodes);
+
+/** The failed trials for which a move of the service or its app waits. */
+const unprepared = (
+  { metadata, spec: { app } }: Service,
+  assignments: readonly Assignment[],
+): readonly Condition[] =>
+  assignments
+    .filter(isFailedTrial)
+    .filter(({ spec }) => spec.service === metadata.name || (app !== undefined && spec.workload.app === app))
+    .map((trial) => ({
+      type: 'Prepared',
+      status: 'False',
+      reason: 'MoveWaits',
+      message: trialFailure(trial),
+      lastTransitionTime: trial.metadata.createdAt,
+    }));
 
 /** Nodes on which its replicas cannot find their dependencies by name. */
 function unnamed(

@@ -7,7 +7,7 @@
 import { messageOf } from '../../lib/errors.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import { assertReplacement, hasAppMoved, isReplacement } from '../explain/move-progress.ts';
+import { assertReplacement, hasAppMoveBegun, hasAppMoved, isReplacement } from '../explain/move-progress.ts';
 import type { Write } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
 import type { Fetched } from './response.ts';
@@ -77,11 +77,15 @@ export class Rebalance {
     if (this.#phase.kind !== 'moving') return undefined;
     const { move, hasReplacement } = this.#phase;
     const replacement = world.assignmentsOfService(move.service).find((one) => isReplacement(move, one));
-    if (move.app === undefined && replacement === undefined && !hasReplacement) return undefined; // the watch lags behind the response
+    const assignments = [...world.assignments.values()];
+    const hasBegun = move.app === undefined ? replacement !== undefined : hasAppMoveBegun(move, assignments);
+    if (!hasBegun && !hasReplacement) return undefined; // the watch lags behind the response
     try {
       if (move.app === undefined) assertReplacement(move, replacement);
-      else if (!hasAppMoved(move, [...world.services.values()], world.assignmentsOfService(move.service)))
+      else if (!hasAppMoved(move, [...world.services.values()], assignments)) {
+        this.#phase = { ...this.#phase, hasReplacement: true };
         return undefined;
+      }
     } catch (error) {
       this.stop();
       return say(`the rebalance stopped: ${messageOf(error)}`, 'bad');

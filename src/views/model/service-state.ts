@@ -55,7 +55,9 @@ export function serviceState(service: Service, replicas: readonly Assignment[]):
   const isHeld = (conditionOf(service, progressingType)?.reason ?? '') in heldWords;
   const own = replicas.filter(
     ({ spec }) =>
-      spec.serviceUid === service.metadata.uid && (isHeld || spec.revision === service.status.revision),
+      spec.serviceUid === service.metadata.uid &&
+      spec.trial === undefined &&
+      (isHeld || spec.revision === service.status.revision),
   );
   return own.map(replicaTrouble).find(Boolean) ?? rolloutTrouble(service, own) ?? progressOf(service, own);
 }

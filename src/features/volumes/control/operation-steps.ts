@@ -7,7 +7,7 @@
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
-import { isLive, messageOfReplica } from '../../../model/services/replica.ts';
+import { isLive, isTrial, messageOfReplica } from '../../../model/services/replica.ts';
 import { dependentsOf, stopMsOf, stopOrderLimits } from '../../../model/services/stop-order.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
@@ -77,7 +77,9 @@ const nodesOf = (running: Running): readonly string[] => [...new Set([workerOf(r
 
 function heldReplicas({ kind, to, volumes }: Running, rows: OperationRows): readonly Assignment[] {
   if (kind !== 'move') return [];
-  return usersAsApp(volumes, rows).replicas.filter((one) => preparesTarget(one, to) && isLive(one));
+  return usersAsApp(volumes, rows).replicas.filter(
+    (one) => preparesTarget(one, to) && (isLive(one) || isTrial(one)),
+  );
 }
 
 /** Differs from an earlier value if the operation has advanced since. */

@@ -10,15 +10,18 @@
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
 // P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
 //     One that has vanished, or is not reported yet, stops nothing.
+// P7. An app that runs keeps to the node that its trials prepare. If one fails, it tries the other nodes, and then waits.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import {
   type App,
   isActiveReplica,
+  isJobMember,
   isUnmet,
   misfitOfApp,
   misfitText,
+  movedByUser,
   type Need,
   needsOf,
   nodeOfApp,
@@ -45,6 +48,7 @@ import {
 } from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
+import { isDoneTrial, isFailedTrial, trialFailure, trialsOn } from '../../../model/services/trials.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
@@ -118,9 +122,31 @@ export function decideApp(app: App, sites: Sites): AppDecision {
     ];
     if (avoided.length <= limits.nodesAvoidedMax) return chooseNode(app, sites, { reason: fault, avoided }); // P3
   }
-  if (!hasStrays) return { kind: 'stay', node: home };
+  if (!hasStrays) return requestedMove(app, sites) ?? { kind: 'stay', node: home };
   const obstacle = obstacleToMove(app, home);
   return obstacle === undefined ? { kind: 'move', node: home } : wait(obstacle);
+}
+
+/** The move that a user has asked for. It is given up if its node no longer fits, or a service needs a new replica. */
+function requestedMove(app: App, sites: Sites): AppDecision | undefined {
+  const node = app.replicas.find(({ spec }) => spec.trial === 'requested')?.spec.node;
+  const site = node === undefined ? undefined : sites.on(node);
+  if (node === undefined || site === undefined || pinsOf(app).length > 0) return undefined;
+  const needs = needsOf(app);
+  if (needs.some((need) => !isJobMember(need.member) && isUnmet(need))) return undefined;
+  if (misfitOfApp(app, needs, site.node, site.free) !== undefined) return undefined;
+  const obstacle = obstacleToMove(app, node) ?? failedTrialOn(app, node);
+  return obstacle === undefined ? { kind: 'move', node, reason: movedByUser } : wait(obstacle);
+}
+
+/** P7. A failure no longer counts once its service has stopped running, as after the loss of its node. */
+function failedTrialOn(app: App, node: string): string | undefined {
+  const runs = ({ spec }: Assignment): boolean =>
+    app.replicas.some(
+      (one) => one.spec.service === spec.service && isActiveReplica(one) && one.status.state === 'running',
+    );
+  const failed = trialsOn(node, app.replicas).find((one) => isFailedTrial(one) && runs(one));
+  return failed === undefined || pinsOf(app).length > 0 ? undefined : trialFailure(failed);
 }
 
 /** P1. `needs`: undefined if no replica has to be created. */
@@ -191,7 +217,7 @@ export function chooseNode(
   if (best !== undefined) {
     const node = best.node.metadata.name;
     if (!best.hasSession) return wait(`${node} has no live session`, true); // P5
-    const obstacle = obstacleToMove(app, node);
+    const obstacle = obstacleToMove(app, node) ?? failedTrialOn(app, node);
     return obstacle === undefined ? { kind: 'move', node, reason, avoided } : wait(obstacle);
   }
   const awaited = checked.find(({ misfit }) => misfit?.filter === hasReportedPaths)?.site.node.metadata.name;
@@ -226,7 +252,18 @@ export function chooseNode(
 const count = (nodes: readonly string[], { node }: Site): number =>
   nodes.filter((name) => name === node.metadata.name).length;
 
-/** Prefers the node of the app's running replicas, then that of its data, then one with its engine networks, and then goes by usage (P4). */
+/** P7. The lowest is the best: prepared, being prepared, untried, failed. */
+function rankByTrials(replicas: readonly Assignment[]): (site: Site) => number {
+  const failed = new Set(replicas.filter(isFailedTrial).map(({ spec }) => spec.node));
+  return ({ node: { metadata } }) => {
+    if (failed.has(metadata.name)) return 3;
+    const trials = trialsOn(metadata.name, replicas);
+    if (trials.length === 0) return failed.size < limits.nodesAvoidedMax ? 2 : 4;
+    return trials.every(isDoneTrial) ? 0 : 1;
+  };
+}
+
+/** After its trials, prefers the node of the app's running replicas, then that of its data, then one with its engine networks, and then goes by usage (P4). */
 function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
   const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);
@@ -236,7 +273,9 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const joinable = ({ node }: Site): number =>
     wanted.filter(({ name }) => node.status.engineNetworks?.includes(name)).length;
   const direction = members.some(({ spec }) => spec.placement.strategy === 'binpack') ? -1 : 1;
+  const rank = rankByTrials(replicas);
   return (a, b) =>
+    rank(a) - rank(b) ||
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
     joinable(b) - joinable(a) ||

@@ -30,7 +30,7 @@ import {
 import { sharesData } from '../../../model/services/binding.ts';
 import { resultOf } from '../../../model/services/progress.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
-import { isLive, isReady, isReserving } from '../../../model/services/replica.ts';
+import { isLive, isReady, isReserving, isTrial } from '../../../model/services/replica.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
@@ -107,6 +107,7 @@ function moveOfApp(
   const from = places.find(({ node }) => node.metadata.name === nodeOfApp(app));
   const [first] = rows;
   if (from === undefined || first === undefined || pinsOf(app).length > 0) return [];
+  if (app.replicas.some(isTrial)) return []; // It is about to move.
   if (!app.members.every(isMovable) || !rows.every((row) => isReady(row) && !runsOnce(row))) return [];
   const avoided = new Set(app.members.flatMap(({ status }) => status.appNode?.avoided ?? []));
   const needs = needsOf(app, true);

@@ -5,17 +5,20 @@
 import type { Assignment } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { mustEndFirst } from '../../../model/services/recreate.ts';
-import { isEnded, isServing } from '../../../model/services/replica.ts';
+import { isEnded, isHeld, isServing, isTrial } from '../../../model/services/replica.ts';
 import type { Situation } from './rollout-steps.ts';
 import type { Slot } from './slots.ts';
+import { isSpent } from './trials.ts';
 
 /** The replicas to stop now: those beyond the desired ones, and held ones that a later revision has overtaken. Highest index first. */
 export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollout'>): Assignment[] {
   const { revision } = service.status;
+  const isOvertaken = (one: Assignment): boolean =>
+    isTrial(one) ? isSpent(one, service, view) : isHeld(one) && one.spec.revision !== revision;
   const excess = view
     .assignmentsOfService(service.metadata.name)
     .filter(({ spec }) => spec.desired === 'running')
-    .filter(({ spec }) => !isAskedFor(service, spec) || (spec.held === true && spec.revision !== revision))
+    .filter((one) => !isAskedFor(service, one.spec) || isOvertaken(one))
     .sort((a, b) => b.spec.index - a.spec.index);
   if (excess.length === 0 || view.level < 4 || service.spec.everyNode === true) return excess;
   const serves = (one: Assignment): boolean => isServing(one, view.nodes.get(one.spec.node));

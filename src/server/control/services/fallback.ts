@@ -7,11 +7,11 @@
 //     unless it is in the way.
 // F5. If a later revision has run on the data of a missing replica, that one waits for a user. Only a pause starts the new revision.
 // F6. With `recreate`, two revisions never run side by side, so there is no fallback while a new replica serves.
-// F7. Replicas of the last good version leave a drained node, one at a time.
+// F7. Replicas of the last good version leave a drained node, one at a time. One that stops first waits for a trial (trials.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
-import { sharesData } from '../../../model/services/binding.ts';
+import { isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
 import type { Fallback } from '../../../model/services/fallback-schema.ts';
 import { isRecreated, mustEndFirst, runsAlone } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
@@ -26,6 +26,7 @@ import type { Situation } from './rollout-steps.ts';
 import { failureText } from './service-conditions.ts';
 import { currentOf, isSettled, isStuck, type Obstacle, type Slot } from './slots.ts';
 import { outlook } from './swap-deadlock.ts';
+import { placeOnTrial, preparation, trialsOf } from './trials.ts';
 
 export interface FallbackPlan {
   readonly commands: readonly ControlCommand[];
@@ -155,7 +156,8 @@ function start(
     ...(runsAlone(service) ? successors : []),
   ]);
   if (blockers.size === 0 && !slot.isVacating) {
-    const placement = pass.place(earlier, index, replaced && [replaced]);
+    const placement =
+      placeOnTrial(earlier, index, { view, pass }) ?? pass.place(earlier, index, replaced && [replaced]);
     const fields = { fallback: revision, ...(replaced && { replaces: replaced.metadata.name }) };
     if (placement.kind === 'placed') return [{ ...creation(service, index, placement.node), ...fields }];
   }
@@ -177,8 +179,14 @@ function move(good: LastGood, situation: Situation): readonly ControlCommand[] {
   if (replica === undefined || slot === undefined || slots.some(({ isVacating }) => isVacating)) return [];
   if (own.some((one) => one.spec.successor !== undefined || (one !== replica && !isReady(one)))) return [];
   if (runsAlone(service) || sharesData(earlier, replica)) {
-    const fits = pass.wouldPlace(earlier, slot.index, [replica]).kind === 'placed';
-    return fits ? [stopping(replica, service, 'stop-first')] : [];
+    const target =
+      placeOnTrial(earlier, slot.index, situation) ?? pass.wouldPlace(earlier, slot.index, [replica]);
+    if (target.kind === 'unplaced') return [];
+    const replicas = [replica, ...trialsOf(service, slot.index, view)];
+    const trials = isBoundElsewhere(service, replica.spec)
+      ? undefined
+      : preparation([service], { node: target.node, replicas }, view);
+    return trials ?? [stopping(replica, service, 'stop-first')];
   }
   const step = start(slot, earlier, situation, replica);
   return 'explanation' in step ? [] : step;

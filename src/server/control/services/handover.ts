@@ -6,6 +6,7 @@
 // H3. An old replica that serves does not stop while the rollout's allowance is used up by other indexes, or the rollout is paused or has failed.
 // H4. A held replica is released when its predecessors have ended. If its node lacks capacity by then, it is placed again.
 // H5. A replica that has nothing to prepare, or whose agent cannot hold it, is placed after the old one has stopped.
+// Apps and replicas of the last good version have no held successor when they move. Trials prepare their target (trials.ts).
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';

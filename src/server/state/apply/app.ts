@@ -26,7 +26,7 @@ import {
 import { freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { dependencyFailed } from '../../../model/services/dependencies.ts';
 import { rollingOut } from '../../../model/services/progress.ts';
-import { isFaultOfNode, isReserving } from '../../../model/services/replica.ts';
+import { isFaultOfNode, isReserving, isTrial } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
@@ -50,8 +50,8 @@ export function placeApp(overlay: Overlay, command: CommandOf<'app.place'>): App
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
-/** Gives an app another node (Y1). Returns the obstacle, if there is one, and then changes nothing. */
-export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undefined {
+/** Why `app` cannot get the node `to` now. */
+export function obstacleToPlace(overlay: Overlay, app: App, to: AppNode): Reason | undefined {
   const node = overlay.get('node', to.name);
   if (node === undefined) return ['no-such-node', to.name];
   const pins = pinsOf(app).filter((pin) => pin.node !== to.name);
@@ -59,7 +59,13 @@ export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undef
   const free = freeCapacityOf(node, rivalsOf(app, overlay.assignmentsOfNode(to.name)));
   const misfit = misfitOfApp(app, needsOf(app), node, free);
   const obstacle = misfit ? `${to.name} ${misfitText(misfit, node, free)}` : obstacleToMove(app, to.name);
-  if (obstacle !== undefined) return ['detail', obstacle];
+  return obstacle === undefined ? undefined : ['detail', obstacle];
+}
+
+/** Gives an app another node (Y1). Returns the obstacle, if there is one, and then changes nothing. */
+export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undefined {
+  const obstacle = obstacleToPlace(overlay, app, to);
+  if (obstacle !== undefined) return obstacle;
   const from = nodeOfApp(app);
   const lead = leadOf(app)?.metadata;
   stopOutside(overlay, app, to.name);
@@ -84,9 +90,9 @@ export function evictApp(overlay: Overlay, app: App): void {
 
 function stopOutside(overlay: Overlay, { replicas }: App, node: string | undefined): void {
   for (const replica of replicas) {
-    if (replica.spec.node === node || replica.spec.evicted === true) continue;
+    if ((replica.spec.node === node && !isTrial(replica)) || replica.spec.evicted === true) continue;
     // A step that its node could not start has not run.
-    if (isReserving(replica) || isFaultOfNode(replica))
+    if (isReserving(replica) || isFaultOfNode(replica) || isTrial(replica))
       askToStop(overlay, replica, node === undefined ? 'preempted' : 'app-moved');
   }
 }

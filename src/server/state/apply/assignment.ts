@@ -18,12 +18,21 @@
 //      (app.ts).
 // A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
 // A12. A replica runs the current revision, or from level 4 on the last good one (../last-good.ts).
+// A13. A trial never starts, so it needs no slot, and A8 to A10 do not apply to it (src/model/services/trials.ts).
 
 import { assert } from '../../../lib/assert.ts';
 import type { ApplyResult, NewReplica } from '../../../model/command.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { Reason } from '../../../model/refusals/reason.ts';
-import { appOf, effectivePriority, obstacleInApp, runsOnce } from '../../../model/scheduling/app.ts';
+import {
+  type App,
+  appOf,
+  effectivePriority,
+  movedByUser,
+  obstacleInApp,
+  pinsOf,
+  runsOnce,
+} from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { assignGpus, gpuCountOf } from '../../../model/scheduling/gpus.ts';
@@ -35,12 +44,14 @@ import {
   predecessorsOf,
   runsAlone,
 } from '../../../model/services/recreate.ts';
-import { holdsSlot, isHeld, isLive, priorityOf } from '../../../model/services/replica.ts';
+import { holdsSlot, isHeld, isLive, isTrial, priorityOf } from '../../../model/services/replica.ts';
+import { trialsOn } from '../../../model/services/trials.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import { lastGoodOf } from '../last-good.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
-import { evictApp, moveApp } from './app.ts';
+import { trialFor, versionToStart } from '../trials.ts';
+import { evictApp, moveApp, obstacleToPlace } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { knownDataFor } from './binding.ts';
 import { builtVariants } from './built-images.ts';
@@ -59,11 +70,23 @@ export function createAssignment(overlay: Overlay, command: CommandOf<'assignmen
   const service = planned && versionFor(overlay, planned, command);
   if (planned === undefined || service === undefined)
     return stale(`service "${command.service}" has changed`);
+  if (command.trial !== undefined) return createTrial(overlay, service, command);
   const obstacle = obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command);
   if (obstacle !== undefined) return stale(obstacle);
   markObserved(overlay, planned);
   if (command.spreads === true) recordSpreadAttempt(overlay, command);
   return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
+}
+
+/** A13. */
+function createTrial(overlay: Overlay, service: Service, trial: NewReplica): ApplyResult {
+  const isOpen =
+    overlay.get('node', trial.node)?.status.state === 'ready' &&
+    suspendingVolume(service, overlay) === undefined;
+  const others = trialsOn(trial.node, overlay.assignmentsOfService(service.metadata.name));
+  if (!isOpen || others.some(({ spec }) => spec.index === trial.index))
+    return stale(`node "${trial.node}" needs no trial`);
+  return { kind: 'object', created: true, object: placeReplica(overlay, service, trial) };
 }
 
 /** `service` at the revision that `replica` runs. Undefined if that revision must not start (A12). */
@@ -116,7 +139,7 @@ function markObserved(overlay: Overlay, service: Service): void {
 export function placeReplica(
   overlay: Overlay,
   service: Service,
-  { index, node, replaces, held }: NewReplica,
+  { index, node, replaces, held, trial }: NewReplica,
 ): Assignment {
   const { metadata, spec, status } = service;
   const assignment: Assignment = {
@@ -144,9 +167,9 @@ export function placeReplica(
       ...(replaces !== undefined && { replaces }),
       ...(held === true ? { held } : gpusFor(overlay, node, spec)),
       ...knownDataFor(service, { index, node }),
-      ...asksForVolumesOn(overlay, service, node),
+      ...(trial === undefined ? asksForVolumesOn(overlay, service, node) : { trial }),
       ...mountRulesFor(overlay, service),
-      ...keepFor(overlay, service, node),
+      ...(trial === undefined && keepFor(overlay, service, node)),
       ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
@@ -204,7 +227,7 @@ export function moveReplica(
   if (unmet !== undefined) return unmet;
   const { app } = service.spec;
   if (app !== undefined) {
-    const obstacle = moveApp(overlay, appOf(app, overlay), { name: node, reason: 'a user moved it' }); // A10
+    const obstacle = requestMove(overlay, appOf(app, overlay), node); // A10
     return obstacle === undefined
       ? { kind: 'object', created: false, object: overlay.get('service', name) ?? service }
       : refused('CONFLICT', ['app-not-moved', app, obstacle]);
@@ -217,6 +240,21 @@ export function moveReplica(
   if (reason !== undefined) return refused('CONFLICT', ['replica-not-moved', name, index, reason]);
   placeReplica(overlay, service, replica);
   return { kind: 'object', created: false, object: service };
+}
+
+/** Places the first trial, and the app's reconciler does the rest. An app with nothing to prepare moves at once. */
+function requestMove(overlay: Overlay, app: App, node: string): Reason | undefined {
+  const to = { name: node, reason: movedByUser };
+  const obstacle = obstacleToPlace(overlay, app, to);
+  if (obstacle !== undefined) return obstacle;
+  for (const member of pinsOf(app).length === 0 ? app.members : []) {
+    const trial = trialFor(member, { node, leaving: app.replicas }, overlay);
+    if (trial === undefined) continue;
+    for (const earlier of app.replicas.filter(isTrial)) overlay.delete(earlier);
+    placeReplica(overlay, versionToStart(member, overlay), { ...trial, trial: 'requested' });
+    return undefined;
+  }
+  return moveApp(overlay, app, to);
 }
 
 function obstacleToMove(service: Service, moving: Assignment | undefined): Reason | undefined {

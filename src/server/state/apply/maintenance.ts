@@ -12,7 +12,7 @@ import type { ApplyResult } from '../../../model/command.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
-import { isEnded, isInterrupted, isLive } from '../../../model/services/replica.ts';
+import { isEnded, isInterrupted, isLive, isTrial } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
@@ -116,6 +116,7 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
   }
   for (const assignment of overlay.assignmentsOfNode(command.node)) {
     const { spec } = assignment;
+    if (isTrial(assignment)) askToStop(overlay, assignment, 'evicted');
     if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted(assignment))) continue; // M4
     const isOnEveryNode = overlay.get('service', spec.service)?.spec.everyNode === true;
     if (isOnEveryNode && command.cause === 'deadline') continue;

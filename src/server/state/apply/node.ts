@@ -25,7 +25,7 @@ import type { Assignment, Node, NodeState, Volume } from '../../../model/objects
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
-import { isEnded, isInterrupted, isUnknown } from '../../../model/services/replica.ts';
+import { isEnded, isInterrupted, isTrial, isUnknown } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
@@ -169,6 +169,7 @@ export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreac
 }
 
 function lose(overlay: Overlay, assignment: Assignment): void {
+  if (isTrial(assignment)) return overlay.delete(assignment); // T2 of trials.ts
   if (!isEnded(assignment)) bindAssumed(overlay, assignment);
   if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
   maybeRecordWriter(overlay, assignment, true);

@@ -1,0 +1,21 @@
+// Trials: held replicas that prepare the target of a planned move while the service still runs elsewhere. From level 4 on.
+// T1. A trial is never released. It holds no slot and reserves nothing, so rollouts, placement and data ignore it.
+// T2. It is deleted as soon as it is asked to stop or is lost. Its node keeps the image and the files for the replica that follows.
+// T3. A trial that has failed stays, and its agent tries again. It is the record of why the move waits.
+
+import type { Assignment } from '../objects.ts';
+import { failureOf } from '../scheduling/avoidance.ts';
+import { isTrial } from './replica.ts';
+
+export const trialsOn = (node: string, replicas: readonly Assignment[]): readonly Assignment[] =>
+  replicas.filter((one) => isTrial(one) && one.spec.node === node);
+
+export const isFailedTrial = (one: Assignment): boolean => isTrial(one) && one.status.state === 'failed';
+
+export const isDoneTrial = (one: Assignment): boolean => isTrial(one) && one.status.preparation === 'done';
+
+/** Why a move waits for a failed trial, with a hint. */
+export function trialFailure(trial: Assignment): string {
+  const { service, node } = trial.spec;
+  return `${service} could not be prepared on ${node} (${failureOf(trial)}): the move continues once ${node} can get its image or files`;
+}
