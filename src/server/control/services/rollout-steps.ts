@@ -211,7 +211,8 @@ function replace(
   const { index } = slot;
   const live = slot.old.filter(isLive);
   const blockers = blockersOf(index, planning);
-  if (mayStart && blockers.length > 0 && !blockers.some(isReady) && !mustStopFirst(service, index))
+  const isUnknownImage = blockers.length > 0 && !blockers.some(isReady) && !mustStopFirst(service, index);
+  if (mayStart && isUnknownImage && pass.wouldPlace(service, index, live).kind === 'placed')
     return stops(blockers.filter(isLive), service, 'not-serving'); // S8
   if (mayStart && blockers.length === 0) {
     const placement = pass.place(service, index, [...live, ...succeeded]);
