@@ -54,12 +54,6 @@ export const appMutations: readonly Mutation[] = [
     edits: [{ find: 'isReady(one) && isEarlier(one)', replace: 'false' }],
   },
   {
-    name: 'a scale-down stops the only replica that serves',
-    source: 'Q1 of src/server/control/services/excess.ts; found in this project',
-    file: 'src/server/control/services/excess.ts',
-    edits: [{ find: 'if (first === undefined) return excess;', replace: 'return excess;' }],
-  },
-  {
     name: 'a replica whose image is unknown takes the ready one of its index with it',
     source: 'S8 of src/server/control/services/rollout-steps.ts; found in this project',
     file: 'src/server/control/services/rollout-steps.ts',

@@ -28,6 +28,7 @@ export const appSituations = {
     'last ready replica: its volume moves',
     'last ready replica: its fallback leaves a drained node, and must not run twice',
     'last ready replica: it was replaced, and must not run twice',
+    'last ready replica: a step holds its app on another node',
     'last ready replica: a fault took the other one',
     'last ready replica: it was still starting',
     'starts on data of a newer version, after a revert or undo',

@@ -90,6 +90,7 @@ const rulesOfLeader: readonly Rule<Decision>[] = [
       decision.row.spec.revision === decision.service?.status.fallback?.revision,
   },
   { name: 'it was replaced, and must not run twice', applies: isReplacedForGood },
+  { name: 'a step holds its app on another node', applies: isHeldElsewhere },
   { name: 'a fault took the other one', applies: ({ hasCover }) => hasCover },
   { name: 'it was still starting', applies: isStillStarting },
 ];
@@ -143,6 +144,17 @@ function isReplacedForGood(decision: Decision): boolean {
         spec.revision > row.spec.revision && boxOf(spec.node).everStarted.has(metadata.name),
     )
   );
+}
+
+/** An app runs on one node, and cannot move back while a step, which runs at most once, has yet to end on the new one. */
+function isHeldElsewhere(decision: Decision): boolean {
+  const { row, service, view } = decision;
+  const isOpenStep = ({ spec: { workload }, status }: Assignment): boolean =>
+    workload.app === row.spec.workload.app &&
+    workload.restart === 'never' &&
+    ['pending', 'starting', 'running'].includes(status.state);
+  const others = view.assignmentsOfNode(service?.status.appNode?.name ?? '');
+  return row.status.state === 'lost' && hasAppLeft(decision) && others.some(isOpenStep);
 }
 
 /** The leader cannot have heard that it is ready. A node that returns has to be asked first. */
