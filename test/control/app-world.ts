@@ -5,7 +5,7 @@ import { assert } from '../../src/lib/assert.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Assignment } from '../../src/model/objects.ts';
-import { appOf, isActiveReplica } from '../../src/model/scheduling/app.ts';
+import { appOf, isActiveReplica, runsOnce } from '../../src/model/scheduling/app.ts';
 import { isReserving } from '../../src/model/services/replica.ts';
 import { DataWorld } from './data-world.ts';
 
@@ -59,14 +59,16 @@ export class AppWorld extends DataWorld {
     };
   }
 
-  /** A new replica must not even meet stopping ones. */
-  #check({ metadata, spec }: Assignment, isNew: boolean): void {
+  /** A new replica must not even meet stopping ones. A step may end on a node from which its app has returned. */
+  #check(replica: Assignment, isNew: boolean): void {
+    const { metadata, spec } = replica;
+    if (!isNew && runsOnce(replica)) return;
     const { app } = spec.workload;
     const { replicas } = appOf(app ?? '', this.lab.state);
     const other = replicas.find(
       (one) =>
         one.spec.node !== spec.node &&
-        (isNew ? isReserving(one) : isActiveReplica(one) && one.spec.workload.app === app),
+        (isNew ? isReserving(one) : isActiveReplica(one) && !runsOnce(one) && one.spec.workload.app === app),
     );
     if (other !== undefined)
       this.splits.push(`${metadata.name} on ${spec.node}, ${other.metadata.name} on ${other.spec.node}`);

@@ -125,6 +125,45 @@ describe('a node returns', () => {
     expect(world.where()).toEqual(['cache@n1', 'web@n1']);
     expect(namesOf(world.rows('web'))).toEqual(before);
   });
+
+  test.for([0, 1])('an app moves back while a step runs, which ends once, with status %i', async (status) => {
+    const members = (image: string): Members => ({
+      migrate: { image, restart: 'never' },
+      web: { image, dependsOn: ['migrate'] },
+    });
+    const world = await runningApp(members('app:1'));
+    await world.exit('migrate');
+    await cutOff(world, 'n1');
+    world.readiness = ({ spec }) => spec.node === 'n1';
+    await world.deployApp(members('app:2'));
+    const created = world.created.length;
+    await reconnect(world, 'n1');
+    expect(world.where()).toEqual(['migrate@n2', 'web@n1']);
+    await world.exit('migrate', status);
+    expect(world.running('web').map(({ spec }) => spec.revision)).toEqual([status === 0 ? 2 : 1]);
+    expect(world.created.slice(created)).toEqual(status === 0 ? ['web@n1'] : []);
+  });
+
+  test('an app moves back to a cordoned node', async () => {
+    const world = await runningApp({ web: {} });
+    slowDown(world);
+    await cutOff(world, 'n1');
+    world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });
+    await reconnect(world, 'n1');
+    expect(world.where()).toEqual(['web@n1']);
+  });
+
+  test('a replica that has become surplus serves until the remaining one does', async () => {
+    const world = await running({ replicas: 2 });
+    world.readiness = ({ spec }) => spec.node === 'n2';
+    await cutOff(world, 'n2');
+    await world.deploy({ replicas: 1 });
+    await reconnect(world, 'n2');
+    expect(world.processList()).toEqual(['0@n1:1', '1@n2:1']);
+    world.readiness = () => true;
+    await world.settle();
+    expect(world.processList()).toEqual(['0@n1:1']);
+  });
 });
 
 test('a scale-down keeps the replica that serves until the remaining one does', async () => {

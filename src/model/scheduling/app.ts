@@ -2,7 +2,7 @@
 //
 // G1. An app has at most one node, which is in the status of every member. Only one entry changes it, for all members.
 // G2. A replica is created only on that node, and only when no replica of the app may still run on another one. As for any service,
-//     a replica on a node that is down is not waited for.
+//     a replica on a node that is down is not waited for. Only a step or job may outlast a move (Y4 of src/server/state/apply/app.ts).
 // G3. Data of any member pins the whole app.
 // G4. A node must meet the requirements of every member that is not stopped, and have capacity for all of them at once.
 // G5. A replica that has ended for good stays in its slot when the app moves, so a one-shot step does not run again.

@@ -40,4 +40,6 @@ export const appRegressionSeeds: readonly number[] = [
   32,
   // An app that had moved during a failed rollout moved again because of the missing image, and stopped its last good version.
   52,
+  // An app could not return to its working replicas, because a step ran on its new node.
+  58,
 ];

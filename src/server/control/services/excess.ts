@@ -1,6 +1,7 @@
 // The replicas that a service no longer asks for.
 // Q1. After a scale-down, one surplus replica that serves stays for each remaining index that does not.
 // Q2. It does not stay if that index needs its data, port or capacity.
+// Q3. A lost one keeps its row for as long, because its node may return with it (src/server/state/apply/returning.ts).
 
 import type { Assignment } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
@@ -9,6 +10,10 @@ import { isEnded, isHeld, isServing, isTrial } from '../../../model/services/rep
 import type { Situation } from './rollout-steps.ts';
 import type { Slot } from './slots.ts';
 import { isSpent } from './trials.ts';
+
+/** Q3. */
+const mayReturn = ({ spec, status }: Assignment): boolean =>
+  status.state === 'lost' && spec.held !== true && spec.workload.restart !== 'never';
 
 /** The replicas to stop now: those beyond the desired ones, and held ones that a later revision has overtaken. Highest index first. */
 export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollout'>): Assignment[] {
@@ -37,5 +42,5 @@ export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollou
     (one) => serves(one) && one.spec.workload.restart !== 'never' && !blocks(one, first),
   ); // Q2
   const kept = new Set(useful.slice(-unserved.length)); // Q1
-  return excess.filter((one) => !kept.has(one));
+  return excess.filter((one) => !kept.has(one) && !mayReturn(one));
 }

@@ -2,6 +2,8 @@
 // Y1. The entry that gives an app another node asks its replicas on all other nodes to stop.
 // Y2. A member that joins an app takes over its node, and one that leaves it forgets the node.
 // Y3. A request that would pin the members of an app to different nodes is refused.
+// Y4. Only data keeps an app from returning to the node on which it still runs. A step or job ends where it is, and until then
+//     the app gets no new replica (G2). If the app cannot stay, it leaves later, by a prepared move.
 
 import type { Issue } from '../../../lib/errors.ts';
 import type { ApplyResult, Manifest } from '../../../model/command.ts';
@@ -21,6 +23,7 @@ import {
   pinsOf,
   pinsText,
   rivalsOf,
+  runsOnce,
   splitDataHint,
 } from '../../../model/scheduling/app.ts';
 import { freeCapacityOf } from '../../../model/scheduling/fit.ts';
@@ -65,13 +68,24 @@ export function obstacleToPlace(overlay: Overlay, app: App, to: AppNode): Reason
 /** Gives an app another node (Y1). Returns the obstacle, if there is one, and then changes nothing. */
 export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undefined {
   const obstacle = obstacleToPlace(overlay, app, to);
-  if (obstacle !== undefined) return obstacle;
+  if (obstacle === undefined) giveNode(overlay, app, to);
+  return obstacle;
+}
+
+/** Y4. */
+export function moveAppBack(overlay: Overlay, app: App, node: string): void {
+  if (pinsOf(app).some((pin) => pin.node !== node)) return;
+  const replicas = app.replicas.filter((one) => !runsOnce(one));
+  giveNode(overlay, { ...app, replicas }, { name: node, reason: `it kept running on ${node}` });
+}
+
+function giveNode(overlay: Overlay, app: App, to: AppNode): void {
   const from = nodeOfApp(app);
   const lead = leadOf(app)?.metadata;
   stopOutside(overlay, app, to.name);
-  if (from === to.name) return undefined;
+  if (from === to.name) return;
   for (const member of app.members) setAppNode(overlay, member, { ...to, revision: member.status.revision });
-  if (from === undefined || lead === undefined) return undefined;
+  if (from === undefined || lead === undefined) return;
   recordEvent(overlay, {
     regarding: { kind: 'Service', name: lead.name, uid: lead.uid },
     type: 'Normal',
@@ -79,7 +93,6 @@ export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undef
     message: `the app ${app.name} moves from ${from} to ${to.name}: ${to.reason}`,
     source: 'scheduler',
   });
-  return undefined;
 }
 
 /** Stops all replicas of a preempted app, and takes its node away. */

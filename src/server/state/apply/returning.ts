@@ -3,7 +3,8 @@
 // B2. Any other stays unless its replacement works. Both then run until one of them serves (src/server/control/services/returns.ts).
 // B3. If the two must not run side by side, the replacement stops at once. But an earlier revision yields to a later one that has
 //     started, as in its rollout.
-// B4. An app that does not work on its new node yet moves back, if all that serves there also runs here.
+// B4. An app that does not work on its new node yet moves back, if all that serves there also runs here (Y4 of app.ts).
+// B5. A replica that a scale-down has made surplus returns too. It stays while it is needed (src/server/control/services/excess.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { appOf, nodeOfApp } from '../../../model/scheduling/app.ts';
@@ -13,7 +14,7 @@ import { isRecreated, runsAlone } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isServing, isUnknown, isWorking } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import type { Overlay } from '../overlay.ts';
-import { moveApp } from './app.ts';
+import { moveAppBack } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { slotHolder } from './assignment.ts';
 import { succeed } from './succession.ts';
@@ -61,7 +62,8 @@ function contendingService(overlay: Overlay, replica: Assignment): Service | und
   const { spec } = replica;
   const service = overlay.get('service', spec.service);
   if (overlay.level < 4 || service?.metadata.uid !== spec.serviceUid) return undefined;
-  if (!isAskedFor(service, spec) || isBoundElsewhere(service, spec)) return undefined;
+  if (!(isAskedFor(service, spec) || isSurplus(service, replica)) || isBoundElsewhere(service, spec))
+    return undefined;
   const isOnlyWriter =
     sharesData(service, replica) ||
     [spec.workload, service.spec].some(
@@ -70,6 +72,13 @@ function contendingService(overlay: Overlay, replica: Assignment): Service | und
     (spec.onIsolation ?? service.spec.onIsolation) === 'stop';
   return isOnlyWriter ? undefined : service;
 }
+
+/** B5. */
+const isSurplus = ({ spec }: Service, replica: Assignment): boolean =>
+  spec.stopped !== true &&
+  spec.everyNode !== true &&
+  spec.replicas > 0 &&
+  replica.spec.index >= spec.replicas;
 
 /** The replicas that have taken its place. A held one of another revision waits for it. */
 const rivalsOf = (overlay: Overlay, service: Service, { spec }: Assignment): readonly Assignment[] =>
@@ -97,6 +106,14 @@ function revive(overlay: Overlay, assignment: Assignment): void {
 const isSameSlot = ({ spec: a }: Assignment, { spec: b }: Assignment): boolean =>
   a.service === b.service && a.index === b.index;
 
+/** Any replica of its service stands in for a surplus one. */
+function standsInFor(overlay: Overlay, one: Assignment, other: Assignment): boolean {
+  const service = overlay.get('service', other.spec.service);
+  return service !== undefined && isSurplus(service, other)
+    ? one.spec.service === other.spec.service
+    : isSameSlot(one, other);
+}
+
 /** B4. `running`: the assignments that `node` still runs. */
 export function returnApps(overlay: Overlay, node: string, running: ReadonlySet<string>): void {
   const returning = overlay
@@ -110,10 +127,10 @@ export function returnApps(overlay: Overlay, node: string, running: ReadonlySet<
     );
     const serving = app.replicas.filter((one) => isServing(one, overlay.get('node', one.spec.node)));
     const working = serving.filter((one) => isWorking(one, overlay.get('node', one.spec.node)));
-    const gains = back.some((one) => !working.some((other) => isSameSlot(one, other)));
+    const gains = back.some((one) => !working.some((other) => standsInFor(overlay, other, one)));
     const loses = serving.some(
       (one) => !back.some((other) => isSameSlot(one, other) && other.spec.revision >= one.spec.revision),
     );
-    if (gains && !loses) moveApp(overlay, app, { name: node, reason: `it kept running on ${node}` });
+    if (gains && !loses) moveAppBack(overlay, app, node);
   }
 }

@@ -79,18 +79,10 @@ const rulesOfLeader: readonly Rule<Decision>[] = [
   {
     name: 'its app leaves a drained node',
     causes: ['app-moved'],
-    applies: (decision) => drainOf(decision) !== undefined && hasAppLeft(decision),
-  },
-  {
-    name: 'its fallback leaves a drained node, and must not run twice',
-    causes: ['stop-first'],
     applies: (decision) =>
-      drainOf(decision) !== undefined &&
-      stopsFirst(decision) &&
-      decision.row.spec.revision === decision.service?.status.fallback?.revision,
+      decision.row.status.state !== 'lost' && drainOf(decision) !== undefined && hasAppLeft(decision),
   },
   { name: 'it was replaced, and must not run twice', applies: isReplacedForGood },
-  { name: 'a step holds its app on another node', applies: isHeldElsewhere },
   { name: 'a fault took the other one', applies: ({ hasCover }) => hasCover },
   { name: 'it was still starting', applies: isStillStarting },
 ];
@@ -124,19 +116,14 @@ function hasMovingVolume({ row, view }: Decision): boolean {
 function isScaledAway({ row, service }: Decision): boolean {
   const { replicas = 0, rollout } = service?.spec ?? {};
   const isInTheWay = rollout?.strategy === 'recreate' && row.spec.revision !== service?.status.revision;
-  return row.spec.index >= replicas && (replicas === 0 || isInTheWay || row.status.state === 'lost');
+  return row.spec.index >= replicas && (replicas === 0 || isInTheWay);
 }
 
-/** While its node was lost, its app began to serve on another one, or a later revision started that must run alone. */
+/** While its node was lost, its app became tied to another one, or a later revision started that must run alone. */
 function isReplacedForGood(decision: Decision): boolean {
-  const { row, service, boxOf } = decision;
+  const { row, boxOf } = decision;
   if (row.status.state !== 'lost') return false;
-  if (hasAppLeft(decision)) {
-    const { programs } = boxOf(service?.status.appNode?.name ?? '');
-    return [...programs.values()].some(
-      ({ assigned, wasReady }) => wasReady && assigned.workload.app === row.spec.workload.app,
-    );
-  }
+  if (hasAppLeft(decision)) return isTiedToNewNode(decision);
   return (
     stopsFirst(decision) &&
     successorsOf(decision).some(
@@ -146,15 +133,23 @@ function isReplacedForGood(decision: Decision): boolean {
   );
 }
 
-/** An app runs on one node, and cannot move back while a step, which runs at most once, has yet to end on the new one. */
-function isHeldElsewhere(decision: Decision): boolean {
-  const { row, service, view } = decision;
-  const isOpenStep = ({ spec: { workload }, status }: Assignment): boolean =>
-    workload.app === row.spec.workload.app &&
-    workload.restart === 'never' &&
-    ['pending', 'starting', 'running'].includes(status.state);
-  const others = view.assignmentsOfNode(service?.status.appNode?.name ?? '');
-  return row.status.state === 'lost' && hasAppLeft(decision) && others.some(isOpenStep);
+/** The data of its app is there, or something has served there that does not run on the old node. */
+function isTiedToNewNode({ row, service, view, boxOf }: Decision): boolean {
+  const { app } = row.spec.workload;
+  const node = service?.status.appNode?.name ?? '';
+  const programsOn = (name: string): Program[] =>
+    [...boxOf(name).programs.values()].filter(({ assigned }) => assigned.workload.app === app);
+  const hasTwin = ({ assigned: one }: Program): boolean =>
+    programsOn(row.spec.node).some(
+      ({ assigned: other }) =>
+        other.service === one.service && other.index === one.index && other.revision >= one.revision,
+    );
+  return (
+    [...view.table('volume').values()].some(
+      ({ metadata, status }) => metadata.owner === app && status.node === node,
+    ) ||
+    programsOn(node).some((one) => one.wasReady && one.assigned.workload.restart !== 'never' && !hasTwin(one))
+  );
 }
 
 /** The leader cannot have heard that it is ready. A node that returns has to be asked first. */
