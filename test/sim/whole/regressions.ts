@@ -42,4 +42,8 @@ export const appRegressionSeeds: readonly number[] = [
   52,
   // An app could not return to its working replicas, because a step ran on its new node.
   58,
+  // With `recreate`, a replica that had returned stopped for a last good version that was only starting.
+  103,
+  // A replica of an overtaken revision kept running next to the last good version.
+  112,
 ];

@@ -14,7 +14,7 @@
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { meetsPlacement } from '../../../model/scheduling/fit.ts';
 import { boundNode, isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
-import { isEnded, isServing } from '../../../model/services/replica.ts';
+import { isEnded, isReady, isServing } from '../../../model/services/replica.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import type { View } from '../../state/view.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
@@ -50,11 +50,16 @@ export function idleOf({ service, misplaced, pass }: Omit<Relocating, 'view'>): 
   );
 }
 
-/** M5: replicas of earlier revisions whose replacements serve. The fallback of a failed rollout replaces all before it. */
+/**
+ * M5: replicas of earlier revisions whose replacements serve. The fallback of a failed rollout replaces all before it,
+ * and an overtaken one that serves next to it.
+ */
 export function replacedOf({ status }: Service, slots: readonly Slot[], view: View): readonly Assignment[] {
-  const replaces = (one: Assignment, { spec }: Assignment): boolean =>
-    (one.metadata.name === spec.successor ||
-      (one.spec.revision === status.fallback?.revision && one.spec.revision > spec.revision)) &&
+  const replaces = (one: Assignment, row: Assignment): boolean =>
+    (one.metadata.name === row.spec.successor ||
+      (one.spec.revision === status.fallback?.revision &&
+        (one.spec.revision > row.spec.revision ||
+          (one.spec.revision < row.spec.revision && isReady(row))))) &&
     isServing(one, view.nodes.get(one.spec.node));
   return slots.flatMap(({ old }) => old.filter((row) => old.some((one) => replaces(one, row))));
 }

@@ -41,8 +41,9 @@ export function readmit(overlay: Overlay, replica: Assignment): void {
   const isAlone = runsAlone(service);
   const wins = (rival: Assignment): boolean => {
     const { spec, status } = rival;
-    if (spec.revision < revision) return isAlone; // It is the fallback of a failed rollout.
-    if (isWorking(rival, overlay.get('node', spec.node))) return true;
+    const node = overlay.get('node', spec.node);
+    if (spec.revision < revision) return isAlone && isServing(rival, node); // It is the fallback of a failed rollout.
+    if (isWorking(rival, node)) return true;
     return isAlone && spec.revision > revision && status.startedAt !== undefined && !hasFailed(rival); // B3
   };
   if (rivals.some(wins)) return overlay.delete(replica);

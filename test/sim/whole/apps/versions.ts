@@ -3,6 +3,7 @@
 // V1. No version starts on a volume on which a later one has run, unless an apply, an undo or a revert has asked for it again.
 // V2. Once the faults have ended, each replica of a service serves: in the version that is asked for, or else in the last complete one.
 //     A service may wait if a broken version may have run on its data, or for another service that waits.
+//     With `recreate`, missing replicas also wait while a later version than the last complete one serves.
 
 import type { Assignment, Service } from '../../../../src/model/objects.ts';
 import { isStep } from '../../../../src/model/services/dependencies.ts';
@@ -83,6 +84,7 @@ export class Versions {
       const isWanted = ({ assigned }: Program): boolean => assigned.workload.image === spec.image;
       const fitting = this.#isBlocked(service, view) ? serving : serving.filter(isWanted);
       const indexes = new Set(fitting.map(({ assigned }) => assigned.index));
+      if (serving.length < spec.replicas && this.#servesAlone(service, serving, view)) continue;
       if (indexes.size !== spec.replicas || serving.length !== spec.replicas)
         return `${metadata.name} serves with ${indexes.size} of ${spec.replicas} replicas; ${stateOf(service, view)}`;
     }
@@ -111,6 +113,16 @@ export class Versions {
       !works(service) ||
       isInterrupted ||
       dependenciesOf(service, view).some((one) => this.#isBlocked(one, view))
+    );
+  }
+
+  /** The last complete version could start only after working replicas have stopped. */
+  #servesAlone(service: Service, serving: readonly Program[], view: View): boolean {
+    const { revision = 0 } = lastComplete(service, view) ?? {};
+    return (
+      service.spec.rollout?.strategy === 'recreate' &&
+      this.#isBlocked(service, view) &&
+      serving.some(({ assigned }) => assigned.revision > revision)
     );
   }
 
