@@ -70,11 +70,11 @@ export const diagnose = (object: Service | Assignment, objects: WhyObjects): Dia
   object.kind === 'Service' ? diagnoseService(object, objects) : diagnoseReplica(object, objects);
 
 function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
-  const diagnosis = withFallback(fromService(service, objects), service);
+  const diagnosis = withFallback(fromService(service, objects), service, objects);
   return diagnosis.state === 'stopped' ? diagnosis : withVolumeStep(diagnosis, service, objects);
 }
 
-function withFallback(diagnosis: Diagnosis, service: Service): Diagnosis {
+function withFallback(diagnosis: Diagnosis, service: Service, { assignments }: WhyObjects): Diagnosis {
   const { fallback } = service.status;
   if (fallback === undefined || diagnosis.state === 'stopped') return diagnosis;
   const { revision, hasNewerData, failure } = fallback;
@@ -82,8 +82,11 @@ function withFallback(diagnosis: Diagnosis, service: Service): Diagnosis {
     return diagnosis.state === 'paused'
       ? diagnosis
       : { ...diagnosis, next: stepWithNewerData(service, revision) };
+  // A failed replica that still exists keeps trying.
+  const isGivenUp =
+    failure !== undefined && !assignments.some(({ metadata }) => metadata.name === failure.replica);
   const retry = `; \`orion restart ${service.metadata.name}\` tries revision ${service.status.revision} again`;
-  const note = `missing replicas start with revision ${revision}${failure === undefined ? '' : retry}`;
+  const note = `missing replicas start with revision ${revision}${isGivenUp ? retry : ''}`;
   return { ...diagnosis, notes: [note, ...diagnosis.notes] };
 }
 
