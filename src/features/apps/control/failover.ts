@@ -61,7 +61,8 @@ export function forecastFailover(
       ? forecastLater(unit, group, holders, facts)
       : { to: now.to, obstacles: misfitsOn(unit, [now.to], facts) };
   const waiting = due.length > 0 ? [pending(`${volumesHave(due)} not been created yet`)] : [];
-  const all = [...settingObstacles(group, facts), ...waiting, ...(now?.obstacles ?? []), ...obstacles];
+  const settings = settingObstacles(group, now?.refusal, facts);
+  const all = [...settings, ...waiting, ...(now?.obstacles ?? []), ...obstacles];
   return { to, obstacles: all, refusal: now?.refusal };
 }
 
@@ -90,17 +91,26 @@ function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
 const nameOf = ({ volumes }: VolumeGroup): string =>
   present(volumes[0], 'a group has a volume').metadata.name;
 
-function nodeDown({ node, users }: VolumeGroup, reason: string): Obstacle {
+function nodeDown(group: VolumeGroup, reason: string, refusal?: string): Obstacle {
+  const { node, users } = group;
   const app = appOfMember(present(users[0], 'a unit has a member'));
+  const step =
+    refusal === undefined
+      ? `run \`orion volume failover app/${app}\``
+      : `see \`orion describe volume ${nameOf(group)}\``;
   return {
     kind: 'node-down',
     message: `${node} is down, and ${reason}`,
-    hint: `bring ${node} back, or run \`orion volume failover app/${app}\``,
+    hint: `bring ${node} back, or ${step}`,
   };
 }
 
 /** The obstacles that follow from `copies` and `failover` of the volumes. */
-function settingObstacles(group: VolumeGroup, { view }: SurvivalFacts): readonly Obstacle[] {
+function settingObstacles(
+  group: VolumeGroup,
+  refusal: string | undefined,
+  { view }: SurvivalFacts,
+): readonly Obstacle[] {
   const { node, volumes, users } = group;
   const isDisposable = (one: Volume): boolean => view.level >= 4 && isCache(one);
   const hint = 'set `copies: 1` and `failover: auto`';
@@ -115,7 +125,7 @@ function settingObstacles(group: VolumeGroup, { view }: SurvivalFacts): readonly
     obstacles.push({ kind: 'no-copy', message: `${volumesHave(uncopied)} \`copies: 0\``, hint });
   if (manual.length === 0) return obstacles;
   const message = `${volumesHave(manual)} \`failover: manual\``;
-  if (isDown(node, view)) return [...obstacles, nodeDown(group, message)];
+  if (isDown(node, view)) return [...obstacles, nodeDown(group, message, refusal)];
   const setting = users.some(isProtectable)
     ? protectHint
     : 'set `failover: auto`, in the manifest or in `x-orion`';
