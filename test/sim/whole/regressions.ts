@@ -46,4 +46,6 @@ export const appRegressionSeeds: readonly number[] = [
   103,
   // A replica of an overtaken revision kept running next to the last good version.
   112,
+  // The checker expected a rollout to complete that had missed its deadline while its node was silent.
+  239,
 ];

@@ -37,6 +37,8 @@ export class Versions {
   readonly #writers = new Map<string, { readonly image: Image; readonly entry: number }>();
   /** Versions that were free to start on a node that then went silent. */
   readonly #unknown = new Set<Image>();
+  /** Replicas whose node went silent. */
+  readonly #lost = new Set<string>();
   /** Uid and revision of each rollout that was counted as failed. */
   readonly #failed = new Set<string>();
 
@@ -48,6 +50,7 @@ export class Versions {
   changed(changes: readonly RowChange[], entry: number): void {
     for (const { before, after } of changes) {
       if (after?.kind === 'Assignment' && mayHaveRun(after)) this.#unknown.add(after.spec.workload.image);
+      if (after?.kind === 'Assignment' && after.status.state === 'lost') this.#lost.add(after.metadata.name);
       if (after?.kind !== 'Service') continue;
       const { image } = after.spec;
       const earlier = before?.kind === 'Service' ? before : undefined;
@@ -102,15 +105,17 @@ export class Versions {
     }
   }
 
-  /** Its version is broken, or waits for one that is, or for a step that was interrupted. */
+  /** Its version is broken or missed its deadline on a silent node, or it waits for such a one, or for a step that was interrupted. */
   #isBlocked(service: Service, view: View): boolean {
     const isInterrupted =
       isStep(service.spec) &&
       view
         .assignmentsOfService(service.metadata.name)
         .some(({ status }) => ['EXIT_UNKNOWN', 'STOPPED'].includes(status.reason ?? ''));
+    const failure = service.status.fallback?.failure;
     return (
       !works(service) ||
+      (failure?.reason === 'DeadlineExceeded' && this.#lost.has(failure.replica)) ||
       isInterrupted ||
       dependenciesOf(service, view).some((one) => this.#isBlocked(one, view))
     );
