@@ -42,7 +42,7 @@ export const applyingApp = (services: Members, options: AppOptions = {}): Comman
 const entriesMax = 2_000;
 
 export class AppWorld extends DataWorld {
-  /** `service@node` of each replica that was created, in order. */
+  /** `service@node` of each replica that was created, in order. Trials never start, and are left out. */
   readonly created: string[] = [];
   readonly splits: string[] = [];
 
@@ -53,7 +53,8 @@ export class AppWorld extends DataWorld {
       validate(changes);
       for (const { before, after } of changes) {
         if (after?.kind !== 'Assignment') continue;
-        if (before === undefined) this.created.push(`${after.spec.service}@${after.spec.node}`);
+        if (before === undefined && after.spec.trial === undefined)
+          this.created.push(`${after.spec.service}@${after.spec.node}`);
         if (isActiveReplica(after)) this.#check(after, before === undefined);
       }
     };
