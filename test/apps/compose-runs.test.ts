@@ -7,7 +7,6 @@ import { present } from '../../src/lib/assert.ts';
 import { projectRoot } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
-import { isDocker } from './engine-name.ts';
 import { image } from './engines.ts';
 import {
   guestbookDirectory,
@@ -144,9 +143,14 @@ describe.skipIf(!canRunApps)('a Compose file', () => {
     expect(await seenIn(directory, /hello/)).toBe('seeded\nhello\n');
   });
 
-  test.skipIf(!isDocker)('restarts a server without a restart policy that Docker has stopped', async () => {
+  test('restarts a server without a restart policy that its engine has stopped', async () => {
     const directory = join(lab.directory, 'stopped');
-    const web = { image, command: ['sh', '-c', 'trap "exit 0" TERM; sleep 9999 & wait'] };
+    // It is ready after 3 s, because Podman's stop of a shorter run may go unnoticed.
+    const web = {
+      image,
+      command: ['sh', '-c', 'trap "exit 0" TERM; sleep 3; echo > /tmp/up; sleep 9999 & wait'],
+      healthcheck: { test: 'cat /tmp/up', interval: '1s', start_period: '30s' },
+    };
     mkdirSync(directory);
     writeFileSync(join(directory, 'compose.yaml'), JSON.stringify({ services: { web } }));
     await deploy(directory);
