@@ -122,15 +122,18 @@ test.skipIf(!hasLlama)(
 );
 
 test.skipIf(!hasLlama)('llama-server loads a split model', async () => {
-  writeFileSync(join(project, 'whole.gguf'), tinyGguf('I was split'));
+  // Not in the project, which another test uploads as a source.
+  const parts = join(cluster.directory, 'parts');
+  mkdirSync(parts);
+  writeFileSync(join(parts, 'whole.gguf'), tinyGguf('I was split'));
   const split = ['--split-max-tensors', '4', 'whole.gguf', 'part'];
-  execFileSync(join(llamaServer, '../llama-gguf-split'), split, { cwd: project, stdio: 'ignore' });
+  execFileSync(join(llamaServer, '../llama-gguf-split'), split, { cwd: parts, stdio: 'ignore' });
   await apply('files-split', {
     path: '/',
     command: llamaCommand('${files.weights}'),
     ports: [{ name: 'http' }],
     model: {},
-    files: [{ name: 'weights', from: './part-00001-of-00003.gguf' }],
+    files: [{ name: 'weights', from: '../parts/part-00001-of-00003.gguf' }],
   });
   const [replica] = await cluster.untilRuns('files-split', 1);
   const openai = openaiClient(`http://127.0.0.1:${replica?.status.ports?.['http']}`);
