@@ -21,7 +21,7 @@ export type Deployed = z.infer<typeof deployedSchema>;
 
 export const recordSchema = z.strictObject({
   deployed: deployedSchema.optional(),
-  /** What `-o file` has chosen, until the first push succeeds. */
+  /** The files that `-o file` has chosen, until the first push succeeds. */
   firstFiles: z.array(z.string()).optional(),
   lock: z.string().optional(),
 });

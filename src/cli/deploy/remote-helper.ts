@@ -171,7 +171,7 @@ export class RemoteHelperCommand extends FollowCommand {
     }
   }
 
-  /** What was detected first stays, until `-o file` changes it. Empty if the commit decides. */
+  /** The files that were detected first, until `-o file` changes them. Empty if the commit decides. */
   async #filesFor({ files, deployed, commit }: Push, cluster: ClusterFacts): Promise<readonly string[]> {
     if (files.length > 0) return files;
     if (deployed?.files !== undefined) return deployed.files;

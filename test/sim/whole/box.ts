@@ -41,7 +41,7 @@ export interface Program {
   isStopping: boolean;
 }
 
-/** Sees what really happens on a box, also while no agent runs. */
+/** Sees what really happens on a machine, also while no agent runs. */
 export interface BoxWitness {
   onStart(box: SimBox, program: Program): void;
   /** Before its first signal takes effect. */

@@ -116,7 +116,7 @@ function assertUnsettable(before: Repository['spec'] | undefined, options: Follo
   }
 }
 
-/** What the user must confirm, if `body` makes the next poll delete previews, or may make it delete their data. */
+/** The warning to confirm if `body` makes the next poll delete previews, or may make it delete their data. */
 export function deletionsBy(
   before: Repository,
   body: RepositoryBody,

@@ -29,7 +29,7 @@ const linesOf = ({ directory, files }: Imported): string =>
 
 const inOneLine = (lines: string): string => lines.replaceAll('\n', ', ');
 
-/** What to confirm if `draft` comes from other files than the running app, and `given` does not name them all. */
+/** The warning to confirm if `draft` comes from other files than the running app, and `given` does not name them all. */
 export function changeOfFiles(
   draft: Imported,
   programs: Programs,

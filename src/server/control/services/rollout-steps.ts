@@ -31,7 +31,7 @@ import type { RolloutProgress } from './rollout-progress.ts';
 import type { Obstacle, Slot } from './slots.ts';
 import { outlook, nodeBeingFreed } from './swap-deadlock.ts';
 
-/** What every part of a service's plan reads. */
+/** The input of every part of a service's plan. */
 export interface Situation {
   readonly service: Service;
   readonly slots: readonly Slot[];

@@ -1,5 +1,5 @@
 // The only rules by which orion may stop the last ready replica of a service (stops.ts). Each precondition is checked against what the
-// user asked for and what happened on the boxes. None calls the code that made the decision.
+// user asked for and what happened on the machines. None calls the code that made the decision.
 
 import { agentLimits } from '../../../../agent/limits.ts';
 import { defaultTiming } from '../../../../agent/timing.ts';
