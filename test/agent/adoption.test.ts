@@ -255,7 +255,7 @@ test('when no peer answers any more, everything keeps running, and what crashes 
   leader.desire(assigned('a', script(forever)), assigned('b', script(source)));
   const { pid: a = 0 } = await leader.status('a', { state: 'running' });
   const { pid: b = 0 } = await leader.status('b', { state: 'running' });
-  const starts = (): number => readFileSync(marker, 'utf8').trim().split('\n').length;
+  const starts = (): number => readFileSync(marker, 'utf8').split('\n').length - 1;
   await until('it has begun', () => starts() === 1);
   await leader.close();
   process.kill(b, 'SIGKILL');
