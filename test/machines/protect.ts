@@ -9,6 +9,7 @@ import { importOptions } from '../apps/images.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { first, formCluster, machines, onAll, provision, second, third } from './fleet.ts';
+import { assertLifecycleInReboot } from './lifecycle.ts';
 import { control, type Machine, run, share } from './machine.ts';
 import type { Scenario } from './scenarios.ts';
 
@@ -107,6 +108,8 @@ export const protect =
         await onAll((machine) => install(machine, engine));
         await formCluster();
       },
+      'in a reboot, a worker stops before its database, and a one-off container stays ended':
+        assertLifecycleInReboot,
       'the apps run under Compose, and get data': async () => {
         await second.type('cp -R /share/shapes/. ~; cd; cp -R www photos; cp -R www documents');
         await second.root(
