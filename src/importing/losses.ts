@@ -9,6 +9,7 @@ import type { Manifest, ManifestService } from '../model/command.ts';
 import type { UnsetUse } from '../model/commit-plan.ts';
 import { asService, programsIn } from '../model/jobs/jobs.ts';
 import { importLabel } from '../model/metadata.ts';
+import { servicePorts } from '../model/network/published-ports.ts';
 import type { Job, Service, ServiceSpec } from '../model/objects.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { normalPath } from '../model/services/binding.ts';
@@ -124,17 +125,30 @@ function lostVariables(versions: Versions): readonly Loss[] {
   });
 }
 
-const textsOf = ({ image = '', command = [], args }: ServiceSpec): Record<'image' | 'command', string> => ({
-  image,
-  command: [...command, ...args].join(' '),
-});
+/** The part of `spec` that `use` goes into. Undefined if it has none, or another function compares it. */
+function partOf(
+  spec: ServiceSpec,
+  { field, key }: UnsetUse,
+): { readonly title: string; readonly text: string | undefined } | undefined {
+  const { image, command = [], args, health, container } = spec;
+  if (field === 'image') return { title: 'its image', text: image ?? '' };
+  if (field === 'command') return { title: 'its command', text: [...command, ...args].join(' ') };
+  if (field === 'health') return { title: 'its health check', text: health?.ready?.command?.join(' ') };
+  if (field === 'label') return { title: `the label ${key}`, text: container?.labels?.[key] };
+  if (field !== 'port') return undefined;
+  // Without its address, a port is published on all of them.
+  const places = servicePorts(spec)
+    .filter(({ target }) => target === Number(key))
+    .map(({ address = '', publish = '' }) => `${address}:${publish}`);
+  return { title: `the published address of port ${key}`, text: places.join(' ') || undefined };
+}
 
 function lostWords(versions: Versions): readonly Loss[] {
-  const [before, after] = [textsOf(versions.before), textsOf(versions.after)];
-  return (['image', 'command'] as const).flatMap((field) => {
-    const use = useOf(versions, field);
-    return use !== undefined && isDamaged(field, { old: before[field], value: after[field] }, use, versions)
-      ? lossOf(`its ${field} would change`, use)
+  return versions.unset.flatMap((use) => {
+    const { title, text: old } = partOf(versions.before, use) ?? {};
+    const value = partOf(versions.after, use)?.text;
+    return old !== undefined && value !== undefined && isDamaged(use.key, { old, value }, use, versions)
+      ? lossOf(`${title} would change`, use)
       : [];
   });
 }

@@ -26,8 +26,19 @@ export const planLimits = {
 /** A value of a Compose service that depends on variables which are not set, or an `env_file` that is missing. */
 const unsetUseSchema = z.strictObject({
   program: z.string(),
-  field: z.enum(['env', 'env_file', 'image', 'command', 'mount', 'build_arg', 'file']),
-  /** The name of the variable or build argument, the `env_file`, or the path of the mount or file in the container. */
+  field: z.enum([
+    'env',
+    'env_file',
+    'image',
+    'command',
+    'health',
+    'label',
+    'port',
+    'mount',
+    'build_arg',
+    'file',
+  ]),
+  /** The name of the variable, label, build argument or `env_file`; or the port, or the path of the mount or file, in the container. */
   key: z.string(),
   variables: z.array(z.string()),
   /** One of them has no default. */

@@ -63,6 +63,8 @@ test.each<[string, Files, string]>([
   ['.env, for a name without a value', variable('A', 'A=$X'), 'A would be empty'],
   ['a build argument', built('A=$X'), 'the build argument A would be empty'],
   ['a build argument without a value', built('X'), 'the build argument X would be empty'],
+  ['a label', web('labels: [users=$X]'), 'the label users would change'],
+  ['a health check', web('healthcheck: { test: "ping -a $X" }'), 'its health check would change'],
   ['the content of a config', config('content: "a: $X"'), 'the file /c would change'],
   ['the variable of a config', { ...config('environment: A'), '.env': 'A=a$X' }, 'the file /c would change'],
 ])('a variable that is no longer set in %s needs consent', async (_what, files, text) => {
@@ -78,6 +80,21 @@ test.each<[string, Files, Files]>([
   ['an edit of a config', config('content: "one $X"'), config('content: "two $X"')],
 ])('%s needs no consent', async (_what, before, after) => {
   expect(await losses(before, after)).toEqual([]);
+});
+
+test.each([
+  ['"${X}:8080:80"', '127.0.0.1'],
+  ['"${X}:80"', '8080'],
+  ['{ target: 80, published: 8080, host_ip: $X }', '127.0.0.1'],
+])('a variable that is no longer set in the port %s needs consent', async (port, value) => {
+  const fields = `ports: [${port}]`;
+  expect(await losses(web(fields, `X=${value}`), web(fields))).toEqual([
+    {
+      text: 'shop-web: the published address of port 80 would change, because X is not set',
+      variables: ['X=VALUE'],
+    },
+  ]);
+  expect(await losses(web(`ports: [${port}, "81:81"]`), web(fields))).toEqual([]);
 });
 
 test('a variable of a config that is not set is an error', async () => {

@@ -48,6 +48,14 @@ export function unsetUsesOf(
       .map((key): UnsetUse => ({ program, field: 'env_file', key, variables: [], isEmpty: true })),
     ...useOf('image', '', unsetOf(service.get('image'))),
     ...useOf('command', '', [...unsetOf(service.get('entrypoint')), ...unsetOf(service.get('command'))]),
+    ...useOf('health', '', unsetOf(service.get('healthcheck')?.get('test'))),
+    ...(service.get('labels')?.entries() ?? []).flatMap(([name, field]) =>
+      useOf('label', name, unsetOf(field)),
+    ),
+    ...(service.get('ports')?.items() ?? []).flatMap((item) => {
+      const [target = ''] = item.get('target')?.text().split('-') ?? []; // The first port of a range.
+      return useOf('port', target, [...unsetOf(item.get('host_ip')), ...unsetOf(item.get('published'))]);
+    }),
     ...(service.get('volumes')?.items() ?? []).flatMap((item) =>
       useOf('mount', normalPath(item.get('target')?.text()), unsetOf(item.get('source'))).map((use) =>
         Object.assign(use, suffixOf(item.get('source'))),
