@@ -1,6 +1,8 @@
 // What a commit may take from the running app, and from which files it is deployed.
 
 import { expect, test } from 'vitest';
+import { repositoryView } from '../../src/features/git/view.ts';
+import { World } from '../../src/views/model/world.ts';
 import { applying, following, FollowRig } from './follow-rig.ts';
 
 const app = (volume: string, env: object = {}): object => ({
@@ -33,6 +35,17 @@ test('consent covers the losses that were shown, for one deployment', async () =
   await rig.pass();
   expect(rig.lab.service('web').spec).toMatchObject({ volumes: [{ volume: 'pictures' }] });
   expect(rig.shop.status.deployments[0]).not.toHaveProperty('accepted');
+});
+
+test('the UIs show that a commit needs consent, and the command that gives it', async () => {
+  const rig = atLevel4();
+  rig.run(applying('shop', app('photos', { PASSWORD: 'hunter2' })));
+  const command = `orion git sync shop --accept ${idIn((await rig.push(app('photos')))?.message)}`;
+  expect(repositoryView.problem?.(rig.shop, new World(), 0)?.why).toBe(
+    `needs consent (${command}): web: PASSWORD would be removed`,
+  );
+  const facts = repositoryView.facts(rig.shop, { nowMs: 0 });
+  expect(facts.find(({ title }) => title === 'Failure')?.value).toContain(command);
 });
 
 test('a developer gives no consent for a repository with the role admin, not even before the grant', async () => {

@@ -36,9 +36,16 @@ const toneOf = (repository: Repository): Tone => tones[stateOf(repository)];
 const branchOf = (repository: Repository): string =>
   repository.spec.branch ?? mainDeployment(repository)?.branch ?? '';
 
+/** Lists cut it off, so the command that gives consent comes before the losses. consent.ts ends the message with that command. */
+function failureOf({ message = '', losses }: Deployment): string | undefined {
+  const [command] = /orion git sync .*$/.exec(message) ?? [];
+  return losses && command ? `needs consent (${command}): ${losses.join('; ')}` : message || undefined;
+}
+
 function problemOf(repository: Repository): string | undefined {
   const { poll } = repository.status;
-  return (poll?.error ?? mainDeployment(repository)?.message ?? poll?.warnings[0])?.replaceAll(/\s+/g, ' ');
+  const main = mainDeployment(repository);
+  return (poll?.error ?? (main && failureOf(main)) ?? poll?.warnings[0])?.replaceAll(/\s+/g, ' ');
 }
 
 const previewLines = ({
