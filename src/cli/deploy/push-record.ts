@@ -26,13 +26,16 @@ function recordIn(setting: Setting | undefined): PushRecord {
   }
 }
 
+const hasPrograms = async (client: OrionClient, app: string): Promise<boolean> =>
+  (await programsIn(client)).some((one) => ownerOf(one) === app);
+
 async function deployedIn(
   client: OrionClient,
   app: string,
   { deployed }: PushRecord,
 ): Promise<Deployed | undefined> {
   if (deployed?.hasPrograms !== true) return deployed;
-  return (await programsIn(client)).some((one) => ownerOf(one) === app) ? deployed : undefined;
+  return (await hasPrograms(client, app)) ? deployed : undefined;
 }
 
 export const readDeployed = async (client: OrionClient, app: string): Promise<Deployed | undefined> =>
@@ -70,7 +73,8 @@ export class PushLock {
       lock.#version = setting?.metadata.resourceVersion;
       if (record.lock === undefined || performance.now() - changedAtMs > times.expiryMs) {
         lock.#deployed = await deployedIn(client, app, record);
-        lock.#firstFiles = record.firstFiles;
+        lock.#firstFiles =
+          record.firstFiles && (await hasPrograms(client, app)) ? record.firstFiles : undefined;
         if (await lock.#write(randomUUID())) break;
       }
       if (attempt === 0) onWait();

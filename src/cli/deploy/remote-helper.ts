@@ -10,7 +10,7 @@ import { programsIn } from '../../model/jobs/jobs.ts';
 import type { Service } from '../../model/objects.ts';
 import { isStarted } from '../../project/detect/origin.ts';
 import { planCommit, type PlannedCommit } from '../../project/plan.ts';
-import { type Deployed, pushedFiles, recordNameOf } from '../../project/pushed.ts';
+import { type Deployed, filesAfter, pushedFiles, recordNameOf } from '../../project/pushed.ts';
 import { runningFiles } from '../../project/running-files.ts';
 import { SeenLines } from '../../protocol/agent/seen-lines.ts';
 import type { Endpoints } from '../../views/apps/endpoints.ts';
@@ -174,7 +174,8 @@ export class RemoteHelperCommand extends FollowCommand {
   /** The files that were detected first, until `-o file` changes them. Empty if the commit decides. */
   async #filesFor({ files, deployed, commit }: Push, cluster: ClusterFacts): Promise<readonly string[]> {
     if (files.length > 0) return files;
-    if (deployed?.files !== undefined) return deployed.files;
+    const kept = deployed && filesAfter(deployed, commit);
+    if (kept !== undefined) return kept;
     const [{ items }, record, followed] = await Promise.all([
       this.client().listAll('services'),
       findObject(this.client(), 'settings', recordNameOf(this.#app)),
@@ -228,7 +229,10 @@ export class RemoteHelperCommand extends FollowCommand {
     // The upload may take long, so Ctrl-C and a lost lock are checked after it.
     await uploadFiles(client, files, stderr);
     signal.throwIfAborted();
-    await lock.record(lock.deployed && { ...lock.deployed, files: plan.files, isOverwritten: true }, chosen);
+    await lock.record(
+      lock.deployed && { ...lock.deployed, laterFiles: plan.files, isOverwritten: true },
+      chosen,
+    );
     const { response, changed } = await applyCommit(client, planned, options);
     this.say(renderChanges(response).trimEnd());
     this.warn(warningsOf(response, files));

@@ -47,13 +47,17 @@ export function changeOfFiles(
   }
   const before = readFileSync(list, 'utf8');
   if (before === after) return undefined;
-  const paths = before.split('\n').map((file) => relative('.', resolve(draft.directory, file)));
+  const hint = hintToKeep(draft, before, after);
+  return `${draft.name} was started from ${inOneLine(before)}, and would now run ${inOneLine(after)} (to keep its files, ${hint})`;
+}
+
+function hintToKeep({ name, directory }: Imported, before: string, after: string): string {
+  const paths = before.split('\n').map((file) => relative('.', resolve(directory, file)));
+  const missing = paths.filter((path) => !existsSync(path));
+  if (missing.length > 0) return `restore ${missing.join(', ')}`;
   // A single Compose file is always merged with its override file.
-  const isMerged = paths.length === 1 && after.startsWith(`${before}\n`);
-  const keep = isMerged
-    ? 'rename the override file'
-    : `name them: ${lineOf({ kind: 'words', words: ['orion', 'start', ...paths, '--name', draft.name] })}`;
-  return `${draft.name} was started from ${inOneLine(before)}, and would now run ${inOneLine(after)} (to keep its files, ${keep})`;
+  if (paths.length === 1 && after.startsWith(`${before}\n`)) return 'rename the override file';
+  return `name them: ${lineOf({ kind: 'words', words: ['orion', 'start', ...paths, '--name', name] })}`;
 }
 
 export function recordFiles(draft: Imported, programs: Programs, { env, say }: Reporting): void {

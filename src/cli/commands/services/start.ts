@@ -247,7 +247,10 @@ export class StartCommand extends FollowCommand {
     assertSameProject(draft, programs, { given, isNamed: this.name !== undefined });
     const { env } = this.context;
     const change = changeOfFiles(draft, programs, { given: this.names, env });
-    if (change !== undefined && !this.yes) await confirm(this.context, change);
+    if (change !== undefined) {
+      if (this.yes) this.say(`warning: ${printable(change)}`);
+      else await confirm(this.context, change);
+    }
     if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
       await confirm(this.context, `${given} needs an edit; see EDIT above, and orion import ${given}`);
     }
