@@ -177,6 +177,31 @@ test('a scale-down keeps the replica that serves until the remaining one does', 
   expect(world.processList()).toEqual(['0@n1:1']);
 });
 
+test.for([
+  { image: 'db:2', remaining: 'unready', end: /^0@n.:2$/ },
+  { image: 'db:2', remaining: 'lost', end: /^0@n.:2$/ },
+  { image: 'missing', remaining: 'lost', end: /^0@n.:1$/ },
+])(
+  'with recreate, a surplus replica serves until $image is prepared, if the remaining one is $remaining',
+  async ({ image, remaining, end }) => {
+    const rollout = { strategy: 'recreate', onFailure: 'stop' } as const;
+    const world = await running({ replicas: 2, rollout });
+    world.readiness = ({ spec }) => spec.index > 0;
+    world.isPrepared = () => false;
+    await world.settle();
+    if (remaining === 'lost') {
+      world.run({ kind: 'node.evict', fence: world.lab.fence, node: 'n1', cause: 'shutdown' });
+      world.agent('n1');
+    }
+    await world.deploy({ image, replicas: 1, rollout });
+    expect(world.processList()).toContain('1@n2:1');
+    world.isPrepared = () => true;
+    if (image === 'missing') world.readiness = () => true;
+    await world.settle();
+    expect([world.processList(), world.errors]).toEqual([[expect.stringMatching(end)], []]);
+  },
+);
+
 describe('while a rollout has failed', () => {
   const revisions = (world: DataWorld, name = 'db'): number[] =>
     world.running(name).map(({ spec }) => spec.revision);

@@ -2,11 +2,12 @@
 // Q1. After a scale-down, one surplus replica that serves stays for each remaining index that does not.
 // Q2. It does not stay if that index needs its data, port or capacity.
 // Q3. A lost one keeps its row for as long, because its node may return with it (src/server/state/apply/returning.ts).
+// Q4. With `recreate`, one of an earlier revision is left to the rollout, which stops it once a new replica is prepared.
 
-import type { Assignment } from '../../../model/objects.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
-import { mustEndFirst } from '../../../model/services/recreate.ts';
-import { isEnded, isHeld, isServing, isTrial } from '../../../model/services/replica.ts';
+import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
+import { isEnded, isHeld, isLive, isServing, isTrial } from '../../../model/services/replica.ts';
 import type { Situation } from './rollout-steps.ts';
 import type { Slot } from './slots.ts';
 import { isSpent } from './trials.ts';
@@ -14,6 +15,10 @@ import { isSpent } from './trials.ts';
 /** Q3. */
 const mayReturn = ({ spec, status }: Assignment): boolean =>
   status.state === 'lost' && spec.held !== true && spec.workload.restart !== 'never';
+
+/** Q4. */
+const awaitsRollout = (service: Service, { spec }: Assignment): boolean =>
+  isRecreated(service) && spec.revision !== service.status.revision;
 
 /** The replicas to stop now: those beyond the desired ones, and held ones that a later revision has overtaken. Highest index first. */
 export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollout'>): Assignment[] {
@@ -38,9 +43,22 @@ export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollou
       pass.wouldPlace(service, index, [one]).kind === 'placed');
   const [first] = unserved;
   if (first === undefined) return excess;
-  const useful = excess.filter(
-    (one) => serves(one) && one.spec.workload.restart !== 'never' && !blocks(one, first),
-  ); // Q2
+  const useful = excess
+    .filter((one) => serves(one) && one.spec.workload.restart !== 'never')
+    .filter((one) => awaitsRollout(service, one) || !blocks(one, first)); // Q2, Q4
   const kept = new Set(useful.slice(-unserved.length)); // Q1
   return excess.filter((one) => !kept.has(one) && !mayReturn(one));
+}
+
+/** Q4. Adds the surplus replicas that stay to the old ones of the first slot whose new replica has yet to start. */
+export function withSurplus(slots: readonly Slot[], situation: Situation): readonly Slot[] {
+  const { service, view } = situation;
+  const surplus = view
+    .assignmentsOfService(service.metadata.name)
+    .filter((one) => awaitsRollout(service, one) && isLive(one) && !isAskedFor(service, one.spec));
+  const first = slots.find(({ current }) => current === undefined || isHeld(current));
+  if (surplus.length === 0 || first === undefined) return slots;
+  const excess = excessOf(situation);
+  const old = [...first.old, ...surplus.filter((one) => !excess.includes(one))];
+  return slots.with(slots.indexOf(first), { ...first, old });
 }

@@ -33,7 +33,7 @@ import { preempt } from '../scheduler/preemption.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import type { Claim } from '../scheduler/standings.ts';
 import { awaited } from './dependencies.ts';
-import { excessOf } from './excess.ts';
+import { excessOf, withSurplus } from './excess.ts';
 import { planFallback, recordFallback } from './fallback.ts';
 import { hookSteps } from './hooks.ts';
 import { waitForTurn } from './model-queue.ts';
@@ -118,7 +118,8 @@ function planReplicas(situation: Situation, excess: readonly ControlCommand[]): 
   const succeeded = changing.flatMap(({ current, old }) => (current === undefined ? [] : old.filter(isLive)));
   const fallback = planFallback(situation); // V13
   const isFailed = failed.length > 0 || service.status.fallback?.failure !== undefined;
-  const rolling = stepsFor({ ...situation, slots: fallback.slots, hasFailed: isFailed, succeeded });
+  const rolled = withSurplus(fallback.slots, situation); // V12
+  const rolling = stepsFor({ ...situation, slots: rolled, hasFailed: isFailed, succeeded });
   const isSteady = rolling.isSteady && fallback.slots.length === slots.length;
   const move = isSteady ? relocate({ service, misplaced, view, pass }) : undefined; // V6
   const spread = planSpread(situation, excess.length + misplaced.length === 0); // V10
