@@ -60,6 +60,29 @@ describe('an app', () => {
     expect([world.where(), trialsIn(world)]).toEqual([on('n3'), 0]);
   });
 
+  test.for(['failed', 'starting'] as const)(
+    'stays in a blocked drain while a replica is briefly %s',
+    async (state) => {
+      const world = await runningApp();
+      await world.submit({ kind: 'node.drain', name: 'n1' });
+      const id = world.rows('web').find((one) => !isTrial(one))?.metadata.name ?? '';
+      await world.submit(world.lab.reporting(id, state, state === 'failed' ? { reason: 'CRASHED' } : {}));
+      expect([world.where(), world.drainOf('n1')?.reason]).toEqual([on('n1'), 'Blocked']);
+    },
+  );
+
+  test('is not moved to a prepared node that the new leader has not heard from', async () => {
+    const world = await runningApp('n2');
+    world.isPrepared = () => false;
+    await world.submit({ kind: 'service.move', name: 'db', index: 0, node: 'n2' });
+    world.isPrepared = () => true;
+    world.agent('n2');
+    world.newTerm(['n1', 'n3']);
+    const processes = [...world.processesOf('n1')];
+    await world.pullPlug('n2');
+    expect([[...world.processesOf('n1')], trialsIn(world)]).toEqual([processes, 0]);
+  });
+
   test('leaves a blocked drain with a revision that others can get, or stays when it is cancelled', async () => {
     const world = await runningApp();
     await world.submit({ kind: 'node.drain', name: 'n1' });

@@ -4,8 +4,9 @@
 // T3. A trial that has failed stays, and its agent tries again. It is the record of why the move waits.
 
 import type { Assignment } from '../objects.ts';
+import { isActiveReplica } from '../scheduling/app.ts';
 import { failureOf } from '../scheduling/avoidance.ts';
-import { isTrial } from './replica.ts';
+import { isFaultOfNode, isHeld, isTrial } from './replica.ts';
 
 export const trialsOn = (node: string, replicas: readonly Assignment[]): readonly Assignment[] =>
   replicas.filter((one) => isTrial(one) && one.spec.node === node);
@@ -13,6 +14,14 @@ export const trialsOn = (node: string, replicas: readonly Assignment[]): readonl
 export const isFailedTrial = (one: Assignment): boolean => isTrial(one) && one.status.state === 'failed';
 
 export const isDoneTrial = (one: Assignment): boolean => isTrial(one) && one.status.preparation === 'done';
+
+/** Whether a move must prepare its target for this replica. One that is restarting counts, but not one that cannot start anyway. */
+export const needsTrial = (one: Assignment): boolean =>
+  isActiveReplica(one) &&
+  !isHeld(one) &&
+  one.status.state !== 'pending' &&
+  !isFaultOfNode(one) &&
+  one.status.reason !== 'BUILD_FAILED';
 
 /** Why a move waits for a failed trial, with a hint. */
 export function trialFailure(trial: Assignment): string {

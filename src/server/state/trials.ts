@@ -4,10 +4,11 @@ import { agentSupports } from '../../model/capabilities.ts';
 import type { NewReplica } from '../../model/command.ts';
 import { hasOwnFiles } from '../../model/manifest/workload-rules.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
-import { isActiveReplica, isJobMember } from '../../model/scheduling/app.ts';
+import { isJobMember } from '../../model/scheduling/app.ts';
 import { isAskedFor } from '../../model/scheduling/every-node.ts';
 import { freeCapacityOf, misfitWhileHeld } from '../../model/scheduling/fit.ts';
 import { withoutAppPaths } from '../../model/scheduling/paths.ts';
+import { needsTrial } from '../../model/services/trials.ts';
 import { lastGoodOf } from './last-good.ts';
 import type { Rows } from './rows.ts';
 
@@ -29,7 +30,7 @@ export function trialFor(
     return undefined;
   const running = leaving
     .filter(({ spec }) => spec.serviceUid === service.metadata.uid && isAskedFor(service, spec))
-    .find((one) => isActiveReplica(one) && one.status.state === 'running' && one.spec.node !== name);
+    .find((one) => needsTrial(one) && one.spec.node !== name);
   const { spec, status } = versionToStart(service, rows);
   if (running === undefined || spec.restart === 'never') return undefined;
   if (!hasOwnFiles(spec) && spec.namedFiles === undefined) return undefined;

@@ -48,7 +48,13 @@ import {
 } from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
-import { isDoneTrial, isFailedTrial, trialFailure, trialsOn } from '../../../model/services/trials.ts';
+import {
+  isDoneTrial,
+  isFailedTrial,
+  needsTrial,
+  trialFailure,
+  trialsOn,
+} from '../../../model/services/trials.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
@@ -135,16 +141,15 @@ function requestedMove(app: App, sites: Sites): AppDecision | undefined {
   const needs = needsOf(app);
   if (needs.some((need) => !isJobMember(need.member) && isUnmet(need))) return undefined;
   if (misfitOfApp(app, needs, site.node, site.free) !== undefined) return undefined;
+  if (!site.hasSession) return wait(`${node} has no live session`, true); // P5
   const obstacle = obstacleToMove(app, node) ?? failedTrialOn(app, node);
   return obstacle === undefined ? { kind: 'move', node, reason: movedByUser } : wait(obstacle);
 }
 
-/** P7. A failure no longer counts once its service has stopped running, as after the loss of its node. */
+/** P7. A failure no longer counts once its service has no replica to lose, as after the loss of its node. */
 function failedTrialOn(app: App, node: string): string | undefined {
   const runs = ({ spec }: Assignment): boolean =>
-    app.replicas.some(
-      (one) => one.spec.service === spec.service && isActiveReplica(one) && one.status.state === 'running',
-    );
+    app.replicas.some((one) => one.spec.service === spec.service && needsTrial(one));
   const failed = trialsOn(node, app.replicas).find((one) => isFailedTrial(one) && runs(one));
   return failed === undefined || pinsOf(app).length > 0 ? undefined : trialFailure(failed);
 }
