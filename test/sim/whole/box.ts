@@ -90,7 +90,7 @@ export class SimBox {
   }
 
   /** Begins to pull the image, if there is one, and says how far that is. */
-  pull(workload: Workload): 'pulling' | 'done' | 'failed' {
+  pull(workload: Pick<Workload, 'image' | 'args'>): 'pulling' | 'done' | 'failed' {
     const { image } = workload;
     if (image === undefined) return 'done';
     const endMs = this.#pulls.get(image) ?? this.#time.now + drawFrom(this.#prng, pullMs);
@@ -99,7 +99,7 @@ export class SimBox {
     return versionOf(workload) === 'unpullable' ? 'failed' : 'done';
   }
 
-  hasImage(workload: Workload): boolean {
+  hasImage(workload: Pick<Workload, 'image' | 'args'>): boolean {
     return this.#pulls.has(workload.image ?? '') && this.pull(workload) === 'done';
   }
 

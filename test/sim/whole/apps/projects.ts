@@ -17,6 +17,11 @@ type ProjectName = (typeof projectNames)[number];
 
 type Part = 'db' | 'migrate' | 'web';
 
+export interface Server {
+  readonly name: string;
+  readonly image: string;
+}
+
 /** Longer than a pull and a slow start. */
 const deadlineSeconds = 13;
 
@@ -43,7 +48,8 @@ export class Project {
   readonly hasData: boolean;
   /** The service that serves clients, which may have several replicas. */
   readonly web: string;
-  readonly #failsOver: boolean;
+  /** Its volume fails over automatically. */
+  readonly failsOver: boolean;
   readonly #startsFirst: boolean;
   readonly #replicas: number;
   readonly #rollout: ServiceSpec['rollout'];
@@ -56,7 +62,7 @@ export class Project {
     this.isApp = name !== 'site';
     this.hasData = name === 'shop';
     this.web = this.isApp ? `${name}-web` : name;
-    this.#failsOver = prng.chance(0.6);
+    this.failsOver = prng.chance(0.6) && this.hasData;
     this.#startsFirst = prng.chance(0.5);
     this.#replicas = prng.chance(0.7) ? 1 : 2;
     const onFailure = prng.chance(0.6) ? 'stop' : 'revert';
@@ -64,6 +70,12 @@ export class Project {
     this.change('db', 'good');
     this.change('migrate', 'good');
     this.change('web', prng.chance(0.6) ? 'slow' : 'good');
+  }
+
+  /** The latest image of each service that keeps running. */
+  get servers(): readonly Server[] {
+    const web = { name: this.web, image: this.#container('web').image };
+    return this.hasData ? [{ name: `${this.name}-db`, image: this.#container('db').image }, web] : [web];
   }
 
   change(part: Part, version: Version): void {
@@ -101,7 +113,7 @@ export class Project {
         },
       },
     };
-    const failover = this.#failsOver && { failover: { afterSeconds: 10, maxAgeSeconds: 900 } };
+    const failover = this.failsOver && { failover: { afterSeconds: 10, maxAgeSeconds: 900 } };
     const data = hasData && { volumes: { data: {} }, 'x-orion': { copies: 1, everySeconds: 2, ...failover } };
     const text = JSON.stringify({ services, ...data });
     return documentOfDraft(pastedCompose(text, { name: this.name }, cluster));

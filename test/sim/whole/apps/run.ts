@@ -101,7 +101,7 @@ class AppRun {
       },
     });
     this.#nemesis = new AppNemesis(this.cluster, new Prng(prng.next()));
-    this.#stops = new Stops(this.cluster, this.#nemesis);
+    this.#stops = new Stops(this.cluster, this.#nemesis, this.#projects);
     this.#versions = new Versions(this.cluster);
   }
 
@@ -116,7 +116,7 @@ class AppRun {
         : 'it is starting',
     );
     user.deploy();
-    await this.#reach('the first deployment', (view) => this.#versions.obstacle(view));
+    await this.#reach('the first deployment', (view) => this.#undeployed(view));
 
     const ofPeers = new WholeNemesis({
       cluster,
@@ -136,7 +136,12 @@ class AppRun {
     });
     this.#versions.countOutcomes(view);
     user.fix();
-    await this.#reach('after the fix', (current) => this.#versions.obstacle(current));
+    await this.#reach('after the fix', (current) => this.#undeployed(current));
+  }
+
+  #undeployed(view: View): string | undefined {
+    const servers = this.#projects.flatMap((project) => project.servers);
+    return this.#versions.undeployed(servers, view);
   }
 
   #onChanges(changes: readonly RowChange[], view: View, index: number): void {

@@ -37,6 +37,8 @@ interface Signal {
   readonly program: Program;
   readonly nowMs: number;
   readonly isShutDown: boolean;
+  /** The user has asked for automatic failover of its app's volume. Only then does it need a lease. */
+  readonly failsOver: boolean;
 }
 
 interface Rule<Moment> {
@@ -80,7 +82,9 @@ const rulesOfLeader: readonly Rule<Decision>[] = [
     name: 'its app leaves a drained node',
     causes: ['app-moved'],
     applies: (decision) =>
-      decision.row.status.state !== 'lost' && drainOf(decision) !== undefined && hasAppLeft(decision),
+      decision.row.status.state !== 'lost' &&
+      hasAppLeft(decision) &&
+      isPreparedDrain(decision, decision.service?.status.appNode?.name),
   },
   { name: 'it was replaced, and must not run twice', applies: isReplacedForGood },
   { name: 'a fault took the other one', applies: ({ hasCover }) => hasCover },
@@ -91,8 +95,8 @@ const rulesOfNode: readonly Rule<Signal>[] = [
   { name: 'its machine shuts down', applies: ({ isShutDown }) => isShutDown },
   {
     name: 'its lease is over',
-    applies: ({ box, program, nowMs }) =>
-      program.assigned.onIsolation === 'stop' && nowMs - box.heardMs >= agentLimits.leaseMs,
+    applies: ({ box, program, nowMs, failsOver }) =>
+      failsOver && program.assigned.onIsolation === 'stop' && nowMs - box.heardMs >= agentLimits.leaseMs,
   },
 ];
 
@@ -105,11 +109,14 @@ export const ruleOfLeader = (decision: Decision, cause: StopCause | undefined): 
 export const ruleOfNode = (signal: Signal): RuleName | undefined =>
   rulesOfNode.find(({ applies }) => applies(signal))?.name;
 
-function hasMovingVolume({ row, view }: Decision): boolean {
+function hasMovingVolume(decision: Decision): boolean {
+  const { row, view } = decision;
   const own = [...view.table('volume').values()].filter(
     ({ metadata }) => metadata.owner === row.spec.workload.app,
   );
-  return own.some(({ status }) => status.operation?.kind === 'move');
+  return own.some(
+    ({ status }) => status.operation?.kind === 'move' && isPreparedDrain(decision, status.operation.to),
+  );
 }
 
 /** It is surplus, and nothing else is asked for, or it cannot stay until another one serves. */
@@ -165,6 +172,13 @@ const drainOf = ({ row, view }: Decision): { readonly deadline?: string | undefi
 
 const hasAppLeft = ({ row, service }: Decision): boolean =>
   (service?.status.appNode?.name ?? row.spec.node) !== row.spec.node;
+
+/** Its node is being drained, and the node `target` already has an image of its service. The user asks for no other moves. */
+function isPreparedDrain(decision: Decision, target: string | undefined): boolean {
+  const { row, view, boxOf } = decision;
+  if (target === undefined || drainOf(decision) === undefined) return false;
+  return view.revisionsOf(row.spec.service).some(({ spec }) => boxOf(target).hasImage(spec));
+}
 
 function stopsFirst({ service }: Decision): boolean {
   const { rollout, replicas = 0 } = service?.spec ?? {};

@@ -13,6 +13,7 @@ import { Violation } from '../../observation.ts';
 import type { Program, SimBox } from '../box.ts';
 import type { WholeCluster } from '../cluster.ts';
 import type { AppNemesis } from './nemesis.ts';
+import type { Project } from './projects.ts';
 import { type Decision, type RuleName, ruleOfLeader, ruleOfNode } from './stop-rules.ts';
 
 /** A plan may be this much older than the entry that holds it. */
@@ -30,6 +31,7 @@ interface Verdict {
 export class Stops {
   readonly #cluster: WholeCluster;
   readonly #nemesis: AppNemesis;
+  readonly #projects: readonly Project[];
   /** By assignment (S3). */
   readonly #verdicts = new Map<string, Verdict>();
   /** By assignment: until when the state showed it as ready, and until when it really served. */
@@ -39,9 +41,10 @@ export class Stops {
   readonly #succeeded = new Set<string | undefined>();
   #decisions = 0;
 
-  constructor(cluster: WholeCluster, nemesis: AppNemesis) {
+  constructor(cluster: WholeCluster, nemesis: AppNemesis, projects: readonly Project[]) {
     this.#cluster = cluster;
     this.#nemesis = nemesis;
+    this.#projects = projects;
   }
 
   /** Each entry once, in order. */
@@ -85,8 +88,14 @@ export class Stops {
     if (!program.isReady) return;
     const { time, situations } = this.#cluster;
     if (!this.#isLast(program)) return situations.add('ready replicas stopped while another served');
-    const { assignmentId, service } = program.assigned;
-    const signal = { box, program, nowMs: time.now, isShutDown: this.#nemesis.shutDown.has(program) };
+    const { assignmentId, service, workload } = program.assigned;
+    const signal = {
+      box,
+      program,
+      nowMs: time.now,
+      isShutDown: this.#nemesis.shutDown.has(program),
+      failsOver: this.#projects.some(({ name, failsOver }) => failsOver && name === workload.app),
+    };
     const verdict = this.#verdicts.get(assignmentId);
     const rule = ruleOfNode(signal) ?? verdict?.rule;
     if (rule !== undefined) return situations.add(`last ready replica: ${rule}`);

@@ -11,6 +11,7 @@ import { originOf, type Version } from '../workload.ts';
 import type { Project } from './projects.ts';
 
 const thinkMs = { from: 500, to: 14_000 };
+const retryMs = 100;
 const broken: readonly Version[] = ['unpullable', 'crashing', 'deaf'];
 
 export class AppUser {
@@ -26,8 +27,11 @@ export class AppUser {
     this.#projects = projects;
   }
 
+  /** A leader with a short queue is too busy to accept all projects at once. */
   deploy(): void {
-    for (const project of this.#projects) this.#ask(project.applying());
+    const send = (body: CommandBody): void =>
+      this.#ask(body, () => this.#cluster.time.after(retryMs, () => send(body)));
+    for (const project of this.#projects) send(project.applying());
   }
 
   start(): void {
@@ -101,7 +105,7 @@ export class AppUser {
     return this.#pick(busy.length > 0 ? busy : boxes).name;
   }
 
-  #ask(body: CommandBody): void {
+  #ask(body: CommandBody, onBusy?: () => void): void {
     const { peers, note, situations, onBroken } = this.#cluster;
     const leader = peers.find(({ peer }) => peer?.controlTerm() !== undefined);
     this.#requests += 1;
@@ -112,7 +116,10 @@ export class AppUser {
           if (result.kind === 'refused') note('refused', result.message);
           else if (body.kind.endsWith('.undo')) situations.add('undos');
         },
-        (error: unknown) => isOrionError(error, ...passingCodes) || onBroken(error),
+        (error: unknown) => {
+          if (isOrionError(error, 'BUSY')) onBusy?.();
+          else if (!isOrionError(error, ...passingCodes)) onBroken(error);
+        },
       );
     });
   }

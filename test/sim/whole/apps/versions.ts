@@ -4,6 +4,7 @@
 // V2. Once the faults have ended, each replica of a service serves: in the version that is asked for, or else in the last complete one.
 //     A service may wait if a broken version may have run on its data, or for another service that waits.
 //     With `recreate`, missing replicas also wait while a later version than the last complete one serves.
+// V3. After the first deployment and after a fix, each replica serves in the version that the user has sent. No service may wait.
 
 import type { Assignment, Service } from '../../../../src/model/objects.ts';
 import { isStep } from '../../../../src/model/services/dependencies.ts';
@@ -13,6 +14,7 @@ import { Violation } from '../../observation.ts';
 import type { Program } from '../box.ts';
 import type { WholeCluster } from '../cluster.ts';
 import { stateOf, versionOf } from '../workload.ts';
+import type { Server } from './projects.ts';
 import type { AppSituation } from './situations.ts';
 
 type Image = string | undefined;
@@ -82,14 +84,24 @@ export class Versions {
   obstacle(view: View): string | undefined {
     for (const service of view.services.values()) {
       if (isStep(service.spec) || this.#mayWait(service, view)) continue;
-      const { metadata, spec } = service;
-      const serving = this.#programsOf(metadata.name).filter(({ isReady }) => isReady);
-      const isWanted = ({ assigned }: Program): boolean => assigned.workload.image === spec.image;
-      const fitting = this.#isBlocked(service, view) ? serving : serving.filter(isWanted);
-      const indexes = new Set(fitting.map(({ assigned }) => assigned.index));
-      if (serving.length < spec.replicas && this.#servesAlone(service, serving, view)) continue;
-      if (indexes.size !== spec.replicas || serving.length !== spec.replicas)
-        return `${metadata.name} serves with ${indexes.size} of ${spec.replicas} replicas; ${stateOf(service, view)}`;
+      const serving = this.#servingOf(service);
+      if (serving.length < service.spec.replicas && this.#servesAlone(service, serving, view)) continue;
+      const text = this.#shortfall(
+        service,
+        view,
+        this.#isBlocked(service, view) ? undefined : service.spec.image,
+      );
+      if (text !== undefined) return text;
+    }
+    return undefined;
+  }
+
+  /** V3: the first of `servers` that does not run as it must, in a few words. */
+  undeployed(servers: readonly Server[], view: View): string | undefined {
+    for (const { name, image } of servers) {
+      const service = view.services.get(name);
+      const text = service === undefined ? `${name} does not exist` : this.#shortfall(service, view, image);
+      if (text !== undefined) return text;
     }
     return undefined;
   }
@@ -98,11 +110,23 @@ export class Versions {
   countOutcomes(view: View): void {
     for (const service of view.services.values()) {
       if (isStep(service.spec) || !this.#isBlocked(service, view)) continue;
-      if (this.#programsOf(service.metadata.name).some(({ isReady }) => isReady))
+      if (this.#servingOf(service).length > 0)
         this.#count('services that served in the end, though their rollout had failed');
       else if (this.#hasTouchedData(service, view))
         this.#count('services that waited in the end, because of their data');
     }
+  }
+
+  /** Undefined if exactly one program serves for each index, in the version `image` if that is given. */
+  #shortfall(service: Service, view: View, image: Image): string | undefined {
+    const { metadata, spec } = service;
+    const serving = this.#servingOf(service);
+    const fitting = serving.filter(
+      ({ assigned }) => image === undefined || assigned.workload.image === image,
+    );
+    const indexes = new Set(fitting.map(({ assigned }) => assigned.index));
+    if (indexes.size === spec.replicas && serving.length === spec.replicas) return undefined;
+    return `${metadata.name} serves with ${indexes.size} of ${spec.replicas} replicas; ${stateOf(service, view)}`;
   }
 
   /** Its version is broken or missed its deadline on a silent node, or it waits for such a one, or for a step that was interrupted. */
@@ -134,7 +158,7 @@ export class Versions {
   #mayWait(service: Service, view: View): boolean {
     if (!this.#isBlocked(service, view)) return false;
     const complete = lastComplete(service, view);
-    if (complete === undefined || !works(complete) || this.#hasTouchedData(service, view)) return true;
+    if (complete === undefined || this.#hasTouchedData(service, view)) return true;
     return dependenciesOf(service, view).some((one) => !isStep(one.spec) && this.#mayWait(one, view));
   }
 
@@ -149,10 +173,10 @@ export class Versions {
     );
   }
 
-  #programsOf(service: string): readonly Program[] {
+  #servingOf({ metadata }: Service): readonly Program[] {
     return this.#cluster.agents
       .flatMap(({ box }) => [...box.programs.values()])
-      .filter(({ assigned }) => assigned.service === service);
+      .filter(({ assigned, isReady }) => isReady && assigned.service === metadata.name);
   }
 
   /** `before` has the version that failed, also if the entry reverts it. */
