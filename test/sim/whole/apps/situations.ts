@@ -23,7 +23,6 @@ export const appSituations = {
     'services that served in the end, though their rollout had failed',
   ],
   rare: [
-    'last ready replica: the user scaled it away',
     'last ready replica: the deadline of its drain has passed',
     'last ready replica: its volume moves',
     'last ready replica: it was replaced, and must not run twice',

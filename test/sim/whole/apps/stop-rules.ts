@@ -58,11 +58,6 @@ const rulesOfLeader: readonly Rule<Decision>[] = [
     applies: ({ service }) => service === undefined || service.spec.stopped === true,
   },
   {
-    name: 'the user scaled it away',
-    causes: ['unwanted'],
-    applies: isScaledAway,
-  },
-  {
     name: 'the deadline of its drain has passed',
     causes: ['evicted'],
     applies: (decision) => Date.parse(drainOf(decision)?.deadline ?? '') <= wallStartMs + decision.nowMs,
@@ -78,14 +73,7 @@ const rulesOfLeader: readonly Rule<Decision>[] = [
     applies: (decision) => stopsFirst(decision) && isPrepared(decision),
   },
   { name: 'its volume moves', causes: ['volume'], applies: hasMovingVolume },
-  {
-    name: 'its app leaves a drained node',
-    causes: ['app-moved'],
-    applies: (decision) =>
-      decision.row.status.state !== 'lost' &&
-      hasAppLeft(decision) &&
-      isPreparedDrain(decision, decision.service?.status.appNode?.name),
-  },
+  { name: 'its app leaves a drained node', causes: ['app-moved'], applies: leavesDrainedNode },
   { name: 'it was replaced, and must not run twice', applies: isReplacedForGood },
   { name: 'a fault took the other one', applies: ({ hasCover }) => hasCover },
   { name: 'it was still starting', applies: isStillStarting },
@@ -109,21 +97,13 @@ export const ruleOfLeader = (decision: Decision, cause: StopCause | undefined): 
 export const ruleOfNode = (signal: Signal): RuleName | undefined =>
   rulesOfNode.find(({ applies }) => applies(signal))?.name;
 
+/** The user asks for no move but by a drain. */
 function hasMovingVolume(decision: Decision): boolean {
   const { row, view } = decision;
   const own = [...view.table('volume').values()].filter(
     ({ metadata }) => metadata.owner === row.spec.workload.app,
   );
-  return own.some(
-    ({ status }) => status.operation?.kind === 'move' && isPreparedDrain(decision, status.operation.to),
-  );
-}
-
-/** It is surplus, and nothing else is asked for, or it cannot stay until another one serves. */
-function isScaledAway({ row, service }: Decision): boolean {
-  const { replicas = 0, rollout } = service?.spec ?? {};
-  const isInTheWay = rollout?.strategy === 'recreate' && row.spec.revision !== service?.status.revision;
-  return row.spec.index >= replicas && (replicas === 0 || isInTheWay);
+  return drainOf(decision) !== undefined && own.some(({ status }) => status.operation?.kind === 'move');
 }
 
 /** While its node was lost, its app became tied to another one, or a later revision started that must run alone. */
@@ -173,11 +153,12 @@ const drainOf = ({ row, view }: Decision): { readonly deadline?: string | undefi
 const hasAppLeft = ({ row, service }: Decision): boolean =>
   (service?.status.appNode?.name ?? row.spec.node) !== row.spec.node;
 
-/** Its node is being drained, and the node `target` already has an image of its service. The user asks for no other moves. */
-function isPreparedDrain(decision: Decision, target: string | undefined): boolean {
-  const { row, view, boxOf } = decision;
-  if (target === undefined || drainOf(decision) === undefined) return false;
-  return view.revisionsOf(row.spec.service).some(({ spec }) => boxOf(target).hasImage(spec));
+/** Its app has a new node, which already has an image of its service. */
+function leavesDrainedNode(decision: Decision): boolean {
+  const { row, service, view, boxOf } = decision;
+  if (row.status.state === 'lost' || drainOf(decision) === undefined || !hasAppLeft(decision)) return false;
+  const box = boxOf(service?.status.appNode?.name ?? '');
+  return view.revisionsOf(row.spec.service).some(({ spec }) => box.hasImage(spec));
 }
 
 function stopsFirst({ service }: Decision): boolean {
