@@ -164,6 +164,26 @@ describe('a node returns', () => {
     await world.settle();
     expect(world.processList()).toEqual(['0@n1:1']);
   });
+
+  test.for([{}, recreate])(
+    'a surplus replica outlasts a scale-down while its node is silent: %j',
+    async (spec) => {
+      const world = await running({ ...spec, replicas: 2 });
+      world.readiness = ({ spec }) => spec.node === 'n2';
+      await world.settle();
+      world.control.sessionClosed('n2');
+      while (world.lab.node('n2').status.state !== 'unknown') {
+        await world.tick(500);
+        while (await world.commit());
+      }
+      await world.deploy({ ...spec, replicas: 1 });
+      await reconnect(world, 'n2');
+      expect(world.processList()).toEqual(['0@n1:1', '1@n2:1']);
+      world.readiness = () => true;
+      await world.settle();
+      expect(world.processList()).toEqual(['0@n1:1']);
+    },
+  );
 });
 
 test('a scale-down keeps the replica that serves until the remaining one does', async () => {

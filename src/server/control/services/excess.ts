@@ -1,20 +1,23 @@
 // The replicas that a service no longer asks for.
 // Q1. After a scale-down, one surplus replica that serves stays for each remaining index that does not.
 // Q2. It does not stay if that index needs its data, port or capacity.
-// Q3. A lost one keeps its row for as long, because its node may return with it (src/server/state/apply/returning.ts).
+// Q3. One on a silent or lost node keeps its row for as long, because the node may return with it
+//     (src/server/state/apply/returning.ts).
 // Q4. With `recreate`, one of an earlier revision is left to the rollout, which stops it once a new replica is prepared.
 
-import type { Assignment, Service } from '../../../model/objects.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
-import { isEnded, isHeld, isLive, isServing, isTrial } from '../../../model/services/replica.ts';
+import { isEnded, isHeld, isLive, isReady, isServing, isTrial } from '../../../model/services/replica.ts';
 import type { Situation } from './rollout-steps.ts';
 import type { Slot } from './slots.ts';
 import { isSpent } from './trials.ts';
 
 /** Q3. */
-const mayReturn = ({ spec, status }: Assignment): boolean =>
-  status.state === 'lost' && spec.held !== true && spec.workload.restart !== 'never';
+function mayReturn(one: Assignment, node: Node | undefined): boolean {
+  const isAway = one.status.state === 'lost' || (isReady(one) && !isServing(one, node));
+  return isAway && one.spec.held !== true && one.spec.workload.restart !== 'never';
+}
 
 /** Q4. */
 const awaitsRollout = (service: Service, { spec }: Assignment): boolean =>
@@ -47,7 +50,7 @@ export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollou
     .filter((one) => serves(one) && one.spec.workload.restart !== 'never')
     .filter((one) => awaitsRollout(service, one) || !blocks(one, first)); // Q2, Q4
   const kept = new Set(useful.slice(-unserved.length)); // Q1
-  return excess.filter((one) => !kept.has(one) && !mayReturn(one));
+  return excess.filter((one) => !kept.has(one) && !mayReturn(one, view.nodes.get(one.spec.node)));
 }
 
 /** Q4. Adds the surplus replicas that stay to the old ones of the first slot whose new replica has yet to start. */
