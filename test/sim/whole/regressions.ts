@@ -48,4 +48,6 @@ export const appRegressionSeeds: readonly number[] = [
   112,
   // The checker expected a rollout to complete that had missed its deadline while its node was silent.
   239,
+  // An app that had returned to its working replica moved again, because the image of its step was missing.
+  455,
 ];

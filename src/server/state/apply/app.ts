@@ -76,15 +76,22 @@ export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undef
 export function moveAppBack(overlay: Overlay, app: App, node: string): void {
   if (pinsOf(app).some((pin) => pin.node !== node)) return;
   const replicas = app.replicas.filter((one) => !runsOnce(one));
-  giveNode(overlay, { ...app, replicas }, { name: node, reason: `it kept running on ${node}` });
+  giveNode(
+    overlay,
+    { ...app, replicas },
+    { name: node, reason: `it kept running on ${node}` },
+    { isReturn: true },
+  );
 }
 
-function giveNode(overlay: Overlay, app: App, to: AppNode): void {
+/** A return records no revision: the app already runs there, so a failed start must not move it (P3 of app-placement.ts). */
+function giveNode(overlay: Overlay, app: App, to: AppNode, { isReturn = false } = {}): void {
   const from = nodeOfApp(app);
   const lead = leadOf(app)?.metadata;
   stopOutside(overlay, app, to.name);
   if (from === to.name) return;
-  for (const member of app.members) setAppNode(overlay, member, { ...to, revision: member.status.revision });
+  for (const member of app.members)
+    setAppNode(overlay, member, isReturn ? to : { ...to, revision: member.status.revision });
   if (from === undefined || lead === undefined) return;
   recordEvent(overlay, {
     regarding: { kind: 'Service', name: lead.name, uid: lead.uid },

@@ -50,8 +50,8 @@ export const appMutations: readonly Mutation[] = [
   {
     name: 'a missing image moves an app whose last good version serves',
     source: 'P3 of src/server/control/scheduler/app-placement.ts; found in this project',
-    file: 'src/server/control/scheduler/app-placement.ts',
-    edits: [{ find: 'isReady(one) && isEarlier(one)', replace: 'false' }],
+    file: 'src/server/state/apply/app.ts',
+    edits: [{ find: '{ isReturn: true }', replace: '{}' }],
   },
   {
     name: 'a replica whose image is unknown takes the ready one of its index with it',
