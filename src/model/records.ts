@@ -109,6 +109,8 @@ export interface RevisionRow {
   readonly laterWriters?: readonly number[];
   /** A replica with `restart: on-failure` has run to its end. From level 4 on. */
   readonly hasEnded?: true;
+  /** It has completed with zero replicas, and none has been ready since. From level 4 on. */
+  readonly isUntried?: true;
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -273,6 +273,21 @@ describe('while a rollout has failed', () => {
     expect(revisions(world)).toEqual([1, 1]);
   });
 
+  test.for([
+    { image: 'broken:1', good: 1 },
+    { image: 'db:2', good: 2 },
+  ])(
+    'a revision that completes with zero replicas is good only once it has run: %j',
+    async ({ image, good }) => {
+      const world = await running();
+      await world.deploy({ image, replicas: 0 });
+      await world.deploy({ image });
+      await world.deploy({ image: 'broken:2', replicas: 0 });
+      await world.deploy({ image: 'broken:3' });
+      expect(revisions(world)).toEqual([good]);
+    },
+  );
+
   test('a successor that is not ready by the deadline gives way, and a changed check tries it again', async () => {
     const rollout = { ...recreate.rollout, deadlineSeconds: 10 };
     const world = await running({ rollout });

@@ -8,7 +8,7 @@ import { keptSecret, keptSetting } from './kept-values.ts';
 import { settingsOf } from './references.ts';
 
 /**
- * The last complete revision before the current one of `service`, if the cluster can still run it unchanged,
+ * The last good revision before the current one of `service`, if the cluster can still run it unchanged,
  * or else the reason why it cannot. `revisions`: the service's, oldest first. `changedAt`: log index
  * of the last change of a setting or secret, or undefined if it does not exist.
  *
@@ -22,7 +22,7 @@ export function revertTarget(
   changedAt: (kind: 'setting' | 'secret', name: string) => number | undefined,
 ): RevisionRow | Reason {
   const target = revisions.findLast(
-    (row) => row.serviceUid === metadata.uid && row.revision < status.revision && row.result === 'complete',
+    (row) => row.serviceUid === metadata.uid && row.revision < status.revision && isGood(row),
   );
   if (target === undefined) return ['no-complete-revision'];
   const used = [
@@ -42,6 +42,10 @@ export function revertTarget(
   }
   return target;
 }
+
+/** Whether the revision is known to work. */
+export const isGood = ({ result, isUntried }: RevisionRow): boolean =>
+  result === 'complete' && isUntried !== true;
 
 /** The revision that first asked for the version that a row runs. */
 export const originOf = ({ repeats, revision }: RevisionRow): number => repeats ?? revision;

@@ -8,6 +8,7 @@ import { secretsOf } from '../../model/security/secret-references.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
 import { settingsOf } from '../../model/services/references.ts';
+import { isGood } from '../../model/services/revert.ts';
 import { dashboardProtection } from './dashboard-protection.ts';
 import { reasonForFiles } from './file-protection.ts';
 import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
@@ -158,7 +159,7 @@ export function reasonForValue(
   const namesOf = kind === 'Secret' ? secretsOf : settingsOf;
   // The last complete revision may start again without a request (P3 of privileged.ts).
   const mayRunIt = ({ metadata, spec }: Service): boolean => {
-    const lastGood = rows.revisionsOf(metadata.name).findLast(({ result }) => result === 'complete');
+    const lastGood = rows.revisionsOf(metadata.name).findLast(isGood);
     return namesOf(spec).has(name) || (lastGood !== undefined && namesOf(lastGood.spec).has(name));
   };
   const services = rows.level >= 4 ? rows.all('service').filter(mayRunIt) : [];

@@ -1,5 +1,5 @@
 // The last good version of a service whose current revision has not completed. Apply and the controllers share it, so that they agree.
-// G1. It is the last complete revision, if all that it uses still exists. A program that runs at most once has none, nor has one
+// G1. It is the last complete revision that has run, if all that it uses still exists. A program that runs at most once has none, nor has one
 //     that has run to its end: it would repeat its work.
 // G2. It never starts on data on which a later version has run (apply/later-writers.ts): that one may have migrated it.
 
@@ -9,6 +9,7 @@ import { secretsOf } from '../../model/security/secret-references.ts';
 import { bindingOf, dataMountsOf, sharedMountsOf } from '../../model/services/binding.ts';
 import { commonData } from '../../model/services/recreate.ts';
 import { settingsOf } from '../../model/services/references.ts';
+import { isGood } from '../../model/services/revert.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import { withCommit } from './apply/commit.ts';
 import { withPushed } from './apply/stored-images.ts';
@@ -26,9 +27,10 @@ export interface LastGood {
 
 export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const revisions = rows.revisionsOf(service.metadata.name);
-  const row = revisions.findLast(({ result }) => result === 'complete');
+  const row = revisions.findLast(isGood);
   const current = revisions.at(-1);
-  if (rows.level < 4 || row === undefined || current === undefined || row === current) return undefined;
+  if (rows.level < 4 || row === undefined || current === undefined || current.result === 'complete')
+    return undefined;
   if (row.hasEnded === true || !canRun(row.spec, service, rows)) return undefined;
   const earlier = serviceAt(row, service, rows);
   const { laterWriters = [] } = row;

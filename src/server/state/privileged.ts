@@ -23,6 +23,7 @@ import {
 } from '../../model/security/privileges.ts';
 import { programUses, type SecretUse, workloadUses } from '../../model/security/secret-uses.ts';
 import { joinedServicesOf } from '../../model/services/container-options.ts';
+import { isGood } from '../../model/services/revert.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import type { ObjectRow } from './row.ts';
 import { type Rows, rowsOf } from './rows.ts';
@@ -270,7 +271,7 @@ export class Privileges {
     const name = nameOf(owner);
     const workloads = this.rows.assignmentsOfService(name).map((one) => one.spec.workload);
     const revisions = kind === 'Job' ? [] : this.rows.revisionsOf(name);
-    const fallback = revisions.findLast(({ result }) => result === 'complete')?.spec ?? spec;
+    const fallback = revisions.findLast(isGood)?.spec ?? spec;
     const uses =
       this.rows.level >= 4
         ? [...secretUsesOf(owner), ...programUses(fallback), ...workloads.flatMap(workloadUses)]

@@ -79,6 +79,7 @@ function revisionView(row: RevisionRow): RevisionView {
     kept: _kept,
     laterWriters: _writers,
     hasEnded: _hasEnded,
+    isUntried: _isUntried,
     image,
     ...view
   } = row;

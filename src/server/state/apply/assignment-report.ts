@@ -4,7 +4,7 @@ import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import { crashesAfter } from '../../../model/services/crashes.ts';
-import { isEnded, isInterrupted, isLive, isReady } from '../../../model/services/replica.ts';
+import { isCompleted, isEnded, isInterrupted, isLive, isReady } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
@@ -28,6 +28,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
     maybeRecordWriter(overlay, reported);
     maybeRecordEnd(overlay, reported);
+    maybeRecordTried(overlay, reported);
     const isOver = report.state === 'exited' || report.state === 'failed';
     // A3: the report of a crash may be in flight when the replica is asked to stop.
     const isStopped =
@@ -47,6 +48,16 @@ function maybeRecordEnd(overlay: Overlay, replica: Assignment): void {
   const row = overlay.revisionsOf(service).find((one) => one.revision === revision);
   if (row?.serviceUid === serviceUid && row.hasEnded !== true)
     overlay.putRevision({ ...row, hasEnded: true });
+}
+
+/** A revision that has completed with zero replicas becomes the last good one when a replica works. */
+function maybeRecordTried(overlay: Overlay, replica: Assignment): void {
+  if (overlay.level < 4 || !(isReady(replica) || isCompleted(replica))) return;
+  const { service, serviceUid, revision } = replica.spec;
+  const row = overlay.revisionsOf(service).find((one) => one.revision === revision);
+  if (row?.serviceUid !== serviceUid || row.isUntried !== true) return;
+  const { isUntried: _isUntried, ...tried } = row;
+  overlay.putRevision(tried);
 }
 
 /**

@@ -7,6 +7,7 @@ import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { dataMountsOf, keptVolumesOf, sharedMountsOf, sharesMount } from '../../../model/services/binding.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
 import { isHeld, type ReplicaReason } from '../../../model/services/replica.ts';
+import { isGood } from '../../../model/services/revert.ts';
 import { volumeNamesOf, writesVolume } from '../../../model/services/volumes.ts';
 import { repeats } from '../last-good.ts';
 import type { Overlay } from '../overlay.ts';
@@ -37,7 +38,7 @@ export function maybeRecordWriter(overlay: Overlay, replica: Assignment, isLost 
 function recordInOwnService(overlay: Overlay, replica: Assignment): void {
   const { spec, status } = replica;
   const revisions = overlay.revisionsOf(spec.service);
-  const row = revisions.findLast(({ result }) => result === 'complete');
+  const row = revisions.findLast(isGood);
   if (row?.serviceUid !== spec.serviceUid || row.revision >= spec.revision) return;
   if (revisions.some((one) => one.revision === spec.revision && repeats(one, row))) return;
   const keepsImageVolume = status.data !== undefined && keptVolumesOf(row.spec, status.data).length > 0;
@@ -48,7 +49,7 @@ function recordInOwnService(overlay: Overlay, replica: Assignment): void {
 function recordInMember(overlay: Overlay, member: Service, replica: Assignment): void {
   const { workload } = replica.spec;
   const revisions = overlay.revisionsOf(member.metadata.name);
-  const row = revisions.findLast(({ result }) => result === 'complete');
+  const row = revisions.findLast(isGood);
   const update = row && revisions.find((one) => one.revision > row.revision && !repeats(one, row));
   if (row === undefined || update === undefined || !writesDataOf(row, replica)) return;
   const hasNewImage = workload.image === member.spec.image && workload.image !== row.spec.image;

@@ -6,7 +6,7 @@
 //     that another revision overtook is superseded.
 // R4. The row of the current revision has the spec that was last requested in it, including labels, placement
 //     and replicas.
-// R5. From level 2 on, the last complete revision is also kept, however many have failed since: a failed
+// R5. From level 2 on, the last good revision is also kept, however many have failed since: a failed
 //     rollout reverts to it.
 // R6. A revision that a failed rollout restored is marked as such until a user applies the same spec, or
 //     changes it.
@@ -18,10 +18,12 @@ import { limits } from '../../../lib/limits.ts';
 import { type Commit, commitVariables } from '../../../model/commit.ts';
 import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import type { KeptValues, RevisionRow } from '../../../model/records.ts';
+import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { withStopFirst } from '../../../model/services/compose-defaults.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
+import { isGood } from '../../../model/services/revert.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import { withoutStopMark } from '../../../model/services/stop-signal.ts';
 import { withConditions } from '../conditions.ts';
@@ -129,7 +131,7 @@ function withoutStopped({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpe
 /** R2, R5: leaves space for one more. */
 function evictOldest(overlay: Overlay, service: string): void {
   const kept = overlay.revisionsOf(service);
-  const spared = overlay.level >= 2 ? kept.findLast(({ result }) => result === 'complete') : undefined;
+  const spared = overlay.level >= 2 ? kept.findLast(isGood) : undefined;
   const excess = Math.max(0, kept.length + 1 - limits.revisionsMax);
   for (const row of kept.filter((one) => one !== spared).slice(0, excess)) overlay.deleteRevision(row);
 }
@@ -261,7 +263,8 @@ export function recordRolloutResult(overlay: Overlay, service: Service): void {
   const progressing = service.status.conditions.find(({ type }) => type === progressingType);
   const message =
     overlay.level >= 2 && result === 'failed' && progressing !== undefined && progressing.message;
-  const after = { ...rest, result, ...(message !== false && { message }) };
+  const isUntried = overlay.level >= 4 && result === 'complete' && indexesOf(service).length === 0;
+  const after = { ...rest, result, ...(message !== false && { message }), ...(isUntried && { isUntried }) };
   if (result === row.result) return overlay.putRevision(after);
   const withHookRun = settleRevision(overlay, service, after);
   if (withHookRun !== service) overlay.put('service', withHookRun);

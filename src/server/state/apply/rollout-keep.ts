@@ -1,7 +1,7 @@
 // Decides which replicas have their agent keep the data of volumes before they start (agent/volumes/history/rollouts.ts).
 //
-// K1. They are the replicas of a rollout in progress. That includes members of an app that mount nothing: a migration may reach its
-//     database over the network.
+// K1. They are the replicas of a rollout in progress, or of one that has completed with zero replicas. That includes members of an app
+//     that mount nothing: a migration may reach its database over the network.
 // K2. A revert, an undo, a restart and a change of values run a known program, and keep nothing. A restart that pulls the image does.
 //     From level 4 on, so do the others if their program has never completed a rollout: it may be about to run for the first time.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
@@ -11,7 +11,7 @@
 
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import { originOf } from '../../../model/services/revert.ts';
+import { isGood, originOf } from '../../../model/services/revert.ts';
 import { groupsOf } from '../../../model/volumes/groups.ts';
 import type { Overlay } from '../overlay.ts';
 import { currentOf, hasSameRevision } from './revision.ts';
@@ -19,7 +19,7 @@ import { currentOf, hasSameRevision } from './revision.ts';
 export function keepFor(overlay: Overlay, service: Service, node: string): Pick<Assignment['spec'], 'keep'> {
   if ((service.spec.volumes ?? service.spec.app) === undefined) return {};
   const row = currentOf(overlay, service);
-  if (row === undefined || row.result === 'complete') return {}; // K1
+  if (row === undefined || isGood(row)) return {}; // K1
   if (runsKnownProgram(overlay, row)) return {}; // K2
   const group = groupsOf(overlay).find(
     (one) => one.node === node && one.users.some(({ metadata }) => metadata.uid === service.metadata.uid),
@@ -43,8 +43,7 @@ function runsKnownProgram(overlay: Overlay, current: RevisionRow): boolean {
     const before = rows[at - 1];
     const changesOnlyValues =
       before !== undefined && row.changedValues !== undefined && hasSameRevision(before.spec, row.spec);
-    if (row.result === 'complete' || (changesOnlyValues && known.has(originOf(before))))
-      known.add(originOf(row));
+    if (isGood(row) || (changesOnlyValues && known.has(originOf(before)))) known.add(originOf(row));
   }
   return known.has(originOf(current));
 }
@@ -60,9 +59,9 @@ const isJustConverted = ({ status: { original, results = [] } }: Volume, row: Re
 function goodSince(rows: readonly RevisionRow[], rollout: RevisionRow): string | undefined {
   const current = rows.at(-1);
   if (current === undefined) return undefined;
-  const isSettled = current.result === 'complete' && current.reverts === undefined;
+  const isSettled = isGood(current) && current.reverts === undefined;
   if (isSettled && current.index !== rollout.index) return undefined;
-  const complete = rows.filter((row) => row !== current && row.result === 'complete');
+  const complete = rows.filter((row) => row !== current && isGood(row));
   const last = complete.at(-1);
   const isLast = (row: RevisionRow): boolean =>
     last !== undefined && hasSameRevision(row.spec, last.spec) && row.image?.id === last.image?.id;
