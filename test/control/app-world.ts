@@ -5,8 +5,8 @@ import { assert } from '../../src/lib/assert.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Assignment } from '../../src/model/objects.ts';
-import { appOf, isActiveReplica, runsOnce } from '../../src/model/scheduling/app.ts';
-import { isReserving } from '../../src/model/services/replica.ts';
+import { appOf, runsOnce } from '../../src/model/scheduling/app.ts';
+import { isActiveReplica, isReserving } from '../../src/model/services/replica.ts';
 import { DataWorld } from './data-world.ts';
 
 /** Manifest fields by name. Without others, a member is a container. */

@@ -14,6 +14,7 @@ import { dependencyFailed } from '../services/dependencies.ts';
 import { conditionOf, progressingType } from '../services/progress.ts';
 import {
   holdsSlot,
+  isActiveReplica,
   isEnded,
   isHeld,
   isLive,
@@ -94,10 +95,6 @@ export const movedByUser = 'a user moved it';
 
 export const splitDataHint =
   'bring the data to one node (copy mounted directories, then run `orion unbind SERVICE --to NODE`), or remove `together`';
-
-/** It runs or will run, and has not been asked to stop. */
-export const isActiveReplica = (replica: Assignment): boolean =>
-  isLive(replica) && isReserving(replica) && replica.spec.evicted !== true;
 
 /** It may have started, and cannot be started again elsewhere. */
 export const runsOnce = (replica: Assignment): boolean =>

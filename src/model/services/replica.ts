@@ -40,6 +40,10 @@ export function isUnknown({ spec, status }: Assignment): boolean {
 /** Its agent prepares it, but does not start it (src/server/control/services/handover.ts). */
 export const isHeld = ({ spec }: Assignment): boolean => spec.held === true;
 
+/** It runs or will run, and has not been asked to stop. */
+export const isActiveReplica = (replica: Assignment): boolean =>
+  isLive(replica) && isReserving(replica) && replica.spec.evicted !== true;
+
 /** It is held, and only prepares the target of a move (trials.ts). */
 export const isTrial = ({ spec }: Assignment): boolean => spec.trial !== undefined;
 

@@ -4,9 +4,8 @@
 // T3. A trial that has failed stays, and its agent tries again. It is the record of why the move waits.
 
 import type { Assignment } from '../objects.ts';
-import { isActiveReplica } from '../scheduling/app.ts';
 import { failureOf } from '../scheduling/avoidance.ts';
-import { isFaultOfNode, isHeld, isTrial } from './replica.ts';
+import { isActiveReplica, isFaultOfNode, isHeld, isTrial } from './replica.ts';
 
 export const trialsOn = (node: string, replicas: readonly Assignment[]): readonly Assignment[] =>
   replicas.filter((one) => isTrial(one) && one.spec.node === node);

@@ -16,7 +16,6 @@ import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import {
   type App,
-  isActiveReplica,
   isJobMember,
   isUnmet,
   misfitOfApp,
@@ -47,7 +46,7 @@ import {
   unmetPaths,
 } from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
-import { isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
+import { isActiveReplica, isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
 import {
   isDoneTrial,
   isFailedTrial,

@@ -9,11 +9,11 @@
 
 import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { type App, appOf, isActiveReplica } from '../../../model/scheduling/app.ts';
+import { type App, appOf } from '../../../model/scheduling/app.ts';
 import { assumingPaths } from '../../../model/scheduling/paths.ts';
 import { sharesData } from '../../../model/services/binding.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
-import { isEnded, isLive } from '../../../model/services/replica.ts';
+import { isActiveReplica, isEnded, isLive } from '../../../model/services/replica.ts';
 import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import { Privileges } from '../../state/privileged.ts';
 import type { RowChange, View } from '../../state/view.ts';
