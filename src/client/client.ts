@@ -57,7 +57,7 @@ import type { SealSecret } from '../protocol/api/secrets.ts';
 import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
 import type { LeaderStats } from '../protocol/api/watch.ts';
 import { AppVolumesClient } from './app-volumes.ts';
-import { ArchiveClient, type ArchiveUpload } from './archives.ts';
+import type { ArchiveClient, ArchiveUpload } from './archives.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
 import type {
@@ -102,14 +102,12 @@ export class OrionClient {
   /** For platform-specific subclasses (index.ts). */
   protected readonly connect: Connection['connect'];
   readonly #connection: Connection;
-  readonly #archives: ArchiveClient;
   readonly #seal: SealSecret | undefined;
 
   /** Without `seal`, the receiving peer encrypts secrets. */
   constructor(options: ConnectionOptions, http: Http = fetchHttp, seal?: SealSecret) {
     this.member = options.cluster;
     this.#connection = new Connection(options, http);
-    this.#archives = new ArchiveClient(this.#connection.http, () => this.#connection.endpoints);
     this.connect = (open) => this.#connection.connect(open);
     this.#seal = seal;
   }
@@ -554,8 +552,7 @@ export class OrionClient {
 
   /** How much of an archive the cluster has. */
   async archiveStatus(digest: string): Promise<ArchiveStatus> {
-    await this.cluster(); // discovers the other peers
-    return this.#archives.status(digest);
+    return (await this.#archives()).status(digest);
   }
 
   /**
@@ -563,8 +560,14 @@ export class OrionClient {
    * what the cluster already has. Throws STORE_FULL if peers lack space, and INVALID if the bytes do not match the digest.
    */
   async uploadArchive(upload: ArchiveUpload): Promise<void> {
-    await this.cluster();
-    return this.#archives.upload(upload);
+    return (await this.#archives()).upload(upload);
+  }
+
+  /** Loaded on first use, which keeps it out of the dashboard's first view. */
+  async #archives(): Promise<ArchiveClient> {
+    await this.cluster(); // discovers the other peers
+    const archives = await import('./archives.ts');
+    return new archives.ArchiveClient(this.#connection.http, () => this.#connection.endpoints);
   }
 
   /** Names an image whose configuration and layers were uploaded with `uploadArchive`. */
