@@ -17,7 +17,6 @@ import {
   isActiveReplica,
   isEnded,
   isHeld,
-  isLive,
   isReserving,
   isUnknown,
   priorityOf,
