@@ -33,8 +33,8 @@ export const untilSurveyed = (cluster: Cluster): Promise<boolean> =>
   );
 
 export const untilUnreachable = (cluster: Cluster, node: string): Promise<boolean> =>
-  cluster.until(`${node} is declared unreachable`, async () =>
-    (await cluster.list<Event>('events')).some(
-      ({ spec }) => spec.reason === 'NodeUnreachable' && spec.regarding.name === node,
-    ),
-  );
+  cluster.until(`${node} is declared unreachable`, async () => {
+    const events = (await cluster.list<Event>('events')).filter(({ spec }) => spec.regarding.name === node);
+    if (events.some(({ spec }) => spec.reason === 'NodeUnreachable')) return true;
+    throw new Error(events.map(({ metadata, spec }) => `${metadata.createdAt} ${spec.reason}`).join(', '));
+  });
