@@ -10,8 +10,9 @@ import { mutations } from './mutations/all.ts';
 import { applyEdits } from './mutations/mutation.ts';
 import { appMutations } from './whole/apps/mutations.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
+import { volumeMutations } from './whole/volumes/mutations.ts';
 
-test.each([...mutations, ...wholeMutations, ...appMutations])(
+test.each([...mutations, ...wholeMutations, ...appMutations, ...volumeMutations])(
   'the mutation applies to $file: $name',
   (mutation) => {
     const source = readFileSync(join(projectRoot, mutation.file), 'utf8');

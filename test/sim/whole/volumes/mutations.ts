@@ -7,7 +7,9 @@ export const volumeMutations: readonly Mutation[] = [
     name: 'a move does not wait for the end of a replica that was asked to stop',
     source: 'X3 of src/model/volumes/operations.ts',
     file: 'src/model/volumes/operations.ts',
-    edits: [{ find: '(one) => isReserving(one) &&', replace: "(one) => one.spec.desired === 'running' &&" }],
+    edits: [
+      { find: 'isReserving(one) && (isInPlace', replace: "one.spec.desired === 'running' && (isInPlace" },
+    ],
   },
   {
     name: 'a move takes its first copy for the last one',
