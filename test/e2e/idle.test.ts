@@ -80,7 +80,8 @@ async function addAlertRules(api: string): Promise<void> {
   onTestFinished(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const rules = [
-    { metric: 'node.memoryPercent', above: 0 },
+    // Not a metric of the node: other tests change those, and a firing alert then updates its text.
+    { metric: 'service.memoryBytes', above: 0 },
     { http: `${url}/down`, everySeconds: 5 },
     { metric: 'service.cpuCores', above: 1_000 },
     { metric: 'requests.failedPercent', above: 5 },
