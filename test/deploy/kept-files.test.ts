@@ -1,4 +1,4 @@
-// Which files a push and `orion start` keep for an app.
+// The files that a push and `orion start` keep for an app.
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 // The last good version of a service whose current revision has not completed. Apply and the controllers share it, so that they agree.
-// G1. It is the last complete revision that has run, if all that it uses still exists. A program that runs at most once has none, nor has one
-//     that has run to its end: it would repeat its work.
+// G1. It is the last complete revision that has run, if all that it uses still exists. A program that runs at most once has none,
+//     nor has one that has run to its end: it would repeat its work.
 // G2. It never starts on data on which a later version has run (apply/later-writers.ts): that one may have migrated it.
 
 import type { Service, ServiceSpec } from '../../model/objects.ts';

@@ -1,4 +1,4 @@
-// What a planned move has to prepare with trials (src/model/services/trials.ts). Apply and the controllers share it, so that they agree.
+// The trials that a planned move needs (src/model/services/trials.ts). Apply and the controllers share it, so that they agree.
 
 import { agentSupports } from '../../model/capabilities.ts';
 import type { NewReplica } from '../../model/command.ts';
