@@ -34,6 +34,8 @@ export const agentLimits = {
   agentSilenceMs: 2_500,
   /** After this much silence, which is one missed pong, it asks the other peers whether the leader has changed. */
   leaderSearchMs: 1_500,
+  /** Interval between checks of the route to the leader. */
+  ownRouteCheckMs: 5_000,
   /** Maximum first wait after all peers have failed. It doubles with each round. */
   agentRetryBaseMs: 100,
   /** Maximum wait while some peer responds. Short, because elections are quick. */

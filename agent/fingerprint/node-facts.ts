@@ -1,29 +1,28 @@
 // The machine's capacity, address and load.
 
+import { isIPv4 } from 'node:net';
 import * as os from 'node:os';
 import { isLoopback } from '../../src/lib/address.ts';
 import type { Resources } from '../../src/model/objects.ts';
-import { isSharedHere, ownInterfaces } from '../../src/platform/net/interfaces.ts';
+import { machineAddresses } from '../../src/platform/discovery/machine-addresses.ts';
+import { isSharedHere } from '../../src/platform/net/interfaces.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 
 /**
  * The address at which other machines reach this one: the local address of the connection to the leader. If that is loopback
- * but there are remote peers, the first network address is used instead.
+ * but there are remote peers, the address with the default route is used instead.
  */
 export function addressOf(
   {
     localAddress = '127.0.0.1',
     hasOnlyLocalPeers,
   }: { readonly localAddress?: string | undefined; readonly hasOnlyLocalPeers: boolean },
-  interfaces = ownInterfaces(),
+  others = machineAddresses(),
 ): string {
   if (hasOnlyLocalPeers) return '127.0.0.1';
   const address = localAddress.replace(/^::ffff:(?=\d+\.)/, '').replace(/%.*$/, '');
   if (!isLoopback(address) && !isSharedHere(address)) return address;
-  const others = Object.values(interfaces)
-    .flatMap((entries = []) => entries)
-    .filter((entry) => !entry.internal && !/^(fe80|169\.254\.)/i.test(entry.address));
-  return (others.find(({ family }) => family === 'IPv4') ?? others[0])?.address ?? address;
+  return others.find((one) => isIPv4(one)) ?? others[0] ?? address;
 }
 
 export function capacityOf(): Resources {

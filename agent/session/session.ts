@@ -40,6 +40,7 @@ import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';
 import { MessageHandlers } from './handlers.ts';
 import { LeaderSearch } from './leader-search.ts';
+import { OwnEnd } from './own-end.ts';
 import type { PeerBook } from './peers.ts';
 
 /** Interval before a session that ends for the same reason is logged again. */
@@ -95,6 +96,7 @@ export class Session {
   readonly #build = buildOf(version);
   #capabilities: ReadonlySet<Capability> = new Set();
   readonly #search = new LeaderSearch((url) => this.#open(url, false));
+  readonly #ownEnd = new OwnEnd();
   #receivedMs = 0;
   #beatMs = 0;
   #greetedSeconds = 0;
@@ -202,12 +204,12 @@ export class Session {
         if (isCurrent()) this.#leave(reason, this.#options.peers.failed());
       });
     });
-    let localAddress: string | undefined;
     socket.on('upgrade', (response) => {
-      ({ localAddress } = response.socket);
-      if (isCurrent()) this.#capabilities = parseCapabilities(response.headers[capabilitiesHeader]);
+      if (!isCurrent()) return;
+      this.#ownEnd.onConnected(response.socket);
+      this.#capabilities = parseCapabilities(response.headers[capabilitiesHeader]);
     });
-    socket.on('open', () => isCurrent() && this.#greet(socket, { url, localAddress }));
+    socket.on('open', () => isCurrent() && this.#greet(socket, url));
     socket.on('pong', (data) => {
       this.#receivedMs = performance.now();
       if (isCurrent() && this.#state.kind === 'live') this.#options.onAcknowledged(Number(data));
@@ -218,17 +220,14 @@ export class Session {
     });
   }
 
-  #greet(
-    socket: WebSocket,
-    { url, localAddress }: { readonly url: string; readonly localAddress: string | undefined },
-  ): void {
+  #greet(socket: WebSocket, url: string): void {
     const timer = setTimeout(
       () => this.#leave('timed out waiting for the welcome', this.#options.peers.failed()),
       agentLimits.agentWelcomeMs,
     );
     this.#enter({ kind: 'greeting', socket, url, timer });
     this.#greetedSeconds = bootSeconds();
-    socket.send(JSON.stringify(this.#options.hello(localAddress)));
+    socket.send(JSON.stringify(this.#options.hello(this.#ownEnd.address)));
   }
 
   #onData(data: RawData): void {
@@ -245,10 +244,7 @@ export class Session {
     if (message.type === 'redirect') return this.#onRedirect(message);
     if (message.type === 'refused') return this.#onRefused(message);
     if (this.#state.kind !== 'live') return 'received a message before the welcome';
-    if (message.type === 'peers') {
-      this.#options.peers.learn(message.peers);
-      return undefined;
-    }
+    if (message.type === 'peers') return this.#onPeers(message, this.#state);
     const reason = this.handlers.dispatch(message);
     // E6
     if (reason === undefined && message.type === 'assignments' && message.complete)
@@ -270,6 +266,14 @@ export class Session {
     this.#options.peers.welcomed(welcome.peers);
     this.#options.log({ url }, 'session opened');
     return undefined;
+  }
+
+  /** The leader comes first. It still listens at its former address, but a node on its machine would keep that as its own. */
+  #onPeers({ peers }: MessageOf<'peers'>, { url, leader }: Extract<State, { kind: 'live' }>): undefined {
+    this.#options.peers.learn(peers);
+    const [current = url] = peers;
+    if (url === leader && URL.canParse(current) && new URL(current).host !== new URL(url).host)
+      this.#leave('the leader has another address now', this.#options.peers.redirected(current, peers));
   }
 
   #onRedirect({ leader, peers }: MessageOf<'redirect'>): undefined {
@@ -300,6 +304,9 @@ export class Session {
     const sentSeconds = bootSeconds();
     this.send(this.#options.heartbeat());
     socket.ping(String(sentSeconds)); // The pong proves that the heartbeat was received.
+    void this.#ownEnd
+      .isOutdated(nowMs)
+      .then((is) => is && this.reopen('the route to the leader has changed'));
   }
 
   /** Closes this connection, and opens the next after `delayMs`. */

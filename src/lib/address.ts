@@ -52,4 +52,4 @@ export function apiAddress(url: string): Address | undefined {
  * Interfaces of containers and virtual machines. Their addresses are transient, and clients do not use them to reach this
  * machine.
  */
-export const virtualInterface = /^(docker|br-|veth|virbr|cni|flannel|podman|lxc)/;
+export const virtualInterface = /^(docker|br-|veth|virbr|cni|flannel|podman|lxc|orion[\da-f]{10}$)/;

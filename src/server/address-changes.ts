@@ -2,7 +2,7 @@
 // Connects src/platform/discovery to the API, the transport and the peer.
 
 import { asPeerId } from '../../raft/types.ts';
-import { type Address, formatAddress, isLoopback } from '../lib/address.ts';
+import { type Address, formatAddress, isLoopback, parseAddress } from '../lib/address.ts';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { Discovery } from '../platform/discovery/discovery.ts';
@@ -10,7 +10,7 @@ import { followOwnPlace, type OwnPlace, type OwnPlaceOptions } from '../platform
 import type { Peer } from './peer/peer.ts';
 import type { TcpTransport } from './transport/tcp-transport.ts';
 
-export interface MovingOptions extends Pick<OwnPlaceOptions, 'mayMove' | 'report'> {
+export interface MovingOptions extends Omit<OwnPlaceOptions, 'signal'> {
   readonly id: string;
   readonly place: OwnPlace;
   /** `discovery` of cluster.toml. */
@@ -28,16 +28,27 @@ export interface MovingOptions extends Pick<OwnPlaceOptions, 'mayMove' | 'report
 export function keepInReach(options: MovingOptions): () => Promise<void> {
   const { id, peer, transport, report } = options;
   let { place } = options;
-  const listen = (listening: Promise<void>): Promise<void> =>
-    listening.catch((error: unknown) =>
-      report({ error: messageOf(error) }, 'this peer cannot listen at its new address'),
-    );
-  const stopFollowing = followOwnPlace(place, options, async (moved) => {
+  // A listener outlasts the loss of its address, and works again when that returns.
+  const listening = new Set([place.apiAt, place.raftAt].map(formatAddress));
+  const listen = async (address: Address, open: (address: Address) => Promise<void>): Promise<void> => {
+    try {
+      if (!listening.has(formatAddress(address))) await open(address);
+      listening.add(formatAddress(address));
+    } catch (error) {
+      report({ error: messageOf(error) }, 'this peer cannot listen at its new address');
+    }
+  };
+  const peerHosts = (): readonly string[] =>
+    peer.cluster().peers.flatMap((one) => (one.id === id ? [] : (parseAddress(one.raft)?.host ?? [])));
+  // A cluster on loopback addresses needs no discovery.
+  const discovers = options.discovers && !isLoopback(place.raftAt.host);
+  const stopFollowing = followOwnPlace(place, { ...options, peerHosts }, async (moved) => {
     place = moved;
     options.onMoved(moved);
-    await listen(options.listenAlsoAt(moved.apiAt));
-    await listen(transport.listenAt(formatAddress(moved.raftAt)));
+    await listen(moved.apiAt, options.listenAlsoAt);
+    await listen(moved.raftAt, (address) => transport.listenAt(formatAddress(address)));
     peer.moveTo(moved);
+    if (discovers) discovery.start(); // After a long outage, its next search would be a minute away.
   });
   const discovery = new Discovery({
     clusterId: options.clusterId,
@@ -48,10 +59,9 @@ export function keepInReach(options: MovingOptions): () => Promise<void> {
     clock: systemClock,
     report,
   });
-  // A cluster on loopback addresses needs no discovery.
-  if (options.discovers && !isLoopback(place.raftAt.host)) discovery.start();
+  if (discovers) discovery.start();
   return async () => {
-    discovery.stop();
     await stopFollowing();
+    discovery.stop();
   };
 }

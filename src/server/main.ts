@@ -185,6 +185,7 @@ async function startParts(
   const stopMoving = keepInReach({
     ...moving,
     id,
+    configured,
     place,
     discovers: config.discovery,
     clusterId: () => storage.log.identity.clusterId,

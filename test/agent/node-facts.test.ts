@@ -1,19 +1,9 @@
 // The address that a node has without --address.
 
-import type { networkInterfaces } from 'node:os';
 import { expect, test } from 'vitest';
 import { addressOf } from '../../agent/fingerprint/node-facts.ts';
 
-type Interfaces = ReturnType<typeof networkInterfaces>;
-const entry = (address: string, family: 'IPv4' | 'IPv6', internal = false): object => ({
-  address,
-  family,
-  internal,
-});
-const interfaces = {
-  lo: [entry('127.0.0.1', 'IPv4', true), entry('::1', 'IPv6', true)],
-  eth0: [entry('fe80::1', 'IPv6'), entry('2001:db8::7', 'IPv6'), entry('10.0.0.7', 'IPv4')],
-} as unknown as Interfaces;
+const addresses = ['2001:db8::7', '10.0.0.7'];
 
 test.each([
   ['its own end of the connection', '10.0.0.9', '10.0.0.9'],
@@ -22,10 +12,10 @@ test.each([
   ['an address of the network, where its leader is on this machine', '127.0.0.1', '10.0.0.7'],
   ['the same over IPv6', '::1', '10.0.0.7'],
 ])('%s', (_, localAddress, expected) => {
-  expect(addressOf({ localAddress, hasOnlyLocalPeers: false }, interfaces)).toBe(expected);
+  expect(addressOf({ localAddress, hasOnlyLocalPeers: false }, addresses)).toBe(expected);
 });
 
 test('with all peers on this machine, or without a network, it is a loopback address', () => {
-  expect(addressOf({ localAddress: '::1', hasOnlyLocalPeers: true }, interfaces)).toBe('127.0.0.1');
-  expect(addressOf({ localAddress: '127.0.0.1', hasOnlyLocalPeers: false }, {})).toBe('127.0.0.1');
+  expect(addressOf({ localAddress: '::1', hasOnlyLocalPeers: true }, addresses)).toBe('127.0.0.1');
+  expect(addressOf({ localAddress: '127.0.0.1', hasOnlyLocalPeers: false }, [])).toBe('127.0.0.1');
 });

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { discoveryLimits } from '../../src/platform/discovery/limits.ts';
-import { machineAddresses } from '../../src/platform/discovery/machine-addresses.ts';
+import { attachments, isOnLan } from '../../src/platform/discovery/machine-addresses.ts';
 import { findOwnPlace, followOwnPlace, type OwnPlace } from '../../src/platform/discovery/own-place.ts';
 
 const placeAt = (host: string, name = host): OwnPlace => ({
@@ -34,7 +34,7 @@ test('a new peer does not start at another address: it may be on the wrong machi
   });
 });
 
-const own = machineAddresses().find((address) => address.includes('.')) ?? '';
+const own = attachments().find((one) => isOnLan(one) && one.address.includes('.'))?.address ?? '';
 
 test.skipIf(own === '')('a member takes the new address of its machine, and keeps a host name', async () => {
   expect(await find(placeAt('192.0.2.1'), true)).toEqual(placeAt(own));
@@ -50,7 +50,12 @@ test.skipIf(own === '')(
     const follow = (onMoved: () => Promise<void>): (() => Promise<void>) => {
       const stop = followOwnPlace(
         placeAt('192.0.2.1'),
-        { mayMove: () => true, report: () => undefined },
+        {
+          configured: placeAt('192.0.2.1'),
+          peerHosts: () => [],
+          mayMove: () => true,
+          report: () => undefined,
+        },
         onMoved,
       );
       vi.advanceTimersByTime(discoveryLimits.ownAddressLookMs);

@@ -11,4 +11,6 @@ export const discoveryLimits = {
   discoveryHeardMax: 1_000,
   /** Interval for checking that the machine still has the addresses on which its peer listens. */
   ownAddressLookMs: 2_000,
+  /** How long a peer waits for an address on its usual network before it tries another network. A switch restarts within this time. */
+  ownAddressPatienceMs: 180_000,
 } as const;

@@ -38,6 +38,16 @@ export const openMulticast: OpenChannel = ({ onReady, onMessage, onFault }) => {
     isBound = true;
     onReady();
   });
+  // Node sends in a later tick, so datagrams that do not take turns would all leave by the last interface.
+  let sending = Promise.resolve();
+  const sendFrom = (address: string, bytes: Uint8Array): Promise<void> =>
+    new Promise((resolve) => {
+      attempt(() => {
+        socket.setMulticastInterface(address);
+        socket.send(bytes, port, group, () => undefined); // C2
+      });
+      setImmediate(resolve);
+    });
   return {
     use: (addresses) => {
       if (!isBound) return false;
@@ -52,12 +62,7 @@ export const openMulticast: OpenChannel = ({ onReady, onMessage, onFault }) => {
       return fresh.some((address) => joined.has(address));
     },
     send: (bytes) => {
-      for (const address of joined) {
-        attempt(() => {
-          socket.setMulticastInterface(address);
-          socket.send(bytes, port, group, () => undefined); // C2
-        });
-      }
+      for (const address of joined) sending = sending.then(() => sendFrom(address, bytes));
     },
     close: () => socket.close(),
   };

@@ -1,4 +1,4 @@
-// This peer's addresses: those in cluster.toml, or the machine's new one after a DHCP change.
+// This peer's addresses: those in cluster.toml, or the machine's new one after a DHCP change (own-host.ts).
 //
 // P1. Only a cluster member moves. A new peer must have the configured address, because it may have been started on the wrong
 //     machine.
@@ -7,11 +7,13 @@
 
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, isLoopback, parseAddress, type Address } from '../../lib/address.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { formatAddress, parseAddress, type Address } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import { discoveryLimits } from './limits.ts';
-import { isHere, machineAddresses, successorOf } from './machine-addresses.ts';
+import { isHere, machineAddresses } from './machine-addresses.ts';
+import { OwnHost } from './own-host.ts';
 
 export interface OwnPlace {
   /** The advertised addresses. */
@@ -31,13 +33,19 @@ export interface OwnPlaceOptions {
   readonly report: Log;
 }
 
+interface FollowOptions extends Omit<OwnPlaceOptions, 'signal'> {
+  /** The hosts of the other peers. */
+  readonly peerHosts: () => readonly string[];
+}
+
 const hasMoved = 'this machine has another address now';
 
 /** Throws `CONFIG_INVALID` for a new peer whose address is not here, `UNREACHABLE` once `signal` aborts. */
 export async function findOwnPlace(options: OwnPlaceOptions): Promise<OwnPlace> {
   const { configured, mayMove, signal, report } = options;
+  const placeNow = createChooser(configured);
   for (let isFirst = true; !signal.aborted; isFirst = false) {
-    const place = await placeNow(configured);
+    const place = await placeNow([]);
     if (place === configured) return configured;
     if (!mayMove()) throw await notHere(configured);
     const { api, raft } = configured;
@@ -52,22 +60,27 @@ export async function findOwnPlace(options: OwnPlaceOptions): Promise<OwnPlace> 
 }
 
 /**
- * Calls `onMoved` whenever the machine has lost an address of `place` and has another. Returns a function that stops watching,
- * and resolves once a call in flight has finished.
+ * Calls `onMoved` whenever the peer has to leave `place`, or can return to its configured addresses.
+ * Returns a function that stops watching, and resolves once a call in flight has finished.
  */
 export function followOwnPlace(
   place: OwnPlace,
-  { mayMove, report }: Pick<OwnPlaceOptions, 'mayMove' | 'report'>,
+  { configured, peerHosts, mayMove, report }: FollowOptions,
   onMoved: (place: OwnPlace) => Promise<void>,
 ): () => Promise<void> {
+  const placeNow = createChooser(configured);
+  void placeNow([]); // It learns the device before the link can drop.
   let current = place;
   let isStopped = false;
   let looking: Promise<void> | undefined;
   const look = async (): Promise<void> => {
-    const now = await placeNow(current);
-    if (isStopped || now === undefined || now === current) return;
+    const now = await placeNow(peerHosts());
+    if (isStopped || now === undefined || isDeepStrictEqual(now, current)) return;
     current = now;
-    report({ api: now.api, raft: now.raft }, hasMoved);
+    report(
+      { api: now.api, raft: now.raft },
+      now === configured ? 'this machine has its configured address again' : hasMoved,
+    );
     await onMoved(now);
   };
   const timer = setInterval(() => {
@@ -80,11 +93,19 @@ export function followOwnPlace(
   };
 }
 
-/** `place` itself if all of its addresses are here; undefined while this machine has none to take their place. */
-async function placeNow(place: OwnPlace): Promise<OwnPlace | undefined> {
+/** The chooser returns `configured` itself if its addresses are here, and undefined while none can take their place. */
+function createChooser(configured: OwnPlace): (peers: readonly string[]) => Promise<OwnPlace | undefined> {
+  const hosts = [configured.apiAt, configured.raftAt].map(({ host }) => new OwnHost(host));
+  return async (peers) => {
+    const [apiHost, raftHost] = await Promise.all(hosts.map((host) => host.choose(peers)));
+    return apiHost === undefined || raftHost === undefined
+      ? undefined
+      : withHosts(configured, apiHost, raftHost);
+  };
+}
+
+function withHosts(place: OwnPlace, apiHost: string, raftHost: string): OwnPlace {
   const { api, raft, apiAt, raftAt } = place;
-  const [apiHost, raftHost] = await Promise.all([hostNow(apiAt.host), hostNow(raftAt.host)]);
-  if (apiHost === undefined || raftHost === undefined) return undefined;
   if (apiHost === apiAt.host && raftHost === raftAt.host) return place;
   const url = new URL(api);
   const [newApiAt, newRaftAt] = [
@@ -99,14 +120,10 @@ async function placeNow(place: OwnPlace): Promise<OwnPlace | undefined> {
   };
 }
 
-async function hostNow(host: string): Promise<string | undefined> {
-  return isLoopback(host) || (await isHere(host)) ? host : successorOf(host);
-}
-
 const isNumeric = (host = ''): boolean => isIP(host.replace(/^\[|\]$/g, '')) !== 0;
 
 async function notHere({ apiAt, raftAt }: OwnPlace): Promise<OrionError> {
-  const missing = (await hostNow(apiAt.host)) === apiAt.host ? raftAt.host : apiAt.host;
+  const missing = (await isHere(apiAt.host)) ? raftAt.host : apiAt.host;
   const own = machineAddresses().join(', ');
   return new OrionError(
     'CONFIG_INVALID',

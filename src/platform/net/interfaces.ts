@@ -1,10 +1,13 @@
-// The network interfaces and the default route of this machine.
+// The network interfaces and the routes of this machine.
 
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { endianness, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 
 const suffix = ':orion';
 const labelCharsMax = 15;
+const discardPort = 9;
 
 /** The label of the shared address on `device`. Node lists an address under its label, so every process can recognise it. */
 export const sharedLabel = (device: string): string =>
@@ -32,9 +35,23 @@ export function defaultRoutes(): readonly { readonly device: string; readonly ro
     return readFileSync('/proc/net/route', 'utf8')
       .split('\n')
       .map((line) => line.split('\t'))
-      .filter(([, destination]) => destination === '00000000')
+      .filter(([, , , , , , , mask]) => mask === '00000000')
       .map(([device = '', , router = '']) => ({ device, router: addressOfHex(router) }));
   } catch {
     return [];
+  }
+}
+
+/** The address from which this machine would reach an IPv4 address, by all its routing tables. Undefined without a route. Sends nothing. */
+export async function sourceAddressTo(address: string): Promise<string | undefined> {
+  const socket = createSocket('udp4');
+  try {
+    socket.connect(discardPort, address);
+    await once(socket, 'connect');
+    return socket.address().address;
+  } catch {
+    return undefined;
+  } finally {
+    socket.close();
   }
 }
