@@ -13,7 +13,8 @@ import { Inventory } from './fingerprint/inventory.ts';
 import { addressOf, capacityOf, createLoadMeter } from './fingerprint/node-facts.ts';
 import type { ModuleHost } from './module.ts';
 import { createModules, type Modules } from './modules.ts';
-import { mayProvideNames, namesLack } from './network/names/setup.ts';
+import { mayConfigureNetwork } from './network/capabilities.ts';
+import { namesLack } from './network/names/setup.ts';
 import type { AgentOptions } from './options.ts';
 import { createReplicas, type Replicas } from './replicas/create-replicas.ts';
 import type { Cgroups } from './runtimes/process/cgroups.ts';
@@ -202,7 +203,7 @@ function logLimitations({ workloads, proxy }: Users, log: Log): void {
 function findLacks({ isUsable }: Cgroups, { workloads }: Users, log: Log): readonly string[] | undefined {
   if (process.getuid?.() === 0) {
     const hasDevices = workloads !== undefined && workloads.confinement === undefined;
-    const ofRoot = [...(hasDevices ? [devicesLack] : []), ...(mayProvideNames() ? [] : [namesLack])];
+    const ofRoot = [...(hasDevices ? [devicesLack] : []), ...(mayConfigureNetwork() ? [] : [namesLack])];
     return ofRoot.length === 0 ? undefined : ofRoot;
   }
   const lacks = [...lacksWithoutRoot(isUsable), namesLack];

@@ -12,6 +12,12 @@ export const agentLimits = {
   inventoryScanMs: 30_000,
   /** Interval between checks of the route, rules and hosts file that the names of services need. */
   namesVerifyMs: 30_000,
+  /** Interval between checks of the firewall rules and the data paths of containers. */
+  dataPathCheckMs: 10_000,
+  /** Apps whose networks are probed at once. Each probe is a process. */
+  appProbesMax: 3,
+  /** How long the firewall must stay unchanged before the rules of the engine are restored. */
+  firewallSettleMs: 1_000,
   /** Timeout of `ip` and `nft`. */
   namesCommandMs: 20_000,
   /** A container that has made its hosts file larger gets no further names. */

@@ -11,6 +11,7 @@ import type { Lifecycle } from './lifecycle.ts';
 import { namedFileModule } from './llm/module.ts';
 import { LogStreams } from './logs/streams.ts';
 import type { ModuleHost } from './module.ts';
+import { DataPaths } from './network/data-path/data-paths.ts';
 import { Network, type NetworkOptions } from './network/network.ts';
 import { Redirects } from './network/redirects/redirects.ts';
 import { Otel } from './otel/otel.ts';
@@ -79,6 +80,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     network,
     network.address,
     new Redirects(host),
+    new DataPaths(host),
     tunnels,
     hooks,
     sources,

@@ -8,7 +8,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { AddressSpec } from '../../src/model/network/address-schema.ts';
 import { defaultRoutes, isSharedHere, sharedLabel } from '../../src/platform/net/interfaces.ts';
-import { hasCapability } from '../network/capabilities.ts';
+import { mayConfigureNetwork } from '../network/capabilities.ts';
 import { ip } from '../network/tools.ts';
 import { Arp } from './arp.ts';
 import {
@@ -46,8 +46,7 @@ export class MachineAddress {
 
   /** Changes nothing. Rejects with the reason why this machine cannot hold the address. */
   static async open(spec: AddressSpec, log: Log): Promise<MachineAddress> {
-    if (process.getuid?.() !== 0 || !hasCapability('NET_ADMIN'))
-      throw new Error('the agent must run on Linux, as root with CAP_NET_ADMIN');
+    if (!mayConfigureNetwork()) throw new Error('the agent must run on Linux, as root with CAP_NET_ADMIN');
     const link = linkFor(spec);
     const [arp] = await Promise.all([Arp.find(), ip('-Version')]);
     return new MachineAddress(spec, link, arp, log);

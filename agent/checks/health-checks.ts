@@ -81,6 +81,10 @@ export class HealthChecks {
     this.#replicas.get(assignmentId)?.change(health);
   }
 
+  setPathFault(assignmentId: string, fault: string | undefined): void {
+    this.#replicas.get(assignmentId)?.setPathFault(fault);
+  }
+
   /** Undefined while no process of the assignment is checked. */
   reportOf(assignmentId: string): HealthReport | undefined {
     return this.#replicas.get(assignmentId)?.report;

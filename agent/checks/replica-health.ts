@@ -10,6 +10,7 @@
 //     database.
 // H5. A model server has a default ready check and a longer start period, because loading takes minutes. The check replaces that of
 //     its image, which assumes a fixed port.
+// H6. A fault of its network makes a replica unready, whatever its checks say. It restarts nothing, and is not saved.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Check, type Health, startSecondsDefault } from '../../src/model/services/health.ts';
@@ -75,6 +76,7 @@ export class ReplicaHealth {
   #liveness: Liveness | undefined;
   #hasLived: boolean;
   #wasReady: boolean;
+  #pathFault: string | undefined;
   #reported: HealthReport;
   #reportedMs: number;
   readonly #cancels = new Map<'explain' | 'overdue', () => void>();
@@ -95,6 +97,7 @@ export class ReplicaHealth {
   }
 
   get report(): HealthReport {
+    if (this.#pathFault !== undefined) return { ready: false, failure: this.#pathFault, isOverdue: true }; // H6
     const { ready, failure } = this.#readiness;
     const hadTime = this.#wasReady || this.#options.clock.monotonicMs() >= this.#startedMs + this.#startMs;
     return { ready, failure, isOverdue: ready === false && failure !== undefined && hadTime };
@@ -120,6 +123,12 @@ export class ReplicaHealth {
     this.#liveness?.stop();
     this.#liveness = this.#checkLive(isNewCheck ? this.#options.clock.monotonicMs() : this.#startedMs);
     this.#awaitStart();
+    this.#onChange();
+  }
+
+  setPathFault(fault: string | undefined): void {
+    if (fault === this.#pathFault) return;
+    this.#pathFault = fault;
     this.#onChange();
   }
 

@@ -3,7 +3,12 @@
 import { type RunOptions, quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { agentLimits } from '../limits.ts';
 
-const packages = { ip: 'iproute2', nft: 'nftables' } as const;
+const packages = {
+  ip: 'iproute2',
+  nft: 'nftables',
+  'iptables-restore': 'iptables',
+  podman: 'podman',
+} as const;
 
 export const toolOptions = (): RunOptions => ({
   ...quickTool,
@@ -16,11 +21,16 @@ export const ip = (...args: readonly string[]): Promise<void> => configure('ip',
 export const nft = (...args: readonly string[]): Promise<void> => configure('nft', args);
 
 /** Runs an nftables script as one transaction. */
-export const loadRules = (script: string): Promise<void> => configure('nft', ['-f', '-'], script);
+export const loadRules = (script: string): Promise<void> => configure('nft', ['-f', '-'], { input: script });
 
 /** Rejects with a message for the user. */
-async function configure(program: keyof typeof packages, args: readonly string[], input = ''): Promise<void> {
-  const { error } = await tryRun([program, ...args], { ...toolOptions(), input });
+export async function configure(
+  program: keyof typeof packages,
+  args: readonly string[],
+  { input = '', env }: { readonly input?: string; readonly env?: NodeJS.ProcessEnv } = {},
+): Promise<void> {
+  const options = toolOptions();
+  const { error } = await tryRun([program, ...args], { ...options, env: { ...env, ...options.env }, input });
   if (error?.kind === 'missing')
     throw new Error(`${program} is missing: install the package ${packages[program]}`);
   if (error !== undefined) throw new Error(`${program} failed: ${error.reason.split('\n')[0]}`);

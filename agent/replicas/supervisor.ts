@@ -239,6 +239,11 @@ export class Supervisor {
     this.#report(unit);
   }
 
+  /** A replica is not ready while its network has a fault. */
+  setPathFault(assignmentId: string, fault: string | undefined): void {
+    this.#checks.setPathFault(assignmentId, fault);
+  }
+
   has(assignmentId: string): boolean {
     return this.#units.has(assignmentId);
   }

@@ -17,6 +17,7 @@ export const helperPrograms = {
   imageBuilder: 'agent/builds/build-main.js',
   lagRecorder: 'agent/runtimes/process/lag-recorder.cjs',
   nameLookup: 'src/platform/resolver/lookup-main.js',
+  networkProbe: 'agent/network/data-path/probe-main.js',
   notifier: 'src/features/plugins/notify/main.js',
   portProbe: 'agent/volume-backups/probe-main.js',
   proxy: 'src/proxy/main.js',

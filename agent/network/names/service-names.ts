@@ -109,6 +109,12 @@ export class ServiceNames {
     this.#machine.request();
   }
 
+  /** Restores at once what another program has removed (S3). */
+  verify(): Promise<void> {
+    if (this.#wanted !== undefined && !this.#isClosed) this.#machine.request();
+    return this.settled;
+  }
+
   /** Names may have changed between the creation of its container and the start. */
   onReplicaStart(): void {
     if (this.#isRouted === true) this.#containers.request();

@@ -4,14 +4,12 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import { recordedEngine } from '../../runtimes/containers/engine-choice.ts';
-import { hasCapability } from '../capabilities.ts';
+import { mayConfigureNetwork } from '../capabilities.ts';
 import { ContainerHosts } from './container-hosts.ts';
 import { MachineNames } from './machine-names.ts';
 import { ServiceNames } from './service-names.ts';
 
-export const mayProvideNames = (): boolean => process.getuid?.() === 0 && hasCapability('NET_ADMIN');
-
-/** For `status.lacks` of a node whose agent may not. */
+/** For `status.lacks` of a node whose agent may not configure the network. */
 export const namesLack =
   'NAME.orion, and ORION_URL_* in containers with their own network: these need root with CAP_NET_ADMIN';
 
@@ -27,7 +25,7 @@ interface NamesOptions {
 
 /** Undefined if it may not, or if `ORION_NAMES=off` asks it to leave the machine alone. */
 export function createNames(options: NamesOptions): ServiceNames | undefined {
-  if (!mayProvideNames()) return undefined;
+  if (!mayConfigureNetwork()) return undefined;
   const { directory, agentId, hasContainers, onChange, log } = options;
   const machine = new MachineNames(directory);
   if (process.env['ORION_NAMES'] === 'off') {

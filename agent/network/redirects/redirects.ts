@@ -3,9 +3,8 @@
 // Why not remove a container from the engine's DNS: engines change the names of a container only by disconnecting it, and that would not
 // help a client that has already resolved the name. Why not rules on the node: it sees the packets on a bridge only with br_netfilter.
 
-import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';
-import { tryRun } from '../../../src/platform/process/run.ts';
+import { run } from '../../../src/platform/process/run.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
 import { agentLimits } from '../../limits.ts';
@@ -14,6 +13,7 @@ import type { Status } from '../../replicas/status.ts';
 import { hasOwnNetwork } from '../../runtimes/containers/container-network.ts';
 import { isAlive } from '../../runtimes/process/process-table.ts';
 import type { Handle } from '../../runtimes/runtime.ts';
+import { inNetworkOf } from '../namespace.ts';
 import { toolOptions } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { type Condition, redirectionOf, type Rules, rulesFor } from './rules.ts';
@@ -98,23 +98,9 @@ function conditionOf({ assignmentId, state, ready, pid }: Status): readonly (rea
   return [[assignmentId, state === 'stopping' ? 'stopping' : 'unready']];
 }
 
-const isNetworkOfNode = (namespace: number): boolean =>
-  fstatSync(namespace).ino === statSync('/proc/self/ns/net').ino;
-
-/** Runs the node's nft. An agent that is not root may do so only within the user namespace of a rootless engine. */
 async function load(handle: Handle, { script, forwards }: Rules): Promise<void> {
-  const kinds = process.getuid?.() === 0 ? ['net'] : ['net', 'user'];
-  const descriptors: number[] = [];
-  try {
-    for (const kind of kinds) descriptors.push(openSync(`/proc/${handle.pid}/ns/${kind}`, 'r'));
-    if (!isAlive(handle)) return; // Its pid may belong to a process of the node by now.
-    if (descriptors.some(isNetworkOfNode)) return; // The program of a privileged container can enter it.
-    const enter = kinds.map((kind, at) => `--${kind}=/proc/self/fd/${3 + at}`);
-    const shell = `${forwards ? 'echo 1 > /proc/sys/net/ipv4/ip_forward && ' : ''}exec nft -f -`;
-    const command = ['nsenter', ...enter, '--preserve-credentials', 'sh', '-c', shell];
-    const { error } = await tryRun(command, { ...toolOptions(), descriptors, input: script });
-    if (error !== undefined) throw error;
-  } finally {
-    for (const descriptor of descriptors) closeSync(descriptor);
-  }
+  const shell = `${forwards ? 'echo 1 > /proc/sys/net/ipv4/ip_forward && ' : ''}exec nft -f -`;
+  await inNetworkOf(handle, ({ prefix, descriptors }) =>
+    run([...prefix, 'sh', '-c', shell], { ...toolOptions(), descriptors, input: script }),
+  );
 }

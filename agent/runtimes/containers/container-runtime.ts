@@ -128,6 +128,11 @@ export class ContainerRuntime implements Runtime {
     }
   }
 
+  /** Restores the tables that close the bridges, after a flush of the firewall. Never rejects. */
+  async protectNetworks(): Promise<void> {
+    await Promise.all([this.#containers.protectNetworks(), this.networks.scan()]);
+  }
+
   get problem(): string | undefined {
     return this.#problem;
   }

@@ -140,7 +140,11 @@ export class Containers {
   async takeOver(): Promise<void> {
     await this.#adopt();
     const pruned = this.#pruneOnce().catch(() => {}); // The next call retries.
-    void pruned.then(() => this.#networks.protect());
+    void pruned.then(() => this.protectNetworks());
+  }
+
+  protectNetworks(): Promise<void> {
+    return this.#networks.protect();
   }
 
   /** Creates and starts a container. `begin` records what the next agent needs, before the start. Throws if it cannot run. */

@@ -54,7 +54,7 @@ interface Replica {
 }
 
 const bridgeOption = 'com.docker.network.bridge.name';
-const isAppNetwork = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
+export const isAppNetwork = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
 
 export class EngineNetworks {
   readonly #engine: Engine;

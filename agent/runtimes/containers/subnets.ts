@@ -4,6 +4,8 @@ import { isIPv4 } from 'node:net';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
+import { tryRun } from '../../../src/platform/process/run.ts';
+import { toolOptions } from '../../network/tools.ts';
 
 export interface Subnet {
   /** Such as `10.89.0.0/24`. */
@@ -33,12 +35,18 @@ export interface NetworkBody {
 /** On a network that was created with a subnet. The engine does not show that otherwise. */
 export const subnetLabel = 'orion.subnet';
 
+/** The engine refuses a subnet that another of its networks has, also one without a route. */
+const spareTriesMax = 32;
+
 /** Undefined for a network without IPv4. */
 export function subnetOf({ IPAM }: NetworkState): Subnet | undefined {
   const { Subnet, Gateway } = IPAM?.Config?.find((one) => isIPv4(one.Subnet?.split('/')[0] ?? '')) ?? {};
   if (Subnet === undefined) return undefined;
   return { subnet: Subnet, gateway: Gateway || textOf(parse(Subnet).first + 1) };
 }
+
+export const subnetAround = (address: string, bits: number): string =>
+  `${textOf(numberOf(address) & (-1 << (32 - bits)))}/${bits}`;
 
 /** Without the addresses of the network and of its broadcasts. */
 export function* addressesFromEnd(subnet: string): Generator<string> {
@@ -73,33 +81,53 @@ export async function createNetwork(
       throw error;
     }
   };
-  // Docker checks the routes only for a subnet that it chooses itself.
-  const isFree = former !== undefined && !isRouted(former.subnet, readOr('/proc/net/route'));
-  if (isFree && (await createWith(former))) return;
+  // Docker checks the routes only for a subnet that it chooses itself, and then only some. Podman checks none.
+  const routes = await readRoutes();
+  const isFree = ({ subnet }: Subnet): boolean => !isRouted(subnet, routes);
+  if (former !== undefined && isFree(former) && (await createWith(former))) return;
   await create(body);
   const path = `/networks/${body.Name}`;
   const chosen = subnetOf(await engine.ask<NetworkState>({ path }));
   if (chosen === undefined) return;
   await engine.ask({ method: 'DELETE', path });
-  if (!(await createWith(chosen))) await create(body);
+  const spares = isFree(chosen) ? [] : spareSubnets().filter(isFree).slice(0, spareTriesMax);
+  for (const subnet of [...spares, chosen]) if (await createWith(subnet)) return;
+  await create(body);
 }
 
-/** Whether `subnet` overlaps a route, such as that of the LAN or a VPN. `routeTable` has the format of /proc/net/route. */
-export function isRouted(subnet: string, routeTable: string): boolean {
-  const { first, bits } = parse(subnet);
-  return routeTable
-    .split('\n')
-    .slice(1)
-    .some((line) => {
-      const [, destination = '', , , , , , mask = ''] = line.split('\t');
-      const routeMask = numberOf(addressOfHex(mask));
-      if (routeMask >>> 24 !== 255) return false; // A default route. VPNs split theirs in two.
-      return ((first ^ numberOf(addressOfHex(destination))) & routeMask & (-1 << (32 - bits))) === 0;
-    });
+/** For a machine on which a VPN has the engine's range. There are some in each private range, since a VPN may claim a whole one. */
+const spareSubnets = (): readonly Subnet[] =>
+  ['10.189', '172.30', '192.168'].flatMap((prefix) =>
+    Array.from({ length: 64 }, (_, at) => ({
+      subnet: `${prefix}.${190 + at}.0/24`,
+      gateway: `${prefix}.${190 + at}.1`,
+    })),
+  );
+
+/** The destinations in all routing tables, since VPNs use their own. Without `ip`, those in the main table. */
+async function readRoutes(): Promise<readonly string[]> {
+  const { stdout, error } = await tryRun(['ip', '-4', 'route', 'show', 'table', 'all'], toolOptions());
+  if (error === undefined) return stdout.match(/^\d\S+/gm) ?? [];
+  const [, ...lines] = readOr('/proc/net/route').trim().split('\n');
+  return lines
+    .map((line) => line.split('\t'))
+    .map(
+      ([, to = '', , , , , , mask = '']) =>
+        `${addressOfHex(to)}/${Math.clz32(~numberOf(addressOfHex(mask)))}`,
+    );
+}
+
+/** Whether `subnet` overlaps a route, such as that of the LAN or a VPN. */
+export function isRouted(subnet: string, routes: readonly string[]): boolean {
+  const own = parse(subnet);
+  return routes
+    .map(parse)
+    .filter(({ bits }) => bits >= 8) // The others are default routes. VPNs split theirs in two.
+    .some(({ first, bits }) => (first ^ own.first) >>> (32 - Math.min(bits, own.bits)) === 0);
 }
 
 function parse(subnet: string): { readonly first: number; readonly bits: number } {
-  const [address = '', bits] = subnet.split('/');
+  const [address = '', bits = 32] = subnet.split('/');
   return { first: numberOf(address), bits: Number(bits) };
 }
 

@@ -247,3 +247,6 @@ export const restartedPrefix = 'restarted after ';
 
 /** In the message of a running replica, begins a line about something that its node could not do as asked. */
 export const warningPrefix = 'warning: ';
+
+/** Begins the message of a replica that is unready because of the routes or the firewall of its node. The message has its own hint. */
+export const networkFaultPrefix = 'network: ';

@@ -6,6 +6,7 @@ import {
   isReplicaReason,
   lastLinesHeading,
   messageOfReplica,
+  networkFaultPrefix,
   type ReplicaReason,
   restartedPrefix,
   warningPrefix,
@@ -57,7 +58,7 @@ export const isExit = ({ reason }: Failure): boolean =>
 export function failureLine(failure: Failure): string {
   const { reason, text, output } = failure;
   if (reason === 'OOM') return `out of memory: ${text}`;
-  if (reason === 'NOT_READY') return `ready check: ${text}`;
+  if (reason === 'NOT_READY') return text.startsWith(networkFaultPrefix) ? text : `ready check: ${text}`;
   const error = isExit(failure) ? output.findLast(isErrorLine) : undefined;
   return error === undefined ? text || (reason ?? '') : `${error} (${text})`;
 }

@@ -2,7 +2,7 @@
 
 import type { Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
-import type { ReplicaReason } from '../../model/services/replica.ts';
+import { networkFaultPrefix, type ReplicaReason } from '../../model/services/replica.ts';
 import { type Failure, isExit } from './failure.ts';
 
 const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
@@ -31,6 +31,8 @@ const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
 
 export function stepAfter(failure: Failure): string | undefined {
   const { reason, text, output } = failure;
+  if (text.startsWith(networkFaultPrefix))
+    return 'Fix the network of its node. The replica then becomes ready by itself.';
   if (!isExit(failure)) return reason && byReason[reason];
   if (output.some((line) => /EADDRINUSE|address (already )?in use/i.test(line)))
     return 'Make the program listen on the port in `PORT`, or stop the program that has its port.';

@@ -87,6 +87,17 @@ test('a replica without ports and checks is ready from the start, and is asked n
   expect(clock.timers).toBe(0);
 });
 
+test('a replica is unready while its network has a fault, and is not restarted', () => {
+  const { replica, reports, known, unhealthy } = rig(undefined, { ports: false });
+  for (const fault of ['blocked', 'blocked', undefined]) replica.setPathFault(fault);
+  expect(reports).toEqual([
+    [0, false, 'blocked', true],
+    [0, true, undefined, false],
+  ]);
+  expect(known.filter(({ ready }) => ready !== true)).toEqual([]);
+  expect(unhealthy).toEqual([]);
+});
+
 test('a replica that starts is asked often, and later every `everySeconds`', () => {
   const { clock, probe, reports } = rig({ ready: { ...http, everySeconds: 20 } });
   clock.advance(2_000);

@@ -133,11 +133,10 @@ test.each([
   ['10.89.0.0/24', true],
   ['172.18.0.0/16', true],
   ['172.19.0.0/16', false],
+  ['172.20.0.0/24', true],
 ])('%s overlaps a route: %s', (subnet, expected) => {
-  // 0.0.0.0/0, 128.0.0.0/1, 10.0.0.0/8 and 172.18.5.0/24.
-  const routes = ['00000000 00000000', '00000080 00000080', '0000000A 000000FF', '000512AC 00FFFFFF'];
-  const lines = routes.map((route) => `eth0\t${route.replace(' ', '\t0\t0\t0\t0\t0\t')}\t0\n`);
-  expect(isRouted(subnet, `Iface\tDestination\n${lines.join('')}`)).toBe(expected);
+  const routes = ['0.0.0.0/0', '128.0.0.0/1', '10.0.0.0/8', '172.18.5.0/24', '172.20.0.9'];
+  expect(isRouted(subnet, routes)).toBe(expected);
 });
 
 test.runIf(process.platform === 'linux')(

@@ -1,0 +1,60 @@
+// Reads the firewall of the machine, without its counters.
+
+import { MiB } from '../../../src/lib/limits.ts';
+import { tryRun } from '../../../src/platform/process/run.ts';
+import { toolOptions } from '../tools.ts';
+
+/** The lines of each table, by its name. */
+export type Tables = Readonly<Record<string, readonly string[]>>;
+
+export interface Ruleset {
+  /** As iptables-save writes them. With its legacy backend, nft does not see these. */
+  readonly iptables: Tables;
+  /** Without orion's own tables, and without the elements of sets. A name includes the family, as in `inet firewalld`. */
+  readonly nftables: Tables;
+  /** The names of orion's own tables. */
+  readonly own: readonly string[];
+}
+
+const rulesetBytesMax = 16 * MiB;
+
+/** A program that is not installed has no rules. Rejects if one fails. */
+export async function readRuleset(): Promise<Ruleset> {
+  const [saved, listed] = await Promise.all([
+    outputOf('iptables-save'),
+    outputOf('nft', '--stateless', '--terse', 'list', 'ruleset'),
+  ]);
+  const tables = Object.entries(splitTables(listed, /^table (.+) \{/m));
+  const own = tables.map(([name]) => name).filter((name) => name.includes(' orion'));
+  return {
+    iptables: parseIptables(saved),
+    nftables: Object.fromEntries(tables.filter(([name]) => !own.includes(name))),
+    own: own.toSorted(),
+  };
+}
+
+export const parseIptables = (saved: string): Tables =>
+  splitTables(saved.replaceAll(/^(#.*|COMMIT)$| \[\d+:\d+\]$/gm, ''), /^\*(.+)/m);
+
+/** The rules that may block traffic, without most of those that an engine changes with each container. */
+export function filtersOf({ iptables, nftables }: Ruleset): string {
+  const native = Object.entries(nftables).filter(([name]) => !/ (nat|raw|netavark)$/.test(name));
+  return [...(iptables['filter'] ?? []), ...native.flatMap(([, lines]) => lines)]
+    .filter((line) => !/NETAVARK|CNI-|docker0|orion[\da-f]{10}/.test(line))
+    .join('\n');
+}
+
+const linesOf = (body = ''): readonly string[] => body.split('\n').filter((line) => line !== '');
+
+function splitTables(text: string, heading: RegExp): Tables {
+  const [, ...parts] = text.split(heading);
+  return Object.fromEntries(
+    parts.flatMap((name, at) => (at % 2 === 0 ? [[name, linesOf(parts[at + 1])]] : [])),
+  );
+}
+
+async function outputOf(...command: readonly string[]): Promise<string> {
+  const { stdout, error } = await tryRun(command, { ...toolOptions(), outputBytesMax: rulesetBytesMax });
+  if (error !== undefined && error.kind !== 'missing') throw error;
+  return stdout;
+}

@@ -1,0 +1,85 @@
+// Which firewall rules of an engine count as lost, and which of Docker's return. test/machines has the real programs.
+
+import { expect, test } from 'vitest';
+import type { BridgePort } from '../../../agent/network/data-path/bridge-ports.ts';
+import { restorationOf, rulesOfDocker } from '../../../agent/network/data-path/docker-rules.ts';
+import { withoutRules } from '../../../agent/network/data-path/podman-rules.ts';
+import { parseIptables, type Tables } from '../../../agent/network/data-path/ruleset.ts';
+
+const saved = `# A comment
+*filter
+:FORWARD DROP [3:180]
+:DOCKER - [0:0]
+:DOCKER-USER - [0:0]
+:ufw-user-forward - [0:0]
+-A INPUT -i docker0 -j ACCEPT
+-A FORWARD -j DOCKER-USER
+-A FORWARD -o docker0 -j DOCKER
+-A FORWARD -j ufw-user-forward
+-A DOCKER -d 172.17.0.2/32 -o docker0 -j ACCEPT
+-A DOCKER -d 172.17.0.20/32 -o docker0 -j ACCEPT
+-A DOCKER -o docker0 -j DROP
+-A DOCKER-USER -j ufw-user-forward
+-A DOCKER-USER -i eth1 -j DROP
+COMMIT
+`;
+const owners = { docker0: 'network', '172.17.0.2': 'a', '172.17.0.20': 'b' };
+const copy = { owners, tables: rulesOfDocker(parseIptables(saved), ['docker0']) };
+const without = (line: RegExp): Tables => parseIptables(saved.replace(line, ''));
+
+test("after a flush, only Docker's rules return, and none of a container that was replaced", () => {
+  expect(restorationOf(copy, {}, { ...owners, '172.17.0.2': 'c' })).toBe(`*filter
+:DOCKER -
+:DOCKER-USER -
+-I DOCKER 1 -d 172.17.0.20/32 -o docker0 -j ACCEPT
+-I DOCKER 2 -o docker0 -j DROP
+-I DOCKER-USER 1 -i eth1 -j DROP
+-I FORWARD 1 -j DOCKER-USER
+-I FORWARD 2 -o docker0 -j DOCKER
+COMMIT
+`);
+});
+
+test('a single rule returns to its position, unless it is one that the user has deleted', () => {
+  expect(restorationOf(copy, without(/.*0\.20.*/), owners)).toBe(
+    '*filter\n-I DOCKER 2 -d 172.17.0.20/32 -o docker0 -j ACCEPT\nCOMMIT\n',
+  );
+  expect(restorationOf(copy, without(/.*eth1.*/), owners)).toBe('');
+});
+
+const port: BridgePort = {
+  container: 'a',
+  assignmentId: 'a',
+  network: 'podman',
+  address: '10.88.0.2',
+  subnet: '10.88.0.0/16',
+  gateway: '10.88.0.1',
+  isPublished: true,
+};
+const nat = (address: string): Tables => ({
+  nat: [
+    '-A POSTROUTING -s 10.88.0.0/16 -j NETAVARK-1D',
+    `-A NETAVARK-DN-1D -j DNAT --to-destination ${address}:80`,
+  ],
+});
+
+test.each<[string, Tables, Tables, boolean]>([
+  ['in iptables', nat('10.88.0.2'), {}, false],
+  [
+    'in nftables',
+    {},
+    { 'inet netavark': ['ip saddr 10.88.0.0/16 jump nv_2f', 'dnat ip to 10.88.0.2:80'] },
+    false,
+  ],
+  ['flushed', {}, {}, true],
+  ['only those of a later container', nat('10.88.0.20'), {}, true],
+  [
+    'known to firewalld',
+    nat('10.88.0.2'),
+    { 'inet firewalld': ['ip saddr 10.88.0.0/16 goto trusted'] },
+    false,
+  ],
+  ['forgotten by firewalld', nat('10.88.0.2'), { 'inet firewalld': [] }, true],
+])("Podman's rules are %s", (_, iptables, nftables, isLost) => {
+  expect(withoutRules({ iptables, nftables, own: [] }, [port])).toEqual(isLost ? [port] : []);
+});
