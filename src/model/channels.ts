@@ -5,6 +5,7 @@ import { partsOf } from './services/reference-parts.ts';
 
 export const channelTypes = [
   'ntfy',
+  'gotify',
   'webhook',
   'slack',
   'discord',

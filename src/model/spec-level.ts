@@ -184,6 +184,7 @@ export function levelOf(body: CommandBody): number {
   const ofSections = body.manifests.map(({ sections }) =>
     Math.max(
       sectionsLevel(sections),
+      ...(sections?.channels ?? []).map((one) => levelIn(one, { gotify: 4 })),
       ...(sections?.volumes ?? []).map((one) => Math.max(levelIn(one, volumeLevels), backupLevel(one))),
     ),
   );

@@ -87,12 +87,12 @@ test('retries back off, and a failure is written once, even across leaders', asy
   expect(state.table('channel').get('a')?.status).toEqual({});
 });
 
-test('a failed test stays visible until another succeeds', async () => {
+test('a failed test stays visible, without the words of the receiver, until another succeeds', async () => {
   const world = new ChannelWorld(hook('a'));
   const leader = leaderOf(world);
   const channels = world.lab.state.table('channel');
-  world.faults.set('a', { error: 'refused' });
-  expect(await leader.test(channels.get('a')!)).toBe('refused');
+  world.faults.set('a', { error: 'refused', detail: 'chat not found' });
+  expect(await leader.test(channels.get('a')!)).toMatch(/^refused.*chat not found/);
   await world.pass(5, leader);
   expect(channels.get('a')?.status.failure?.message).toBe('refused');
   world.faults.clear();
@@ -163,4 +163,39 @@ test('a resolution follows its firing message even after minSeverity was raised'
   setDown(world, 'n2');
   await world.pass(3, leader);
   expect(world.received).toEqual(['a: firing n1', 'a: resolved n1']);
+});
+
+test.each(['webhook', 'slack', 'alertmanager'])(
+  'a rejected message neither blocks %s nor gets lost',
+  async (type) => {
+    const world = new ChannelWorld({ name: 'a', [type]: url });
+    const leader = leaderOf(world);
+    const { state } = world.lab;
+    world.unwanted.add('firing n2');
+    setDown(world, 'n1', 'n2', 'n3');
+    await world.pass(30, leader);
+    expect(world.received).toEqual(expect.arrayContaining(['a: firing n1', 'a: firing n3']));
+    const before = { index: state.appliedIndex, attempts: world.attempts };
+    await world.pass(300, leader);
+    expect(state.appliedIndex).toBe(before.index);
+    expect(world.attempts - before.attempts).toBeLessThan(30);
+    expect(state.table('channel').get('a')?.status.failure?.message).toBe('HTTP 400');
+    world.unwanted.clear();
+    await world.pass(35, leader);
+    expect(world.received).toContain('a: firing n2');
+    expect(state.table('channel').get('a')?.status).toEqual({});
+  },
+);
+
+test('a rejected resolution is dropped when the next alert about its subject is accepted', async () => {
+  const world = new ChannelWorld(hook('a'));
+  const leader = leaderOf(world);
+  world.unwanted.add('resolved pi');
+  for (const nodes of [['pi'], [], ['pi']]) {
+    setDown(world, ...nodes);
+    await world.pass(40, leader);
+  }
+  world.unwanted.clear();
+  await world.pass(40, leaderOf(world));
+  expect(world.received).toEqual(['a: firing pi', 'a: firing pi']);
 });

@@ -6,6 +6,7 @@ import { alertLimits } from '../../src/features/alerts/limits.ts';
 import type { Message } from '../../src/features/channels/message.ts';
 import { send, type SenderOptions } from '../../src/features/channels/sender.ts';
 import { batchOf } from '../../src/features/channels/text.ts';
+import { serve } from '../agent/git/repository.ts';
 import { startMailServer, startWebhook } from '../plugins/receivers.ts';
 import { selfSigned } from '../proxy/http/self-signed.ts';
 
@@ -34,6 +35,7 @@ test.each([
   ['heartbeat', 'GET /secret-path', ''],
   ['webhook', 'POST /secret-path', { cluster: 'home', ...message }],
   ['ntfy', new URLSearchParams({ title, priority: 'urgent' }).toString(), `<!here> @all${since}`],
+  ['gotify', 'POST /secret-path/message?', { title, message: `<!here> @all${since}`, priority: 8 }],
   ['slack', 'POST', { text: `*${title}*\n&lt;!here&gt; @all${since}` }],
   [
     'discord',
@@ -85,6 +87,30 @@ test('errors quote no part of a secret', async () => {
     { error: 'cannot decrypt the secret "a": set it again' },
     { error: 'a header contains an invalid character' },
   ]);
+});
+
+test.each([
+  ['heartbeat', 200, 'OK (not found)', { error: expect.stringContaining('no check with this id') }],
+  ['heartbeat', 200, '{"ok":false,"msg":"Monitor not found"}', { detail: 'Monitor not found' }],
+  [
+    'telegram',
+    400,
+    '{"description":"chat not found"}',
+    { error: 'HTTP 400 Bad Request', detail: 'chat not found', isRejection: true },
+  ],
+  ['slack', 410, 'channel_is_archived', { detail: 'channel_is_archived' }],
+  ['discord', 404, '{"message":"Unknown Webhook","code":10015}', { detail: 'Unknown Webhook' }],
+  ['gotify', 401, '{"errorDescription":"bad token s3cret-t0ken"}', { detail: 'bad token ***' }],
+  ['slack', 404, '<h1>an internal page</h1>', { detail: undefined }],
+])('%s fails with the response %i %s', async (type, status, body, failure) => {
+  const origin = await serve((_request, response) => response.writeHead(status).end(body));
+  const options = withSecret(`${origin}/s3cret-t0ken?chat_id=7`);
+  expect(await send(options, { [type]: '${secrets.url}' }, [message])).toMatchObject(failure);
+});
+
+test.each([1, 1_000_000])('a body that stalls after %i bytes does not fail a request', async (bytes) => {
+  const webhook = await serve((_request, response) => response.write('x'.repeat(bytes)));
+  expect(await send(withSecret(), { webhook }, [message])).toBeUndefined();
 });
 
 const account = {

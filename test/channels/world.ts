@@ -14,6 +14,8 @@ export class ChannelWorld {
   readonly faults = new Map<string, SendFailure | Promise<never>>();
   /** `CHANNEL: STATE SUBJECT, …` for each accepted request. */
   readonly received: string[] = [];
+  /** Each channel rejects a request with one of these messages, as `STATE SUBJECT`. */
+  readonly unwanted = new Set<string>();
   attempts = 0;
 
   readonly options: DeliveryOptions = {
@@ -24,6 +26,7 @@ export class ChannelWorld {
     send: async ({ metadata: { name } }, messages) => {
       this.attempts += 1;
       const texts = messages.map(({ state, subject }) => `${state} ${subject}`);
+      if (texts.some((text) => this.unwanted.has(text))) return { error: 'HTTP 400', isRejection: true };
       if (!this.faults.has(name)) this.received.push(`${name}: ${texts.join(', ')}`);
       return this.faults.get(name);
     },

@@ -42,9 +42,10 @@ export function deliveryController(
     start: (started) => void (term = started),
     stop: () => void (term = 0),
     test: async (channel) => {
-      const error = (await send(channel, [testMessage(channel.metadata.name, clock.wallMs())]))?.error;
+      const { error, detail } =
+        (await send(channel, [testMessage(channel.metadata.name, clock.wallMs())])) ?? {};
       if (error !== channel.status.failure?.message) await report(channel, error).catch(onError);
-      return error;
+      return detail === undefined ? error : `${error}; the receiver says "${detail}"`;
     },
     tick: () => {
       const channels = view.table('channel');

@@ -29,6 +29,12 @@ const ntfyStyles = {
   explained: { priority: 'low', tags: 'speech_balloon' },
 };
 
+/** Gotify's app for Android shows a notification from 1 on, plays a sound from 4, and pops up from 8. */
+const gotifyPriorities = { critical: 8, warning: 5, info: 4, resolved: 4, explained: 2 };
+
+const levelOf = ({ state, severity }: Message): keyof typeof ntfyStyles =>
+  state === 'firing' ? severity : state;
+
 const discordSuppressEmbeds = 4;
 
 export const formats: Readonly<Record<Exclude<ChannelType, 'email'>, Format>> = {
@@ -36,11 +42,17 @@ export const formats: Readonly<Record<Exclude<ChannelType, 'email'>, Format>> = 
   webhook: ({ cluster, messages: [message] }) => ({ body: { cluster, ...message } }),
   ntfy: ({ cluster, messages }) => {
     const { title, body } = digestOf(cluster, messages);
-    const levels = new Set<string>(
-      messages.map(({ state, severity }) => (state === 'firing' ? severity : state)),
-    );
+    const levels = new Set<string>(messages.map(levelOf));
     const style = Object.entries(ntfyStyles).find(([level]) => levels.has(level))?.[1];
     return { query: { title, ...style }, body };
+  },
+  gotify: ({ url, cluster, messages }) => {
+    const { title, body } = digestOf(cluster, messages);
+    const priority = Math.max(...messages.map((one) => gotifyPriorities[levelOf(one)]));
+    return {
+      path: url.pathname.replace(/(\/message)?\/?$/, '/message'),
+      body: { title, message: body, priority },
+    };
   },
   slack: ({ cluster, messages }) => {
     const texts = messages.map((one) => `*${titleOf(cluster, one)}*\n${bodyOf(one)}`);

@@ -16,6 +16,10 @@ export const channelLimits = {
   retryAfterMsMax: 600_000,
   /** Consecutive failures that are not reported. */
   toleratedFailures: 1,
+  /** Consecutive failures after which later messages may overtake a rejected one. */
+  orderedFailures: 3,
+  /** Of the reason that a receiver gives. */
+  detailCharsMax: 300,
   /** Alertmanager forgets alerts when it restarts, so they are repeated. */
   repeatMs: 60_000,
   /** Alertmanager resolves an alert that is not repeated for this long. It must outlast a short loss of the quorum. */
@@ -26,6 +30,7 @@ export const channelLimits = {
 /** The text in one request before escaping, and the time between requests. */
 export const typeLimits = {
   ntfy: { charsMax: 1_300, pauseMs: 5_000 }, // 4,096 bytes; one request in 5 s after a burst
+  gotify: { charsMax: 3_000, pauseMs: 1_000 },
   slack: { charsMax: 3_000, pauseMs: 1_000 }, // one message per second
   discord: { charsMax: 950, pauseMs: 2_000 }, // 2,000 characters, including escapes
   telegram: { charsMax: 2_000, pauseMs: 3_000 }, // 4,096 characters; 20 messages per minute in a group

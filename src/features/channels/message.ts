@@ -20,6 +20,8 @@ export interface Message extends Pick<
   readonly test?: true;
 }
 
+export const isSameMessage = (a: Message, b: Message): boolean => a.id === b.id && a.state === b.state;
+
 function messageFor({ alert, incident }: NamedIncident, state: SentState): Message {
   const { id, subject, severity, summary, affected = [], since, resolvedAt, explanation } = incident;
   return {

@@ -55,6 +55,9 @@ const emailSchema = z
 
 const specSchema = z.strictObject({
   ntfy: urlSchema.optional().describe('URL of an ntfy topic.'),
+  gotify: urlSchema
+    .optional()
+    .describe('`https://HOST/message?token=TOKEN`, with the token of a Gotify app.'),
   webhook: urlSchema.optional().describe('URL that receives each alert as JSON.'),
   slack: urlSchema.optional().describe('URL of an incoming webhook of Slack.'),
   discord: urlSchema.optional().describe('URL of a webhook of Discord.'),

@@ -1,7 +1,6 @@
 // Sends one request to a channel. Errors are built from codes and statuses only, because the texts of libraries and receivers
-// may quote a secret.
+// may quote a secret. The receiver's own words are kept apart, in `detail`.
 
-import { STATUS_CODES } from 'node:http';
 import type { LookupFunction } from 'node:net';
 import { present } from '../../lib/assert.ts';
 import { channelTypeOf, isWebUrl } from '../../model/channels.ts';
@@ -9,10 +8,12 @@ import type { Channel } from '../../model/objects.ts';
 import { channelUses, type SecretUse } from '../../model/security/secret-uses.ts';
 import { partsOf } from '../../model/services/reference-parts.ts';
 import { callWebhook } from '../../platform/notify/http.ts';
+import { printable } from '../../views/text.ts';
 import type { SendFailure } from './delivery.ts';
 import { formats } from './formats.ts';
 import { channelLimits } from './limits.ts';
 import type { Message } from './message.ts';
+import { failureOf } from './responses.ts';
 import { digestOf } from './text.ts';
 
 export interface SenderOptions {
@@ -30,6 +31,7 @@ const reasons: Readonly<Record<string, string>> = {
   ERR_INVALID_CHAR: 'a header contains an invalid character',
   EAUTH: 'the mail server rejected the login',
   EENVELOPE: 'the mail server rejected the sender or the recipients',
+  EMESSAGE: 'the mail server rejected the message',
   ETLS: 'the mail server did not accept STARTTLS',
   ESOCKET: 'the connection to the mail server failed: check port, tls and its certificate',
 };
@@ -49,16 +51,32 @@ export async function send(
   const timer = setTimeout(abort, channelLimits.sendMs);
   options.signal.addEventListener('abort', abort);
   try {
-    return await transmit({ ...options, signal: request.signal }, withSecrets(spec, secrets), messages);
+    const failure = await transmit(
+      { ...options, signal: request.signal },
+      withSecrets(spec, secrets),
+      messages,
+    );
+    return failure?.detail === undefined ? failure : { ...failure, detail: masked(failure.detail, secrets) };
   } catch (error) {
     if (request.signal.aborted) return { error: `no response within ${channelLimits.sendMs / 1_000} s` };
     const { code = 'unknown error', responseCode } = error as { code?: string; responseCode?: number };
     const reason = reasons[code] ?? `the request failed: ${code}`;
-    return { error: responseCode === undefined ? reason : `${reason} (SMTP ${responseCode})` };
+    if (responseCode === undefined) return { error: reason };
+    return { error: `${reason} (SMTP ${responseCode})`, isRejection: code === 'EMESSAGE' };
   } finally {
     clearTimeout(timer);
     options.signal.removeEventListener('abort', abort);
   }
+}
+
+/** A receiver may quote a whole secret, or only the token in a secret URL. */
+function masked(text: string, secrets: ReadonlyMap<string, string | undefined>): string {
+  const parts = [...secrets.values()].flatMap((value = '') => [
+    value.trim(),
+    ...(value.match(/[\w.-]{8,}/g) ?? []),
+  ]);
+  const clean = parts.filter(Boolean).reduce((rest, part) => rest.replaceAll(part, '***'), text);
+  return printable(clean).slice(0, channelLimits.detailCharsMax);
 }
 
 function withSecrets(
@@ -97,11 +115,5 @@ async function transmit(
   url.pathname = path ?? url.pathname;
   for (const [key, value] of Object.entries(query))
     if (!url.searchParams.has(key)) url.searchParams.set(key, value);
-  const { ok, status, retryAfterMs } = await callWebhook(url, {
-    headers: spec.headers,
-    body,
-    lookup,
-    signal,
-  });
-  return ok ? undefined : { error: `HTTP ${status} ${STATUS_CODES[status] ?? ''}`.trimEnd(), retryAfterMs };
+  return failureOf(type, await callWebhook(url, { headers: spec.headers, body, lookup, signal }));
 }

@@ -1,7 +1,12 @@
-// One request to a webhook, for the notification plugin and for channels. It follows no redirect and reads no response body.
+// One request to a webhook, for the notification plugin and for channels. It follows no redirect.
 
+import type { IncomingMessage } from 'node:http';
 import type { LookupFunction } from 'node:net';
+import { finished } from 'node:stream';
 import { requestStream } from '../net/request.ts';
+
+/** Only the start of a body is read, so one that is large or never ends cannot delay further messages. */
+const bodyLimits = { bytesMax: 4_096, waitMs: 1_000 } as const;
 
 interface WebhookRequest {
   readonly headers: Readonly<Record<string, string>> | undefined;
@@ -15,6 +20,8 @@ export interface WebhookResponse {
   readonly ok: boolean;
   readonly status: number;
   readonly retryAfterMs: number | undefined;
+  /** The start of its body. */
+  readonly text: string;
 }
 
 export async function callWebhook(
@@ -35,15 +42,24 @@ export async function callWebhook(
       },
       body: isJson ? JSON.stringify(body) : body,
       signal,
-      bytesMax: 0,
+      bytesMax: bodyLimits.bytesMax,
     },
   );
-  response.body.destroy();
   const { status } = response;
   const seconds = Number(response.headers['retry-after']);
   return {
     ok: status >= 200 && status < 300,
     status,
     retryAfterMs: seconds >= 0 ? seconds * 1_000 : undefined,
+    text: await startOf(response.body),
   };
+}
+
+async function startOf(body: IncomingMessage): Promise<string> {
+  let text = '';
+  body.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
+  const timer = setTimeout(() => body.destroy(), bodyLimits.waitMs);
+  await new Promise((resolve) => finished(body, resolve));
+  clearTimeout(timer);
+  return text;
 }

@@ -12,6 +12,7 @@ import { create, nameCharsMax } from './save.ts';
 
 const hints: Readonly<Record<Exclude<ChannelType, 'email'>, string>> = {
   ntfy: 'The URL of a topic, such as https://ntfy.sh/YOUR-TOPIC.',
+  gotify: 'https://HOST/message?token=TOKEN',
   slack: 'The URL of an incoming webhook.',
   discord: 'The URL of a webhook.',
   telegram: 'https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT',
