@@ -40,6 +40,12 @@ const probes: readonly (readonly [ForgeKind, string, (response: BufferedResponse
 
 const gitlabStates = { pending: 'running', success: 'success', failure: 'failed' } as const;
 
+/** GitLab adds a status to a pipeline, as a job. Without `ref`, it takes the commit's newest pipeline, of any branch. */
+const forGitLab = ({ state, isCancelled, branch }: CommitStatus): object => ({
+  state: isCancelled ? 'canceled' : gitlabStates[state],
+  ref: branch,
+});
+
 /** GitHub's limit, which is the lowest. */
 const descriptionCharsMax = 140;
 
@@ -53,7 +59,7 @@ export async function reportStatus(
   if (forge === undefined) return { kind: 'skipped' };
   const { kind, home } = forge;
   const body = {
-    state: kind === 'gitlab' ? gitlabStates[status.state] : status.state,
+    ...(kind === 'gitlab' ? forGitLab(status) : { state: status.state }),
     context: status.context,
     // GitHub refuses characters that take four bytes, such as emoji.
     description: status.description.replaceAll(/[\s\ud800-\udfff]+/g, ' ').slice(0, descriptionCharsMax),

@@ -153,6 +153,9 @@ test('a sync ignores the result of a poll that began before it', async () => {
 
 test('each commit gets its final status, despite an outage of the forge and a new leader', async () => {
   const rig = new FollowRig({ credentials: 'token' });
+  rig.lab.raiseLevel(4);
+  for (const { metadata } of rig.state.nodes.values())
+    rig.run({ kind: 'node.trust', name: metadata.name, trusted: true });
   const sent = (): unknown => rig.git.report.mock.calls.map(([, , { commit, state }]) => [commit, state]);
   const first = (await rig.push(app(1)))?.commit.id;
   expect(sent()).toEqual([[first, 'pending']]);
@@ -168,6 +171,7 @@ test('each commit gets its final status, despite an outage of the forge and a ne
     [first, 'failure'],
     [second, 'success'],
   ]);
+  expect(rig.git.report.mock.calls[0]?.[2]).toMatchObject({ branch: 'main', isCancelled: true });
   expect(rig.shop.status.unreported).toEqual([]);
 });
 

@@ -109,11 +109,11 @@ journey(
     beforeAll(async () => {
       const [plain = 0, https = 0, dns = 0] = await freePorts(3);
       httpPort = plain;
-      gitea = await Gitea.start();
       const locked = await startLocked({
         agentArgs: ['--http-port', `${plain}`, '--https-port', `${https}`, '--dns-port', `${dns}`],
       });
       ({ cluster } = locked);
+      gitea = await Gitea.start(locked.signer.certificate);
       await cluster.atHighestLevel();
       const [token, ca] = [await tokenFor(cluster, 'ada'), locked.signer.certificate];
       env = { ORION_TOKEN: token, ORION_CA: ca };

@@ -41,7 +41,12 @@ export class Gitea {
   readonly #processOptions = {
     ...account,
     cwd: this.#home,
-    env: { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: this.#home, GITEA_WORK_DIR: this.#home },
+    env: {
+      PATH: '/usr/local/bin:/usr/bin:/bin',
+      HOME: this.#home,
+      GITEA_WORK_DIR: this.#home,
+      SSL_CERT_DIR: this.#home,
+    },
   };
   #server: ChildProcess | undefined;
 
@@ -50,11 +55,13 @@ export class Gitea {
     this.sshPort = sshPort;
   }
 
-  static async start(): Promise<Gitea> {
+  /** Its webhooks trust `ca`. */
+  static async start(ca = ''): Promise<Gitea> {
     const [httpPort = 0, sshPort = 0] = await freePorts(2);
     const gitea = new Gitea(httpPort, sshPort);
     try {
       await gitea.#install();
+      fs.writeFileSync(join(gitea.#home, 'ca.pem'), ca);
       await gitea.serve();
       return gitea;
     } catch (error) {
@@ -158,7 +165,6 @@ ISSUE_INDEXER_TYPE = db
 ENABLED = false
 [webhook]
 ALLOWED_HOST_LIST = loopback
-SKIP_TLS_VERIFY = true
 DELIVER_TIMEOUT = 120
 [log]
 LEVEL = Error

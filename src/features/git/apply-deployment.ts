@@ -163,8 +163,8 @@ function replace(
   const { deployments, unreported } = repository.status;
   const last = deploymentOf(repository, owner);
   const reports = new Map(unreported.map((one) => [`${one.owner} ${one.commit}`, one]));
-  const queue = ({ commit: { id } }: Deployment, result: Report['result']): void =>
-    void reports.set(`${owner} ${id}`, { owner, commit: id, result });
+  const queue = ({ commit: { id }, branch }: Deployment, result: Report['result']): void =>
+    void reports.set(`${owner} ${id}`, { owner, commit: id, result, ...(overlay.level >= 4 && { branch }) });
   if (last?.state === 'deploying') queue(last, 'superseded');
   if (next?.state === 'deploying') reports.delete(`${owner} ${next.commit.id}`);
   if (next?.state === 'deployed' || next?.state === 'failed') queue(next, next.state);

@@ -135,6 +135,7 @@ const deploymentSchema = z.strictObject({
 const reportSchema = z.strictObject({
   owner: z.string().describe('The owner of the deployment.'),
   commit: commitIdSchema.describe('The id of the commit.'),
+  branch: z.string().optional().describe('The branch of the deployment.'),
   result: z.enum(['deployed', 'failed', 'superseded']).describe('How its deployment ended.'),
 });
 

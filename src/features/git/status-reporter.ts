@@ -22,14 +22,14 @@ const statuses = {
   deploying: { state: 'pending', description: 'Deploying' },
   deployed: { state: 'success', description: 'Deployed' },
   failed: { state: 'failure', description: 'Failed; `orion git ls` shows why' },
-  superseded: { state: 'failure', description: 'Replaced before its rollout ended' },
+  superseded: { state: 'failure', isCancelled: true, description: 'Replaced before its rollout ended' },
 } as const;
 
 const keyOf = ({ owner, commit, result }: Update): string => `${owner} ${commit} ${result}`;
 
 const updatesOf = ({ status }: Repository): readonly Update[] => [
-  ...status.deployments.flatMap(({ owner, commit, state }) =>
-    state === 'deploying' ? [{ owner, commit: commit.id, result: state }] : [],
+  ...status.deployments.flatMap(({ owner, commit, branch, state }) =>
+    state === 'deploying' ? [{ owner, commit: commit.id, branch, result: state }] : [],
   ),
   ...status.unreported,
 ];
@@ -67,6 +67,7 @@ export class StatusReporter extends LeaderLoop {
     const key = keyOf(update);
     const status = {
       commit: update.commit,
+      branch: update.branch,
       context: `orion/${update.owner}`,
       ...statuses[update.result],
       ...this.#link(update),

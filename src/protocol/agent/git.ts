@@ -39,6 +39,9 @@ const preparationSchema = z.strictObject({
 const commitStatusSchema = z.strictObject({
   commit: commitIdSchema,
   state: z.enum(['pending', 'success', 'failure']),
+  /** Refines `failure` for a forge that has such a state. An agent of level 3 ignores this field and the next. */
+  isCancelled: z.literal(true).optional(),
+  branch: z.string().optional(),
   /** A status replaces the earlier ones with its context, such as `orion/shop`. */
   context: z.string(),
   description: z.string(),

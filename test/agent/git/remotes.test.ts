@@ -82,8 +82,13 @@ async function startForge(replies: Readonly<Record<string, Reply>>) {
     context: 'orion/shop',
     description: `a 🚀\n${'b'.repeat(200)}`,
   } as const;
-  const report = (path: string) =>
-    reportStatus({ url: origin + path }, parsed(origin + path), { user: 'ada', token: 't0k' }, status);
+  const report = (path: string, more = {}) =>
+    reportStatus(
+      { url: origin + path },
+      parsed(origin + path),
+      { user: 'ada', token: 't0k' },
+      { ...status, ...more },
+    );
   return { origin, authorized, report };
 }
 
@@ -128,6 +133,15 @@ test.each<[string, string, Record<string, Reply>, string, string]>([
   expect(authorized).toEqual([
     { authorization, body: { state, context: 'orion/shop', description: `a ${'b'.repeat(138)}` } },
   ]);
+});
+
+test('only GitLab gets the branch, and a superseded deployment as cancelled', async () => {
+  const gitlab = await startForge({ '/api/v4/version': [401], '/api/v4/projects/a%2Fb/statuses/c1': [201] });
+  const gitea = await startForge({ '/api/v1/version': [200], '/api/v1/repos/a/b/statuses/c1': [201] });
+  for (const { report } of [gitlab, gitea]) await report('/a/b', { branch: 'feature/x', isCancelled: true });
+  expect(gitlab.authorized[0]?.body).toMatchObject({ state: 'canceled', ref: 'feature/x' });
+  expect(gitea.authorized[0]?.body).toMatchObject({ state: 'failure' });
+  expect(gitea.authorized[0]?.body).not.toHaveProperty('ref');
 });
 
 test('a token goes neither to an unknown server, nor with a redirect to another origin', async () => {
