@@ -15,6 +15,7 @@ import type { Duplex, Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
+import { dropProtection } from '../protection.ts';
 import { commandAs, resolveGitUser, type SystemUser } from '../users/users.ts';
 import { gitLimits } from './limits.ts';
 
@@ -112,7 +113,14 @@ export class Sandbox {
         ...namespaces,
         ...(hasNetwork ? [] : ['--net']),
       ];
-      const shell = ['/bin/sh', '-c', isolatedScript, 'orion-git', String(this.user.uid), directory];
+      const shell = [
+        '/bin/sh',
+        '-c',
+        dropProtection() + isolatedScript,
+        'orion-git',
+        String(this.user.uid),
+        directory,
+      ];
       return execute([...unshare, ...shell, ...argv], join(mountPoint, 'home'), program);
     }
     const home = fs.mkdtempSync(join(fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'orion-git-'));

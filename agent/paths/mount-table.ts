@@ -10,6 +10,8 @@ export interface FileSystem {
   readonly type: string;
   /** Such as `/dev/sda1` or `nas:/photos`. */
   readonly source: string;
+  /** It is mounted with `noexec`. */
+  readonly isNoexec?: true;
 }
 
 const networkTypes =
@@ -35,9 +37,9 @@ export const mayHang = (system: FileSystem): boolean =>
 export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] =>
   mountInfo.split('\n').flatMap((line) => {
     const fields = line.split(' ');
-    const [id = '', , , , point] = fields;
+    const [id = '', , , , point, options = ''] = fields;
     const [type = '', source = ''] = fields.slice(fields.indexOf('-') + 1);
-    return point === undefined ? [] : { id, point: unescaped(point), type, source };
+    return point === undefined ? [] : { id, point: unescaped(point), type, source, ...(options.includes('noexec') && { isNoexec: true }) };
   });
 
 /** The kernel and /etc/fstab escape spaces in octal. */

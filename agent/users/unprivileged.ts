@@ -3,7 +3,9 @@
 // No root process may see a workload's variables under their own names (LD_PRELOAD, PATH, NODE_OPTIONS), or enter its working directory. So
 // variables travel under a prefix, and a shell that already runs as the user restores them and changes the directory.
 
+import { quote } from '../../src/lib/shell.ts';
 import { shellNames } from '../../src/model/manifest/rules.ts';
+import { dropProtection } from '../protection.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
 export interface Surroundings {
@@ -28,9 +30,6 @@ export const noDirectoryStatus = 125;
 
 /** `ORION_*` keeps its name: only orion reads these variables, and finds leftover processes by them. */
 export const carriedName = (name: string): string => (name.startsWith('ORION_') ? name : `ORION_ENV_${name}`);
-
-/** A word that the shell takes byte for byte. */
-export const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** The arguments of env(1) for variables that a shell would change. They are never secret. */
 export function shellVariablesOf(environment: Surroundings['environment']): readonly string[] {
@@ -64,7 +63,7 @@ export function invocationAs(user: SystemUser | undefined, options: InvocationOp
   ].join('\n');
   const asUser = commandAs(user, ['/bin/sh', '-c', script, 'orion', cwd, ...shellVariablesOf(environment)]);
   return {
-    prefix: ['/bin/sh', '-c', shareOutputScript, String(user.uid), ...asUser],
+    prefix: ['/bin/sh', '-c', dropProtection() + shareOutputScript, String(user.uid), ...asUser],
     cwd: '/',
     environment: {
       ...Object.fromEntries(variables.map(([name, value]) => [carriedName(name), value])),

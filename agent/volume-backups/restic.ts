@@ -1,6 +1,6 @@
 // Runs restic commands, each through a helper process that opens the secrets (restic-main.ts). Works with restic 0.14 and later.
 
-import { fork } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -10,6 +10,7 @@ import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import { signalGroup } from '../../src/platform/process/signals.ts';
 import type { Repository, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
+import { dropProtection } from '../protection.ts';
 import type { Failure } from './failures.ts';
 
 /** The time to open a repository, and to list its snapshots. restic itself retries an unreachable target for up to 15 minutes. */
@@ -65,19 +66,22 @@ export const resticFor =
   (directory: string, repository: Place): Restic =>
   async (args, { signal, cwd = '/', onLine, onWritten }) => {
     signal.throwIfAborted();
-    const helper = fork(helperPath('restic'), {
-      cwd,
-      env: {
-        ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
-        PWD: fixedDirectory,
-        TZ: 'UTC',
-        RESTIC_CACHE_DIR: join(directory, 'restic-cache'),
-        RESTIC_PROGRESS_FPS: '1',
+    const helper = spawn(
+      '/bin/sh',
+      ['-c', `${dropProtection()}exec "$0" "$1"`, process.execPath, helperPath('restic')],
+      {
+        cwd,
+        env: {
+          ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
+          PWD: fixedDirectory,
+          TZ: 'UTC',
+          RESTIC_CACHE_DIR: join(directory, 'restic-cache'),
+          RESTIC_PROGRESS_FPS: '1',
+        },
+        stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
+        detached: true,
       },
-      execArgv: [],
-      stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
-      detached: true,
-    });
+    );
     const stop = (): void => void (helper.connected && helper.disconnect());
     const reports: { last?: ResticReport } = {};
     helper.on('message', (report: ResticReport) => {

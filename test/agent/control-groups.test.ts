@@ -56,6 +56,16 @@ test('version 2: an agent in the root group creates groups below it', () => {
 
 const unit = '/system.slice/orion-replicas.service';
 
+test("version 2: a replica without limits leaves the agent's cgroup only for a delegated one, and never escapes its limit", () => {
+  const counts = [second(), second({}, unit), second({ [`${own}/cpu.max`]: '1000 100000' }, unit)].map(
+    ({ root, groups }) => {
+      mkdirSync(join(root, unit));
+      return groups.make('a', {}).length;
+    },
+  );
+  expect(counts).toEqual([0, 1, 0]);
+});
+
 test('version 2: with a delegated unit, nothing outside it changes, and it is never created', () => {
   const { root, groups } = second({}, unit);
   expect(groups.make('a', most)).toEqual([]);

@@ -117,6 +117,7 @@ test('without control groups, the agent judges what the processes use', async ()
     const { memory = 0 } = runtime.measure(rig.assigned, handle) ?? {};
     return memory > 230 * MiB ? memory : undefined;
   });
+  expect(runtime.warningsOf?.(rig.assigned)).toEqual([expect.stringMatching(/^limits.memory .* no cgroup/)]);
   expect(runtime.outOfMemory(rig.assigned, 50 * MiB)).toBeUndefined();
   expect(runtime.outOfMemory(rig.assigned, used)).toMatch(
     /^it used \d+(\.\d)?Mi of memory, and its limit is 100Mi$/,

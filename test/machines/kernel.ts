@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { apply, database, first, importDatabaseImage, second } from './fleet.ts';
 import { assertSurvivesPowerCut, postponeWriteback } from './kernel-power-cut.ts';
 import { Probe, tasksMax } from './kernel-probe.ts';
+import { assertMachineOomIsReported, assertOnlyDaemonsAreProtected } from './kernel-protection.ts';
 import { releaseFile } from './release-install.ts';
 import type { Scenario } from './scenarios.ts';
 import { supplyImage, supplyReleaseFiles } from './supplies.ts';
@@ -49,7 +50,21 @@ export const kernel: Scenario = (writer) => ({
 
   ...forEachProbe('is throttled at its CPU limit', (probe) => probe.assertThrottled()),
   ...forEachProbe('cannot fork beyond the limit of its machine', (probe) => probe.assertForkFails()),
+
+  // needrestart does this after an update of libc. The next steps show that new starts get their limits, too.
+  'replicas keep running with their limits while all units restart': async () => {
+    const groups = (): Promise<string[]> => Promise.all(probes.map((probe) => probe.untilLimited()));
+    const before = await groups();
+    await first.root(
+      'systemctl restart orion-replicas; systemctl restart orion-peer orion-agent orion-replicas podman',
+    );
+    assert.deepEqual(await groups(), before);
+  },
+
   ...forEachProbe('is killed at its memory limit, reported and restarted', (probe) => probe.assertKilled()),
+
+  'peer and agent are protected, and their workloads are not': assertOnlyDaemonsAreProtected,
+  "a kill by the machine's OOM killer is reported as such": assertMachineOomIsReported,
 
   'a second machine joins': async () => {
     await second.power('wipe');

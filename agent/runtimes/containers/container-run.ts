@@ -35,6 +35,8 @@ export interface NamespaceOwner {
 export interface ContainerEnd {
   readonly code: number;
   readonly wasOutOfMemory: boolean;
+  /** The machine ran out of memory, and not the container. */
+  readonly wasMachineFull?: true;
 }
 
 /** What an assignment took from its image. Unlike the run file, this survives restarts and power cuts. */

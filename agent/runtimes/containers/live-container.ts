@@ -8,6 +8,7 @@ import { isFinalCrash } from '../../../src/model/services/replica.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
+import { wasKilledByMachine } from '../oom-log.ts';
 import { isAlive } from '../process/process-table.ts';
 import type { Handle } from '../runtime.ts';
 import { type ContainerEnd, type ContainerRun, memoryKills, writeRun } from './container-run.ts';
@@ -129,10 +130,12 @@ export class LiveContainer {
 
   /** Undefined while the engine does not know. */
   async #askEnd(): Promise<ContainerEnd | undefined> {
-    const { engine, container, isMemoryLimited } = this.#options;
+    const { engine, container, handle, isMemoryLimited } = this.#options;
     const { State } = await engine.ask<ContainerState>({ path: `/containers/${container}/json` });
     const { Status, Running, ExitCode, OOMKilled } = State;
     if (Running || Status === 'running' || Status === 'stopping') return undefined;
+    if ((OOMKilled || ExitCode === 137) && wasKilledByMachine({ pid: handle.pid, group: container }))
+      return { code: ExitCode, wasOutOfMemory: true, wasMachineFull: true };
     const wasKilled = isMemoryLimited && ExitCode === 137 && memoryKills() > this.#memoryKills;
     return { code: ExitCode, wasOutOfMemory: OOMKilled || wasKilled };
   }

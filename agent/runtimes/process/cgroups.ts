@@ -8,6 +8,8 @@
 // C4. A cgroup is removed once it is empty. The next agent on the machine removes those that were left behind.
 // C5. A replica with a volume gets a cgroup in the freezer's hierarchy even without limits (volumes/pausing/). That is the v1
 //     freezer if it is mounted, since container engines then use it too.
+// C6. With a delegated cgroup, every replica gets one. That keeps it from the agent's share of the machine (protection.ts), and counts
+//     its OOM kills.
 //
 // Under systemd, v2 cgroups belong in a separate delegated unit, which ORION_CGROUP names. The agent's unit would not work:
 // systemd starts a service in the unit's own cgroup, and the kernel refuses that (EBUSY) while controllers are enabled there for
@@ -21,7 +23,7 @@ import { isWritable } from '../../files.ts';
 import { agentLimits } from '../../limits.ts';
 
 type Controller = 'cpu' | 'memory';
-const controllers: readonly Controller[] = ['memory', 'cpu'];
+export const controllers: readonly Controller[] = ['memory', 'cpu'];
 
 /** The content of `/proc/self/cgroup` and `/proc/self/mountinfo`. */
 export interface KernelView {
@@ -43,6 +45,8 @@ interface Hierarchy {
   readonly controllers: readonly Controller[];
   /** It is the freezer's hierarchy, in which a replica with a volume gets a cgroup even without limits (C5). */
   readonly isFreezer: boolean;
+  /** C6: all programs of users leave the agent's cgroup. */
+  readonly takesAll: boolean;
 }
 
 /** A cgroup that can be frozen. */
@@ -54,7 +58,7 @@ export interface Freezer {
 /** A group of one start. */
 export interface Cgroup {
   readonly path: string;
-  /** What it limits. */
+  /** What it limits, or only counts (C6). */
   readonly limited: readonly Controller[];
 }
 
@@ -116,15 +120,17 @@ export class Cgroups {
     return isInside ? { version: hierarchy.version, path } : undefined;
   }
 
-  /** C1, C5. Never throws: limits that cannot be set are omitted from the result (C3). */
+  /** C1, C5, C6. Never throws: limits that cannot be set are omitted from the result (C3). */
   make(assignmentId: string, most: ResourceLimits, { isFreezable = false } = {}): readonly Cgroup[] {
     this.remove(assignmentId);
     const name = `${nameOf(assignmentId)}.${Date.now().toString(36)}`;
     return this.#hierarchies.flatMap((hierarchy) => {
-      const wanted = hierarchy.controllers.filter((controller) => most[controller] !== undefined);
-      const isForFreezer =
-        isFreezable && hierarchy.isFreezer && !controllers.some((one) => isBounded(hierarchy.own, one));
-      if ((wanted.length === 0 && !isForFreezer) || !fs.existsSync(hierarchy.base)) return [];
+      const wanted = hierarchy.controllers.filter(
+        (one) => most[one] !== undefined || (hierarchy.takesAll && one === 'memory'),
+      );
+      const isNeeded =
+        hierarchy.takesAll || (isFreezable && hierarchy.isFreezer && !hasLimits(hierarchy.own));
+      if ((wanted.length === 0 && !isNeeded) || !fs.existsSync(hierarchy.base)) return [];
       const directory = join(hierarchy.base, this.#directory);
       const path = join(directory, name);
       try {
@@ -135,10 +141,11 @@ export class Cgroups {
       } catch {
         return [];
       }
-      const limited = wanted.filter((controller) =>
-        set(path, settingsOf(hierarchy.version, controller, most)),
+      const limited = wanted.filter(
+        (controller) =>
+          most[controller] === undefined || set(path, settingsOf(hierarchy.version, controller, most)),
       );
-      if (limited.length > 0 || isForFreezer) return [{ path, limited }];
+      if (limited.length > 0 || isNeeded) return [{ path, limited }];
       removeGroup(path);
       return [];
     });
@@ -169,6 +176,12 @@ export class Cgroups {
       }
     }
   }
+}
+
+/** C6: the cgroup that builds, hooks, checks and other commands share. It may not exist yet. */
+export function commandGroup(): string | undefined {
+  const hierarchy = hierarchiesOf(kernelView()).find(({ takesAll }) => takesAll);
+  return hierarchy && join(hierarchy.base, 'commands');
 }
 
 /**
@@ -295,14 +308,15 @@ function hierarchiesOf({ groups, mounts, delegated }: KernelView): readonly Hier
     const shared = { mount, own, isFreezer: mount === freezer };
     if (mount.type === 'cgroup') {
       const its = controllers.filter((one) => mount.options.includes(one));
-      found.push({ ...shared, version: 1, base: own, root: mount.point, controllers: its });
+      found.push({ ...shared, version: 1, base: own, root: mount.point, controllers: its, takesAll: false });
       continue;
     }
     const offered = (read(join(mount.point, 'cgroup.controllers')) ?? '').trim().split(' ');
     const its = controllers.filter((one) => offered.includes(one) && !isBounded(own, one));
     const root = delegated === undefined ? mount.point : pathIn(mount, resolve('/', delegated));
     const base = delegated !== undefined || own === root ? root : dirname(own);
-    found.push({ ...shared, version: 2, base, root, controllers: its });
+    const takesAll = delegated !== undefined && !hasLimits(own);
+    found.push({ ...shared, version: 2, base, root, controllers: its, takesAll });
   }
   return found.filter((one) => one.controllers.length > 0 || one.isFreezer);
 }
@@ -324,6 +338,8 @@ function isBounded(path: string, controller: Controller): boolean {
   const bound = read(join(path, `${controller}.max`));
   return bound !== undefined && !bound.startsWith('max');
 }
+
+const hasLimits = (path: string): boolean => controllers.some((one) => isBounded(path, one));
 
 interface Mount {
   readonly type: string;

@@ -7,6 +7,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Workload } from '../../../src/model/objects.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
+import { describeOomKill } from '../../../src/model/services/oom.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createDirectory, createDirectoryAs } from '../../mounts/directories.ts';
@@ -20,6 +21,7 @@ import { performAs, resultAs } from '../../users/user-files.ts';
 import type { SystemUser } from '../../users/users.ts';
 import { dataName, volumesDirectoryOf, withVolumePaths } from '../../volumes/paths.ts';
 import { type Entries, programs } from '../entries.ts';
+import { wasKilledByMachine } from '../oom-log.ts';
 import { expand } from '../placeholders.ts';
 import type {
   AttachOptions,
@@ -37,7 +39,7 @@ import type {
   RuntimeOptions,
   Started,
 } from '../runtime.ts';
-import { memoryKillsIn } from './cgroups.ts';
+import { controllers, memoryKillsIn } from './cgroups.ts';
 import { endGuard, startGuard } from './lease-guard.ts';
 import {
   bootId,
@@ -66,6 +68,8 @@ import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
 
 /** Interval for polling a relay that is writing a process's last output. */
 const flushPollMs = 2;
+
+const withoutCgroup = { cpu: 'has no effect', memory: 'is only checked every few seconds' } as const;
 
 export class ProcessRuntime implements Runtime {
   readonly #options: RuntimeOptions;
@@ -128,8 +132,7 @@ export class ProcessRuntime implements Runtime {
       machine,
       logFile: logFileOf(assignmentId),
       runFile,
-      groups:
-        limits === undefined && !isFreezable ? [] : cgroups.make(assignmentId, limits ?? {}, { isFreezable }),
+      groups: cgroups.make(assignmentId, limits ?? {}, { isFreezable }),
       opening: this.#options.secrets.command(options.assigned),
     });
     if (started.kind === 'started') this.#seen.add(assignmentId);
@@ -195,11 +198,27 @@ export class ProcessRuntime implements Runtime {
   endOf({ assignmentId, workload }: Assigned): RunEnd | undefined {
     const run = this.#runOf(assignmentId);
     const end = endOfRun(run, workload, this.#argvOf(workload));
-    const outOfMemory = killedIn(
-      this.#options.cgroups.locate(run?.memoryGroup),
-      this.#limitsOf(workload)?.memory,
-    );
-    return end?.kind !== 'exited' || outOfMemory === undefined ? end : { ...end, outOfMemory };
+    const limit = this.#limitsOf(workload)?.memory;
+    // Without a limit, it may have outlived the kill of a child long ago.
+    if (end?.kind !== 'exited' || (limit === undefined && end.signal !== 'SIGKILL')) return end;
+    const isInLog = (): boolean =>
+      end.signal === 'SIGKILL' && run?.boot === bootId && wasKilledByMachine({ pid: run.process?.pid });
+    const outOfMemory =
+      killedIn(this.#options.cgroups.locate(run?.memoryGroup), limit) ??
+      (isInLog() ? describeOomKill(limit, { wasAtLimit: false }) : undefined);
+    return outOfMemory === undefined ? end : { ...end, outOfMemory };
+  }
+
+  warningsOf({ assignmentId, workload }: Assigned): readonly string[] {
+    const { limits } = workload.resources;
+    if (limits === undefined) return [];
+    const { unlimited = [] } = this.#runOf(assignmentId) ?? {};
+    return controllers
+      .filter((one) => limits[one] !== undefined && unlimited.includes(one))
+      .map(
+        (one) =>
+          `limits.${one} ${withoutCgroup[one]}, because it has no cgroup: run \`orion doctor\` on its node`,
+      );
   }
 
   runBeside(options: BesideOptions, onEnd: (end: BesideEnd) => void): () => void {
@@ -364,8 +383,5 @@ const withMount = (workload: Workload, path: string): Workload => ({
 /** A message if the kernel OOM-killed processes of a start. */
 function killedIn(group: string | undefined, limit: number | undefined): string | undefined {
   const kills = group === undefined ? undefined : memoryKillsIn(group);
-  if (kills === undefined || limit === undefined) return undefined;
-  return kills.wasAtLimit
-    ? `it needed more memory than its limit of ${mebibytes(limit)}, and was killed`
-    : `the machine had no memory left, and the kernel killed it below its limit of ${mebibytes(limit)}`;
+  return kills && describeOomKill(limit, kills);
 }

@@ -16,6 +16,7 @@ import type { Workload } from '../../../src/model/objects.ts';
 import type { Machine } from '../../fingerprint/machine.ts';
 import { urlVariablesOf } from '../../network/url-variables.ts';
 import { inputOf } from '../../replicas/attempt.ts';
+import { fileSystemOf, readMountTable } from '../../paths/mount-table.ts';
 import { createFileFor } from '../../users/ownership.ts';
 import { invocationAs, noDirectoryStatus } from '../../users/unprivileged.ts';
 import { expand } from '../placeholders.ts';
@@ -243,7 +244,11 @@ function explain(error: unknown, { path }: Workload, [program = '']: readonly st
     return `what runs the program ${program} was not found on this node: look at its first line, and for Windows line ends`;
   }
   if (isErrno(error, 'ENOENT')) return `the program ${program} was not found on this node`;
-  if (isErrno(error, 'EACCES')) return `the program ${program} may not be executed on this node`;
+  if (isErrno(error, 'EACCES')) {
+    const { point, isNoexec } = fileSystemOf(resolve(path, program), readMountTable()) ?? {};
+    const cause = isNoexec ? `, because ${point} is mounted with noexec` : '';
+    return `the program ${program} may not be executed on this node${cause}`;
+  }
   return `the program ${program} could not be started: ${messageOf(error)}`;
 }
 

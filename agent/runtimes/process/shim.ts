@@ -13,20 +13,22 @@
 //     SIGPIPE. A relay that cannot write (a full disk) drops output for a second and retries.
 // K4. Shim and relay ignore the signals that stop a service, and exit after the service has exited.
 // K5. Only the process and its descendants carry the mark (process-table.ts) and are in the start's cgroups. If the process
-//     cannot join a cgroup, it runs without.
+//     cannot join a cgroup, it runs without, and the run file says so.
 // K6. Secrets are opened in the process that becomes the program, so the shim never has them. That happens before it joins a
 //     cgroup, because the opener needs memory too.
 //
 // With `--run-as`, shim and relay are root, and only root can write the run file. The process reports to a second file,
 // `userFileOf`.
 
+import { quote } from '../../../src/lib/shell.ts';
 import { shellNames } from '../../../src/model/manifest/rules.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
 import { readBeginning } from '../../files.ts';
+import { dropProtection } from '../../protection.ts';
 import { unopenedWord } from '../../secrets/opening.ts';
-import { quote, shellVariablesOf } from '../../users/unprivileged.ts';
-import type { Cgroup } from './cgroups.ts';
+import { shellVariablesOf } from '../../users/unprivileged.ts';
+import { type Cgroup, controllers } from './cgroups.ts';
 import { bootId, identityOf } from './process-table.ts';
 
 export interface ShimOptions {
@@ -55,6 +57,8 @@ export interface Run {
   readonly isMarked: boolean;
   /** The path of its memory cgroup. */
   readonly memoryGroup: string | undefined;
+  /** The controllers for which it has no cgroup. */
+  readonly unlimited: readonly string[];
   /** Why its secrets could not be opened. */
   readonly unopened: string | undefined;
   /** `notExecuted`: the shell's code for a program that it could not load, 126 or 127. */
@@ -82,6 +86,7 @@ export function shimScript({
 }: ShimOptions): string {
   const exported = Object.entries(environment).filter(([name]) => !shellNames.test(name));
   const program = [...shellVariablesOf(environment), ...argv];
+  const unlimited = controllers.filter((one) => !groups.some(({ limited }) => limited.includes(one)));
   const pipe = quote(pipePathOf(logFile));
   return `{
 __run=${quote(runFile)}
@@ -91,6 +96,7 @@ __note() {
 }
 trap : HUP INT QUIT TERM USR1 USR2 PIPE
 __note keeper
+${unlimited.length === 0 ? '' : `echo unlimited ${unlimited.join(' ')} >> "$__run"\n`}\
 if mkfifo -m 622 ${pipe}; then
   exec 4<> ${pipe} 5< ${pipe}
   (
@@ -112,6 +118,7 @@ fi
   echo ready >&${shimReadyDescriptor}
   trap - PIPE
   exec ${shimReadyDescriptor}>&-
+${dropProtection()}\
 ${opening.length === 0 ? '' : openingScript(opening)}\
 ${groups.map(joining).join('')}\
   trap 'echo "notExecuted $?" >> "$__run"' EXIT
@@ -138,7 +145,7 @@ const openingScript = (opening: readonly string[]): string => `\
 /** Writing 0 moves the writer itself into the cgroup. */
 function joining({ path, limited }: Cgroup): string {
   const note = limited.includes('memory') ? `echo ${quote(`memoryGroup ${path}`)} >> "$__run"` : ':';
-  return `  if echo 0 > ${quote(`${path}/cgroup.procs`)}; then ${note}; fi\n`;
+  return `  if echo 0 > ${quote(`${path}/cgroup.procs`)}; then ${note}; else echo unlimited ${limited.join(' ')} >> "$__run"; fi\n`;
 }
 
 /**
@@ -173,6 +180,7 @@ export function readRun(runFile: string): Run | undefined {
     process: identity('process'),
     isMarked: lines.includes('marked'),
     memoryGroup: rest('memoryGroup'),
+    unlimited: lines.flatMap((line) => /^unlimited (.+)/.exec(line)?.[1]?.split(' ') ?? []),
     unopened,
     end:
       notExecuted !== undefined

@@ -235,7 +235,7 @@ const limits: Check<Installation> = ({ agent, system }) => {
   if (controllers.includes('cgroup.controllers')) {
     const file = join(cgroups, delegated, 'cgroup.controllers');
     if (!fs.existsSync(file))
-      return wrong(`the cgroup ${delegated} is missing`, `run \`systemctl start ${replicasUnit}\``);
+      return wrong(`the cgroup ${delegated} is missing`, `run \`systemctl restart ${replicasUnit}\``);
     controllers = fs.readFileSync(file, 'utf8').split(/\s+/);
   }
   const missing = ['cpu', 'memory'].filter((one) => !controllers.includes(one));

@@ -53,9 +53,12 @@ import {
   programOfUnit,
   replicasUnit,
   shutdownUnit,
+  sliceDropIn,
   startedUnits,
   unitsOf,
 } from './units.ts';
+
+const dropIns = [...podmanDropIns, sliceDropIn];
 
 export interface ServicesOptions {
   /** The machine's data directory. */
@@ -195,7 +198,7 @@ export class Services implements Runner {
   /** The paths that `remove` deletes. */
   installed(): readonly string[] {
     const { system } = this.#options;
-    const units = [peerUnit, agentUnit, shutdownUnit, replicasUnit, ...podmanDropIns];
+    const units = [peerUnit, agentUnit, shutdownUnit, replicasUnit, ...dropIns];
     const paths = units.map((name) => unitPath(name, system)).filter((path) => existsSync(path));
     return [...paths, ...copyDirectories(system).filter(isCopy)];
   }
@@ -208,7 +211,7 @@ export class Services implements Runner {
     );
     if (units.length > 0) system.run('systemctl', 'disable', '--now', ...units);
     for (const path of paths) rmSync(path, { recursive: true, force: true });
-    for (const directory of podmanDropIns.map((name) => dirname(unitPath(name, system))))
+    for (const directory of dropIns.map((name) => dirname(unitPath(name, system))))
       if (existsSync(directory) && readdirSync(directory).length === 0) rmdirSync(directory);
     if (units.length > 0) system.run('systemctl', 'daemon-reload');
   }

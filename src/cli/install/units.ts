@@ -26,6 +26,7 @@ export const shutdownUnit = 'orion-shutdown.service';
 export const replicasUnit = 'orion-replicas.service';
 /** Each applies to all scopes with its prefix: Podman's containers and their monitors, and its DNS server. */
 export const podmanDropIns = ['libpod-.scope.d/orion.conf', 'run-.scope.d/orion.conf'] as const;
+export const sliceDropIn = 'system.slice.d/10-orion.conf';
 
 export const defaultDirectory = '/var/lib/orion';
 
@@ -106,6 +107,7 @@ export function unitsOf(
     ExecStart: `ExecStart=${[orion, args, ...more].join(' ')}`,
     EnvironmentFile: environmentFile && `EnvironmentFile=${environmentFile}`,
   });
+  add(sliceDropIn);
   if (peer !== undefined) {
     // systemd creates a StateDirectory only below /var/lib.
     const isElsewhere = peer.dataDir !== peerDirectory(defaultDirectory);

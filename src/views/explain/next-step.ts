@@ -3,6 +3,8 @@
 import type { Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { networkFaultPrefix, type ReplicaReason } from '../../model/services/replica.ts';
+import { machineOutOfMemory } from '../../model/services/oom.ts';
+import type { ReplicaReason } from '../../model/services/replica.ts';
 import { type Failure, isExit } from './failure.ts';
 
 const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
@@ -33,6 +35,8 @@ export function stepAfter(failure: Failure): string | undefined {
   const { reason, text, output } = failure;
   if (text.startsWith(networkFaultPrefix))
     return 'Fix the network of its node. The replica then becomes ready by itself.';
+  if (reason === 'OOM' && text.includes(machineOutOfMemory))
+    return 'Find what uses the memory of its node with `orion top`, and limit or move that.';
   if (!isExit(failure)) return reason && byReason[reason];
   if (output.some((line) => /EADDRINUSE|address (already )?in use/i.test(line)))
     return 'Make the program listen on the port in `PORT`, or stop the program that has its port.';
