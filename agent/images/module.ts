@@ -1,14 +1,34 @@
-// Reports to the leader which of the given images this node has.
+// Serves the leader's calls about images: which ones this node has, and those that it should fetch for a failover.
 
-import { findImages } from '../../src/protocol/agent/images.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { findImages, prefetchImage } from '../../src/protocol/agent/images.ts';
+import { within } from '../deadline.ts';
 import type { AgentModule } from '../module.ts';
+import type { Reserve } from '../runtimes/containers/image-disk.ts';
 
-export const imageModule: AgentModule = ({ serve, runtimes }) => {
+/** An image that may never run must leave space for copies of volumes, and for the services of this node. */
+const prefetchReserve: Reserve = { share: 0.2, bytesMax: 20 * 1024 ** 3 };
+
+export const imageModule: AgentModule = ({ serve, runtimes, secrets, masking }) => {
   serve(findImages, async ({ images }, signal) => {
     const found: string[] = [];
     for (const image of images) {
       if (!signal.aborted && (await runtimes.container.hasImage(image))) found.push(image);
     }
     return { images: found };
+  });
+
+  serve(prefetchImage, async ({ replica }, session) => {
+    const { container } = runtimes;
+    const obtain = (signal: AbortSignal): Promise<string | undefined> =>
+      container.obtainIsolated(replica, signal).then(() => undefined, messageOf);
+    try {
+      const error = await within(session, prefetchImage.timeoutMs, 'timed out', (signal) =>
+        container.imageDisk.keepingFree(prefetchReserve, signal, obtain),
+      );
+      return error === undefined ? {} : { error: await masking.message(error, replica) };
+    } finally {
+      secrets.forget(replica.assignmentId);
+    }
   });
 };

@@ -39,7 +39,9 @@ export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): read
     const fields = line.split(' ');
     const [id = '', , , , point, options = ''] = fields;
     const [type = '', source = ''] = fields.slice(fields.indexOf('-') + 1);
-    return point === undefined ? [] : { id, point: unescaped(point), type, source, ...(options.includes('noexec') && { isNoexec: true }) };
+    return point === undefined
+      ? []
+      : { id, point: unescaped(point), type, source, ...(options.includes('noexec') && { isNoexec: true }) };
   });
 
 /** The kernel and /etc/fstab escape spaces in octal. */

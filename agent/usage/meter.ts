@@ -160,14 +160,19 @@ export class UsageMeter implements Lifecycle {
 
   /** Reads in the background for the next sample, so a hanging disk blocks nothing. */
   #readDisk(): void {
-    const { directory, session, reconciler } = this.#options;
+    const { directory, session, reconciler, runtimes, assigned } = this.#options;
     const readOwn = async (): Promise<void> => {
       const { usedBytes, sizeBytes, freeBytes, inodes, freeInodes } = await readDiskSpace(directory);
       const hasInodes = freeInodes > 0 || inodes === 0;
       this.#disk = { used: usedBytes, size: sizeBytes, free: hasInodes ? freeBytes : 0 };
     };
     const readVolumes = async (): Promise<void> => {
-      this.#volumeDisks = await usageOf(session.capabilities.has('level4') ? reconciler.disks() : []);
+      const hasContainers = assigned().some(({ workload }) => workload.runtime === 'container');
+      const paths = [
+        ...reconciler.disks(),
+        ...(hasContainers ? await runtimes.container.imageDisk.directories() : []),
+      ];
+      this.#volumeDisks = await usageOf(session.capabilities.has('level4') ? paths : []);
     };
     const readSpare = async (): Promise<void> => {
       this.#spareBytes = session.capabilities.has('level3')

@@ -6,8 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Assignment, Event, Volume } from '../../src/model/objects.ts';
 import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
+import { Registry } from '../agent/containers/registry.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
 import { isDocker } from './engine-name.ts';
+import { packBusybox } from './engines.ts';
+import { forwardPort } from './forward-port.ts';
 import { loadImage, redisImage } from './images.ts';
 
 /** Declares /state as a VOLUME, with files of many kinds. /link leads there. */
@@ -172,6 +175,27 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     await deploy('moved', { mounts: [{ volume: 'moved', target: '/state' }] });
     expect((await lab.exec('moved', 'cat /state/private/file')).stdout).toBe('rows\n');
     expect(listing('moved')).toContain('./private/file f 999:998 640');
+  });
+
+  test('a holder fetches the image in advance, and runs it while the registry is down', async () => {
+    const registry = await Registry.open(packBusybox(lab.directory));
+    onTestFinished(() => registry.close());
+    registry.asksForLogin = false;
+    await Promise.all(lab.nodes.map(({ box }) => forwardPort(box, registry.address)));
+    const pulled = `${registry.address}/public/tool`;
+    await deploy('ahead', {
+      image: `${pulled}:1`,
+      env: { PATH: '/bin' },
+      mounts: [{ volume: 'ahead', target: '/data' }],
+    });
+    await lab.orion('node', 'uncordon', 'pi-2');
+    onTestFinished(async () => void (await lab.orion('node', 'cordon', 'pi-2')));
+    await lab.cluster.until('pi-2 has the image', () =>
+      lab.nodes[1]?.engine.cli('images', '-a', '--digests').includes(pulled),
+    );
+    registry.close();
+    expect(await lab.orion('volume', 'move', 'ahead', 'pi-2')).toMatchObject({ exitCode: 0 });
+    expect((await lab.replicaOf('ahead')).spec.node).toBe('pi-2');
   });
 
   test('a target that is a file in the image is reported, and leaves no volume behind', async () => {

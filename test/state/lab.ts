@@ -258,7 +258,7 @@ export class Lab {
       message?: string;
       exitCode?: number;
       ready?: boolean | undefined;
-    } & Pick<ReplicaReport, 'data' | 'preparation' | 'startedAt'> &
+    } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
       Partial<Pick<ReplicaReport, 'restarts'>> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);

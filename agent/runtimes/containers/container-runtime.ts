@@ -16,9 +16,9 @@ import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
-import { mebibytes } from '../../../src/model/quantity.ts';
 import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
 import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
+import { describeOomKill } from '../../../src/model/services/oom.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
@@ -57,6 +57,7 @@ import { EngineChoice } from './engine-choice.ts';
 import { EngineNetworks } from './engine-networks.ts';
 import { attachInContainer, outputOf, runInContainer } from './exec.ts';
 import { imageCheckOf } from './image-defaults.ts';
+import { ImageDisk } from './image-disk.ts';
 import type { ImageCopy } from './image-files.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
@@ -68,6 +69,7 @@ import { PulledImages } from './pulled-images.ts';
 export class ContainerRuntime implements Runtime {
   readonly engine: Engine;
   readonly pulledImages: PulledImages;
+  readonly imageDisk: ImageDisk;
   readonly imageVolumes: ImageVolumes;
   readonly networks: EngineNetworks;
   readonly addresses: Addresses;
@@ -83,6 +85,7 @@ export class ContainerRuntime implements Runtime {
   constructor(options: RuntimeOptions, sockets: () => readonly string[]) {
     const { directory, agentId, secrets } = options;
     const engine = new Engine(() => this.#choice.socket);
+    this.imageDisk = new ImageDisk(engine);
     this.pulledImages = new PulledImages(engine, directory);
     const images = new Images(engine, secrets, this.pulledImages, options.archives);
     const volumes = new ImageVolumes(engine, options);
@@ -305,10 +308,7 @@ export class ContainerRuntime implements Runtime {
     const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
     const limit = workload.resources.limits?.memory;
     if (!wasOutOfMemory) return { kind: 'exited', code, signal };
-    const outOfMemory =
-      limit === undefined
-        ? 'the machine had no memory left, and the kernel killed it'
-        : `it needed more memory than its limit of ${mebibytes(limit)}, and was killed`;
+    const outOfMemory = describeOomKill(limit, { wasAtLimit: end.wasMachineFull !== true });
     return { kind: 'exited', code, signal, outOfMemory };
   }
 

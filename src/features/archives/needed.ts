@@ -7,6 +7,7 @@ import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { View } from '../../server/state/view.ts';
 import { isWaiting } from '../builds/controller.ts';
+import { planPrefetches } from '../prefetch/plan.ts';
 import { isRunning } from '../upgrades/schema.ts';
 import { replicaOf, testedServices } from '../volume-backups/tested.ts';
 
@@ -16,6 +17,7 @@ export function archivesNeededBy(view: View, node: string): ReadonlySet<string> 
     ...view.assignmentsOfNode(node).flatMap(({ spec }) => ofReplica(spec)),
     ...ofBuilds(view, node),
     ...ofRestoreTests(view, node),
+    ...planPrefetches(view).flatMap((one) => (one.node === node ? ofReplica(one.replica) : [])),
     ...ofUpgrade(view, node),
   ];
   return new Set(archives.map(({ digest }) => digest));

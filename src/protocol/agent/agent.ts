@@ -14,7 +14,7 @@ import { checkBackups, listBackups, sightBackupTarget, uploadState } from './bac
 import { buildProgress, orderBuild } from './builds.ts';
 import { probeNode, runChecks } from './checks.ts';
 import { gitCalls } from './git.ts';
-import { findImages } from './images.ts';
+import { findImages, prefetchImage } from './images.ts';
 import { logChunkReport, logOrders } from './log-streams.ts';
 import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
@@ -44,6 +44,7 @@ const calls = [
   runChecks,
   ...gitCalls,
   findImages,
+  prefetchImage,
   maskLogs,
   checkPaths,
   orderUpgrade,

@@ -1,6 +1,7 @@
-// The call with which the leader finds the nodes that have an image that no registry serves.
+// The calls about images that no replica of a node uses yet.
 
 import { z } from 'zod';
+import { assignedSchema } from './assigned-schema.ts';
 import { agentCall } from './declare.ts';
 
 export const soughtImagesMax = 256;
@@ -15,4 +16,14 @@ export const findImages = agentCall({
   body: { images: imagesSchema },
   result: { images: imagesSchema },
   timeoutMs: 3_000,
+});
+
+/** Brings the image of `replica` to a node, if that has the space. Nothing starts. */
+export const prefetchImage = agentCall({
+  request: 'images.prefetch',
+  response: 'images.prefetched',
+  capability: 'level4',
+  body: { replica: assignedSchema },
+  result: { error: z.string().optional() },
+  timeoutMs: 2 * 3_600_000,
 });

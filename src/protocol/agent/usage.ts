@@ -44,7 +44,9 @@ const nodeUsageSchema = z.strictObject({
     .array(z.strictObject({ used: z.int().min(0), size: z.int().min(0) }))
     .readonly()
     .exactOptional()
-    .describe('bytes of the disks with its volumes and copies, the fullest first; absent: it has used none'),
+    .describe(
+      'bytes of the disks with its volumes, copies and containers, the fullest first; absent: it has used none',
+    ),
   gpus: z
     .array(gpuUsageSchema)
     .readonly()

@@ -2,9 +2,8 @@
 
 import type { Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
-import { networkFaultPrefix, type ReplicaReason } from '../../model/services/replica.ts';
 import { machineOutOfMemory } from '../../model/services/oom.ts';
-import type { ReplicaReason } from '../../model/services/replica.ts';
+import { networkFaultPrefix, type ReplicaReason } from '../../model/services/replica.ts';
 import { type Failure, isExit } from './failure.ts';
 
 const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {

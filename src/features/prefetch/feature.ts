@@ -1,0 +1,36 @@
+// Prefetch: the holders of volumes fetch images in advance, so that a failover needs no registry.
+
+import { eventLimits } from '../../lib/limits.ts';
+import { prefetchImage } from '../../protocol/agent/images.ts';
+import { secretDelivery } from '../../server/dispatcher/secrets.ts';
+import type { Feature } from '../../server/feature.ts';
+import { PrefetchController } from './controller.ts';
+
+export const prefetchFeature = {
+  start: ({ peer: { view }, agents, deliver, onEvent, clock, random, logError }) => {
+    const withSecrets = secretDelivery(deliver);
+    const controller = new PrefetchController({
+      view,
+      isConnected: (node) => agents.supports(node, prefetchImage.capability),
+      ask: ({ node, replica }) => agents.call(node, prefetchImage, { replica: withSecrets(node, replica) }),
+      onFailure: ({ node, replica: { service: name } }, error) => {
+        const uid = view.services.get(name)?.metadata.uid;
+        if (uid === undefined) return;
+        onEvent({
+          regarding: { kind: 'Service', name, uid },
+          type: 'Warning',
+          reason: 'ImageNotPrefetched',
+          message: `a failover to ${node} would have to fetch its image first: ${error}`.slice(
+            0,
+            eventLimits.messageChars,
+          ),
+          source: 'peer',
+        });
+      },
+      nowMs: () => clock.monotonicMs(),
+      random,
+      onError: logError('failed to prefetch an image'),
+    });
+    return { controllers: [controller] };
+  },
+} satisfies Feature;

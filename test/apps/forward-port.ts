@@ -1,0 +1,29 @@
+// Makes a server of the test reachable on the loopback of a box, where engines accept a registry without TLS.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../agent/rig.ts';
+import type { Box } from '../hosts/box.ts';
+
+const script = `const [, port, path] = process.argv;
+net.createServer((one) => stream.pipeline(one, net.connect(path), one, () => {})).listen(port, '127.0.0.1', console.log);`;
+
+/** `address` is `127.0.0.1:PORT`, on both sides. It lasts until the test ends. */
+export async function forwardPort(box: Box, address: string): Promise<void> {
+  const [host, port = ''] = address.split(':');
+  const path = join(temporaryDirectory(), 'socket');
+  const server = createServer((one) => pipeline(one, connect(Number(port), host), one, () => {})).listen(
+    path,
+  );
+  const [program, ...args] = [...box.prefix, process.execPath, '-e', script, port, path];
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  onTestFinished(() => {
+    child.kill();
+    server.close();
+  });
+  await once(child.stdout, 'data');
+}

@@ -1,0 +1,84 @@
+// Which images the leader asks holders to fetch, and when. test/apps/volumes.test.ts has the same with real engines.
+
+import { setImmediate } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
+import { PrefetchController } from '../../src/features/prefetch/controller.ts';
+import { planPrefetches } from '../../src/features/prefetch/plan.ts';
+import { assignedSchema } from '../../src/protocol/agent/assigned-schema.ts';
+import { BackupWorld, manifest, secret } from './backup-world.ts';
+import { type CopyWorld, mounting } from './copy-world.ts';
+
+const services = [
+  {
+    name: 'db',
+    image: 'db:1',
+    container: { credentials: 'login' },
+    env: { A: '${secrets.key}', B: 'hunter2' },
+    ...mounting('files'),
+  },
+  { name: 'web', image: 'web:1' },
+  { name: 'local', image: 'local:1', container: { pull: 'never' } },
+].map((one) => Object.assign(one, { name: `app-${one.name}` }));
+
+async function runningApp(): Promise<{ world: CopyWorld; holder: string }> {
+  const { world } = await BackupWorld.with({ data: {} });
+  world.lab.raiseLevel(4);
+  world.run(secret('login'));
+  expect(world.run(manifest({ together: true, services }, 'app')).kind).toBe('applied');
+  await world.pass(5);
+  expect(planPrefetches(world.lab.state)).toEqual([]);
+  for (const { name, image } of services) {
+    const id = world.rows(name)[0]?.metadata.name ?? '';
+    world.run(
+      world.lab.reporting(id, 'running', { image: { id: `id-${name}`, digests: [`${image}@sha256:1`] } }),
+    );
+  }
+  const [holder = ''] = world.row('files').status.holders ?? [];
+  world.run({ kind: 'node.trust', name: holder, trusted: true });
+  return { world, holder };
+}
+
+test('a holder gets the pinned images of the whole app, and of its secrets only the login, while it is trusted', async () => {
+  const { world, holder } = await runningApp();
+  const plan = planPrefetches(world.lab.state);
+  expect(
+    plan.map(({ node, replica }) => [
+      node,
+      assignedSchema.parse(replica).pin?.id,
+      replica.workload.usedSecrets?.versions,
+    ]),
+  ).toEqual([
+    [holder, 'id-app-db', { login: 'v1' }],
+    [holder, 'id-app-web', undefined],
+  ]);
+  expect(JSON.stringify(plan)).not.toContain('hunter2');
+  world.run({ kind: 'node.trust', name: holder, trusted: false });
+  expect(planPrefetches(world.lab.state).map(({ replica }) => replica.service)).toEqual(['app-web']);
+});
+
+test('an image that fails is retried with a back-off, is reported once, and delays no other', async () => {
+  const { world } = await runningApp();
+  const asked: string[] = [];
+  const onFailure = vi.fn<() => void>();
+  let nowMs = 0;
+  const controller = new PrefetchController({
+    view: world.lab.state,
+    isConnected: () => true,
+    ask: async ({ replica: { service } }) => (
+      asked.push(service),
+      service === 'app-db' ? { error: '429' } : {}
+    ),
+    onFailure,
+    nowMs: () => nowMs,
+    random: () => 0.5,
+    onError: (error) => expect.unreachable(String(error)),
+  });
+  controller.start(1);
+  for (; nowMs < 3_600_000; nowMs += 10_000) {
+    controller.onChanges();
+    controller.tick();
+    await setImmediate();
+  }
+  expect(asked.join()).toMatch(/^app-db,app-web(,app-db){3,6}$/);
+  expect(onFailure).toHaveBeenCalledOnce();
+});
