@@ -1,8 +1,10 @@
 // The limits of fetching, serving and removing named files.
 
+import { defaultPorts } from '../../src/model/network/default-ports.ts';
+
 export const fileLimits = {
   /** Above the ports of copiers. */
-  firstPort: 9_160,
+  firstPort: defaultPorts.files,
   bufferBytes: 1024 ** 2,
   redirectsMax: 10,
   /** A connection that carries nothing for so long has failed. */

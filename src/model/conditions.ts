@@ -30,6 +30,7 @@ export const conditionReasons = {
   Drained: ['Empty', 'Moving', 'Waiting', 'Blocked'],
   Proxy: ['CannotServe'],
   DiskSpace: ['DiskFull'],
+  Reachable: ['RelayBlocked', 'PortBlocked'],
 } as const;
 
 type ConditionType = keyof typeof conditionReasons;

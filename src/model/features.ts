@@ -16,6 +16,7 @@ export { imageModel } from '../features/images/schema.ts';
 export { llmModel } from '../features/llm/schema.ts';
 export { pathModel } from '../features/paths/schema.ts';
 export { placeModel } from '../features/places/schema.ts';
+export { portProbeModel } from '../features/port-probes/schema.ts';
 export { pluginModel } from '../features/plugins/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';
 export { releaseModel } from '../features/releases/schema.ts';

@@ -456,7 +456,7 @@ const nodeSchema = z.strictObject({
       conditions: z
         .array(conditionSchema)
         .describe(
-          'Ready: whether its agent is connected; Drained: the progress of a drain, and what blocks it; Proxy: what its proxy cannot serve; DiskSpace: present while its disk is full.',
+          'Ready: whether its agent is connected; Drained: the progress of a drain, and what blocks it; Proxy: what its proxy cannot serve; DiskSpace: present while its disk is full; Reachable: present while a port between it and other machines is blocked.',
         ),
     })
     .describe('The observed state.'),

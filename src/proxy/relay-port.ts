@@ -1,10 +1,10 @@
 // Chooses the port on which other proxies reach this one. It is persisted, because they keep using the last port that they
 // learned.
 
+import { defaultPorts } from '../model/network/default-ports.ts';
 import { readRelayPort, saveRelayPort } from '../platform/fs/relay-port-file.ts';
 import { tryListening } from '../platform/net/sockets.ts';
 
-const defaultPort = 8_060;
 /** Ports to try, for machines that run proxies of several users or clusters. */
 const portsMax = 100;
 
@@ -17,7 +17,7 @@ export async function chooseRelayPort(directory: string): Promise<number | undef
 
 /** The same for a proxy whose agent keeps the port. */
 export async function freeRelayPort(kept: number | undefined): Promise<number | undefined> {
-  const others = Array.from({ length: portsMax }, (_, i) => defaultPort + i);
+  const others = Array.from({ length: portsMax }, (_, i) => defaultPorts.relay + i);
   for (const port of kept === undefined ? others : [kept, ...others])
     if ((await tryListening({ port, exclusive: true })) === undefined) return port;
   return undefined;

@@ -22,6 +22,7 @@ export { otelFeature } from '../features/otel/feature.ts';
 export { pathFeature } from '../features/paths/feature.ts';
 export { placeFeature } from '../features/places/feature.ts';
 export { pluginFeature } from '../features/plugins/feature.ts';
+export { portProbeFeature } from '../features/port-probes/feature.ts';
 export { prefetchFeature } from '../features/prefetch/feature.ts';
 export { queueFeature } from '../features/queues/feature.ts';
 export { releaseFeature } from '../features/releases/feature.ts';

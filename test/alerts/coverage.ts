@@ -65,6 +65,7 @@ export const coverage: readonly Entry[] = [
     'disk-unavailable',
   ),
   alerted('Proxy=CannotServe Node.proxy.problems', 'proxy-failing'),
+  alerted('Reachable=RelayBlocked Reachable=PortBlocked', 'port-blocked'),
   alerted('DiskSpace=DiskFull', 'disk-filling', 'disk-full'),
   alerted('Drained=Moving Drained=Waiting Drained=Blocked', 'drain-blocked'),
   alerted('peer=corruption', 'peer-corruption'),

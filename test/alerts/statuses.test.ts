@@ -225,6 +225,13 @@ const problems: Readonly<Record<string, (it: AlertWorld, isBroken: boolean) => v
       node: 'n2',
       proxy: isBroken ? { problems: ['Port 80 is in use.'] } : {},
     }),
+  'port-blocked n2': (it, isBroken) =>
+    run(it, {
+      kind: 'node.ports',
+      fence: it.world.lab.fence,
+      node: 'n2',
+      ...(isBroken && { blockage: { reason: 'PortBlocked', message: 'port 9060 is unreachable' } }),
+    }),
   'engine-failing n3': ({ world }, isBroken) =>
     world.connect('n3', {
       facts: {

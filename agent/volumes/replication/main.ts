@@ -2,6 +2,7 @@
 // Arguments: the agent's directory, the node's name, and the stamp of the place. orders/copier-process.ts runs it.
 
 import type { Log } from '../../../src/lib/log.ts';
+import { defaultPorts } from '../../../src/model/network/default-ports.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
 import { Copies } from '../copier/copies.ts';
@@ -48,7 +49,7 @@ const log: Log = (fields, message) => tell('log', { fields, message });
 let heldUids: readonly string[] = [];
 let members: CopierConfig['members'];
 const transport = new NodeTransport({
-  firstPort: 9_060,
+  firstPort: defaultPorts.copies,
   members: () => members,
   onChange,
   onConnection: (...call) => holding.receive(...call),

@@ -6,7 +6,13 @@ import type { RowOf, TableName } from '../../model/kinds.ts';
 import type { Condition } from '../../model/metadata.ts';
 import type { Node } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
-import { blockedReason, diskProblem, drainedType, proxyType } from '../../model/scheduling/node.ts';
+import {
+  blockedPorts,
+  blockedReason,
+  diskProblem,
+  drainedType,
+  proxyType,
+} from '../../model/scheduling/node.ts';
 import { spreadType } from '../../model/scheduling/spread.ts';
 import type { View } from '../../server/state/view.ts';
 import { missingTarget } from '../../views/explain/route-state.ts';
@@ -80,6 +86,12 @@ export const statusFinders: readonly Finder[] = [
   ofNodes('path-unresponsive', ({ status }) => {
     const hung = status.paths?.find(({ state }) => state === 'unresponsive');
     return hung && `the file system of ${hung.path} does not respond`;
+  }),
+  // The probes have already confirmed it.
+  ofEach('node', 'port-blocked', builtInDelayMs.brief, (node) => {
+    const { name } = node.metadata;
+    const blocked = node.status.state !== 'down' && blockedPorts(node);
+    return blocked && { summary: `Node ${name}: ${blocked.message}`, node: name };
   }),
   ofEach('node', 'drain-blocked', builtInDelayMs.planned, ({ metadata: { name }, spec, status }) => {
     const drained = spec.drain && failing(status.conditions, drainedType);

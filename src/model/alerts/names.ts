@@ -53,6 +53,7 @@ export const builtInNames = [
   'commit-status-failing',
   'disk-full',
   'proxy-failing',
+  'port-blocked',
   'engine-failing',
   'path-unresponsive',
   'drain-blocked',

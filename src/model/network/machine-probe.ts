@@ -1,4 +1,4 @@
-// A probe of whether a node's machine is on the network. Peers and agents run it (src/platform/net/machine-probe.ts).
+// Probes of whether a node's machine is on the network, and of its ports. Peers and agents run them (src/platform/net/machine-probe.ts).
 
 import { z } from 'zod';
 import { portSchema } from './published-port-schema.ts';
@@ -17,3 +17,13 @@ export const probeOutcomeSchema = z.enum(['responds', 'silent', 'failed']);
 
 export type MachineProbe = z.infer<typeof machineProbeSchema>;
 export type ProbeOutcome = z.infer<typeof probeOutcomeSchema>;
+
+/** Long enough for TCP to repeat a lost SYN twice. */
+export const portProbeMs = 4_000;
+/** By one agent at a time. */
+export const probedPortsMax = 128;
+
+/** `silent` includes ICMP errors other than a refusal. `failed` is as above. */
+export const portOutcomeSchema = z.enum(['open', 'refused', 'silent', 'failed']);
+
+export type PortOutcome = z.infer<typeof portOutcomeSchema>;

@@ -1,5 +1,6 @@
 // Facts about a node that is maintained. Apply, the controllers, the CLI and the terminal UI all use these functions.
 
+import type { Condition } from '../metadata.ts';
 import type { Node, NodeState, Service } from '../objects.ts';
 
 /** The node condition that reports the progress of a drain. */
@@ -25,6 +26,12 @@ export const diskSpaceType = 'DiskSpace';
 
 export const diskProblem = ({ status }: Node): string | undefined =>
   status.conditions.find(({ type }) => type === diskSpaceType)?.message;
+
+/** The condition of a node with a port that other nodes cannot reach, or that cannot reach a peer. Otherwise there is none. */
+export const reachableType = 'Reachable';
+
+export const blockedPorts = ({ status }: Node): Condition | undefined =>
+  status.conditions.find(({ type }) => type === reachableType);
 
 /**
  * Whether the user and the agent allow new replicas of `service` on the node. A service with `everyNode` also

@@ -4,10 +4,11 @@
 // C2. A datagram may get lost, and so may all of them: some networks have no multicast.
 
 import { createSocket } from 'node:dgram';
+import { defaultPorts } from '../../model/network/default-ports.ts';
 
 /** Of the range for private use within one site (RFC 2365). */
-const group = '239.255.70.60';
-const port = 7_060;
+export const group = '239.255.70.60';
+const port = defaultPorts.discovery;
 
 export interface Channel {
   /** Uses exactly the interfaces with these IPv4 addresses. True if one of them is new. */

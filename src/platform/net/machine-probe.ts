@@ -1,9 +1,16 @@
-// Tests whether a machine is on the network, by opening TCP connections to it. Its kernel accepts or refuses them even while its
-// programs are busy, paused or stopped.
+// Tests whether a machine is on the network, or one of its ports is open, by opening TCP connections to it. Its kernel accepts or
+// refuses them even while its programs are busy, paused or stopped.
 
 import { isIP, type LookupFunction, type Socket } from 'node:net';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { type MachineProbe, probeIntervalMs, type ProbeOutcome } from '../../model/network/machine-probe.ts';
+import type { Address } from '../../lib/address.ts';
+import {
+  type MachineProbe,
+  type PortOutcome,
+  portProbeMs,
+  probeIntervalMs,
+  type ProbeOutcome,
+} from '../../model/network/machine-probe.ts';
 import { openTcp } from './sockets.ts';
 
 const silentCodes = new Set(['EHOSTUNREACH', 'EHOSTDOWN', 'ENETUNREACH', 'ENETDOWN', 'ETIMEDOUT']);
@@ -35,4 +42,24 @@ export async function probeMachine(
   }
   for (const socket of sockets) socket.destroy();
   return outcome ?? (isResolved ? 'silent' : 'failed');
+}
+
+/** Opens one connection, and closes it without sending anything. */
+export function probePort(address: Address, lookup: LookupFunction): Promise<PortOutcome> {
+  const socket = openTcp(address, { lookup });
+  let isResolved = isIP(address.host) !== 0;
+  return new Promise<PortOutcome>((resolve) => {
+    socket
+      .setTimeout(
+        portProbeMs,
+        () => void setImmediate().then(() => resolve(isResolved ? 'silent' : 'failed')),
+      )
+      .once('lookup', () => (isResolved = true))
+      .once('connect', () => resolve('open'))
+      .on('error', ({ code = '' }: NodeJS.ErrnoException) => {
+        if (code === 'ECONNREFUSED') resolve('refused');
+        // Over IPv6, the rejection of firewalld is EACCES.
+        else resolve(silentCodes.has(code) || code === 'EACCES' ? 'silent' : 'failed');
+      });
+  }).finally(() => socket.destroy());
 }

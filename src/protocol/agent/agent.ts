@@ -12,7 +12,7 @@ import { addressReport, probeAddress } from './address.ts';
 import type { assignedSchema, deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { checkBackups, listBackups, sightBackupTarget, uploadState } from './backup-orders.ts';
 import { buildProgress, orderBuild } from './builds.ts';
-import { probeNode, runChecks } from './checks.ts';
+import { probeNode, probePorts, runChecks } from './checks.ts';
 import { gitCalls } from './git.ts';
 import { findImages, prefetchImage } from './images.ts';
 import { logChunkReport, logOrders } from './log-streams.ts';
@@ -41,6 +41,7 @@ const calls = [
   uploadState,
   orderBuild,
   probeNode,
+  probePorts,
   runChecks,
   ...gitCalls,
   findImages,

@@ -1,7 +1,14 @@
 // The checks that agents run for the leader: of targets outside the cluster, and of the machines of other nodes.
 
 import { z } from 'zod';
-import { machineProbeSchema, probeOutcomeSchema } from '../../model/network/machine-probe.ts';
+import {
+  machineProbeSchema,
+  portOutcomeSchema,
+  portProbeMs,
+  probedPortsMax,
+  probeOutcomeSchema,
+} from '../../model/network/machine-probe.ts';
+import { portSchema } from '../../model/network/published-port-schema.ts';
 import { checkResultSchema, checkTargetSchema, outsideCheckLimits } from '../../model/outside-check.ts';
 import { agentCall } from './declare.ts';
 
@@ -23,4 +30,14 @@ export const probeNode = agentCall({
   body: { probe: machineProbeSchema },
   result: { outcome: probeOutcomeSchema },
   timeoutMs: 1_500,
+});
+
+/** Asks which TCP ports of other machines the node reaches. The outcomes are in the order of the addresses. */
+export const probePorts = agentCall({
+  request: 'ports.probe',
+  response: 'ports.probed',
+  capability: 'level4',
+  body: { addresses: z.array(z.strictObject({ host: z.string(), port: portSchema })).max(probedPortsMax) },
+  result: { outcomes: z.array(portOutcomeSchema).max(probedPortsMax) },
+  timeoutMs: portProbeMs + 3_000,
 });

@@ -15,6 +15,7 @@ export { imageState } from '../../features/images/apply.ts';
 export { llmState } from '../../features/llm/apply.ts';
 export { pathState } from '../../features/paths/apply.ts';
 export { placeState } from '../../features/places/apply.ts';
+export { portProbeState } from '../../features/port-probes/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';

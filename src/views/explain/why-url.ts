@@ -5,7 +5,7 @@ import { servicePorts } from '../../model/network/published-ports.ts';
 import { routeFor } from '../../model/network/route-choice.ts';
 import { coversHost } from '../../model/network/route-names.ts';
 import type { Certificate, Node, Route, Service } from '../../model/objects.ts';
-import { proxyType } from '../../model/scheduling/node.ts';
+import { blockedPorts, proxyType } from '../../model/scheduling/node.ts';
 import { isAsleep, sleepText } from '../../model/services/sleep.ts';
 import { routeProblem, targetOfRoute, unreadyText } from './route-state.ts';
 
@@ -38,6 +38,7 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
       problems: [
         ...(unready === undefined ? [] : [unready]),
         ...proxyProblems(objects.nodes, `service ${name} `),
+        ...blockedRelays(objects.nodes),
       ],
     };
   }
@@ -59,6 +60,7 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
       ...(problem === undefined ? [] : [problem]),
       ...(isSecure ? certificateProblems(spec, host, objects.certificates) : []),
       ...proxyProblems(objects.nodes, ''),
+      ...blockedRelays(objects.nodes),
     ],
   };
 }
@@ -102,3 +104,6 @@ const proxyProblems = (nodes: readonly Node[], beginning: string): readonly stri
         .filter((problem) => problem.startsWith(beginning))
         .map((problem) => `node ${metadata.name}: ${problem}`),
     );
+
+const blockedRelays = (nodes: readonly Node[]): readonly string[] =>
+  nodes.map(blockedPorts).flatMap((blocked) => (blocked?.reason === 'RelayBlocked' ? blocked.message : []));

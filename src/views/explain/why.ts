@@ -20,8 +20,9 @@ import {
   freeWithout,
   type NodeVerdict,
 } from '../../model/scheduling/fit.ts';
-import { diskProblem, proxyType } from '../../model/scheduling/node.ts';
+import { blockedPorts, diskProblem, proxyType } from '../../model/scheduling/node.ts';
 import { bindingLines, boundNode, returnHint, splitData, unbindHint } from '../../model/services/binding.ts';
+import { dependenciesOf } from '../../model/services/dependencies.ts';
 import {
   holdsSlot,
   isLive,
@@ -100,6 +101,7 @@ export function whyService(service: Service, objects: WhyObjects): Why {
     conditions: [
       ...service.status.conditions,
       ...unserved(name, objects.nodes),
+      ...unreachable(service, volumes, objects),
       ...sourceWarnings(service, own, objects.nodes),
       ...unnamed(service, own, objects.nodes),
       ...unprepared(service, assignments),
@@ -116,6 +118,29 @@ export function whyService(service: Service, objects: WhyObjects): Why {
 /** Ports of a service that proxies cannot listen on: one condition, if there are any. */
 const unserved = (service: string, nodes: readonly Node[]): readonly Condition[] =>
   proxyCondition('Published', `service ${service} `, nodes);
+
+/**
+ * The blocked ports of the nodes with its replicas, its dependencies and the copies of its volumes. One that keeps clients from
+ * its replicas counts as a port that is not served.
+ */
+function unreachable(
+  { metadata, spec }: Service,
+  volumes: readonly Volume[],
+  { nodes, assignments }: WhyObjects,
+): readonly Condition[] {
+  return nodes.flatMap((node) => {
+    const blocked = blockedPorts(node);
+    if (blocked === undefined) return [];
+    const runs = ({ name }: { readonly name: string }): boolean =>
+      assignments.some(
+        (one) => isLive(one) && one.spec.service === name && one.spec.node === node.metadata.name,
+      );
+    if (blocked.reason === 'RelayBlocked' && spec.ports.length > 0 && runs(metadata))
+      return { ...blocked, type: 'Published' };
+    const holdsCopy = volumes.some(({ status }) => status.holders?.includes(node.metadata.name));
+    return holdsCopy || [metadata, ...dependenciesOf(spec)].some(runs) ? blocked : [];
+  });
+}
 
 /** The failed trials for which a move of the service or its app waits. */
 const unprepared = (
@@ -164,7 +189,7 @@ export function whyAssignment(assignment: Assignment, objects: WhyObjects): Why 
   return {
     kind: 'Assignment',
     name: metadata.name,
-    conditions: service?.status.conditions ?? [],
+    conditions: [...(service?.status.conditions ?? []), ...node.flatMap((one) => blockedPorts(one) ?? [])],
     missing: [],
     bindings: service === undefined ? [] : bindingLines(service),
     app: service === undefined ? [] : appLines(service, objects),

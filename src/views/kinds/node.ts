@@ -1,7 +1,7 @@
 // The view of nodes: their capacity, reservations and actual usage.
 
 import type { Assignment, Node } from '../../model/objects.ts';
-import { diskProblem, shownNodeState } from '../../model/scheduling/node.ts';
+import { blockedPorts, diskProblem, shownNodeState } from '../../model/scheduling/node.ts';
 import { shownState, isReserving } from '../../model/services/replica.ts';
 import { runtimesText } from '../../model/services/runtime-versions.ts';
 import { placeHint, placeOf, placeProblem } from '../../model/volumes/places.ts';
@@ -98,7 +98,7 @@ export const nodeView: KindView<Node> = {
     },
     {
       title: 'REASON',
-      cell: (one) => placeProblem(one) ?? diskProblem(one) ?? one.status.proxy?.problems?.[0] ?? '',
+      cell: (one) => faultOf(one) ?? one.status.proxy?.problems?.[0] ?? '',
       tone: () => 'warn',
       isMessage: true,
       ui: { from: 130 },
@@ -120,12 +120,15 @@ export const nodeView: KindView<Node> = {
   problem(one, _, nowMs) {
     const isReady = one.status.state === 'ready';
     const why = isReady
-      ? (placeProblem(one) ?? diskProblem(one) ?? drainText(one, nowMs)?.obstacles[0])
+      ? (faultOf(one) ?? drainText(one, nowMs)?.obstacles[0])
       : `changed ${age(one.metadata.updatedAt, nowMs)} ago`;
     return why === undefined ? undefined : { tone: isReady ? 'warn' : 'bad', state: [nodeSpan(one)], why };
   },
   related: ({ metadata }) => [{ kind: 'Assignment', fieldSelector: `spec.node=${metadata.name}` }],
 };
+
+const faultOf = (node: Node): string | undefined =>
+  placeProblem(node) ?? diskProblem(node) ?? blockedPorts(node)?.message;
 
 function isDraining({ world }: ViewContext): boolean {
   return [...world.nodes.values()].some(({ spec }) => spec.drain !== undefined);

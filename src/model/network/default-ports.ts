@@ -1,0 +1,10 @@
+// The ports that the machines of a cluster use on each other by default. All but `discovery` are TCP.
+
+export const defaultPorts = {
+  api: 6_060,
+  raft: 7_060,
+  relay: 8_060,
+  copies: 9_060,
+  files: 9_160,
+  discovery: 7_060,
+} as const;
