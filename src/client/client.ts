@@ -86,8 +86,8 @@ const pageItems = 500;
 const listTriesMax = 3;
 /** Attempts to lock a cluster while the outcome stays unknown. */
 const lockTriesMax = 5;
-/** Timeout of a join, during which the peer calls the hub. */
-const joinHubMs = 30_000;
+/** Timeout of a join, during which the peer calls the hub. It outlasts a dial of each of the hub's addresses. */
+const joinHubMs = 40_000;
 const surveyMs = 60_000;
 
 /**

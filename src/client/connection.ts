@@ -10,6 +10,7 @@
 // T5. Once an outcome is unknown, only a result for the same key settles it. A refusal to serve does not.
 // T6. Requests for a member go only to the hub's peers. Addresses that the member reports never get the hub's token.
 // T7. Concurrent requests wait for one probe, also after it has failed. A probe for each would slow the peer down until they all time out.
+// T8. One slow attempt does not use up the deadline. The time that it may take beyond the usual timeout is not counted, once.
 
 import type { ApiEndpoint, Security } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -40,7 +41,7 @@ export interface ConnectionOptions {
   readonly cluster?: string | undefined;
   /** Timeout for one response, in milliseconds. Keep it above the 2 s within which a peer responds. Default 3,000. */
   readonly timeoutMs?: number | undefined;
-  /** No further peer is tried after this many milliseconds. Default 5,000. */
+  /** No further peer is tried after this many milliseconds. Default: 2,000 more than `timeoutMs`, and at least 5,000. */
   readonly deadlineMs?: number | undefined;
   /** The `performance.now()` at which the caller began its task. The traces of its deployments then start there. */
   readonly startedMs?: number | undefined;
@@ -102,6 +103,7 @@ interface Attempts {
   readonly sharesProbe?: boolean;
   readonly stop?: AbortSignal | undefined;
   readonly waitMs?: number | undefined;
+  readonly answerMs?: number | undefined;
   readonly onTry?: ((peer: string) => void) | undefined;
 }
 
@@ -147,7 +149,7 @@ export class Connection {
     this.#peers = new PeerList(options.peers);
     this.#access = { security: securityOf(options.ca), token: options.token };
     this.#timeoutMs = options.timeoutMs ?? 3_000;
-    this.#deadlineMs = options.deadlineMs ?? 5_000;
+    this.#deadlineMs = options.deadlineMs ?? Math.max(5_000, this.#timeoutMs + 2_000);
     this.#userAgent = options.userAgent;
     this.#startedMs = options.startedMs;
   }
@@ -185,12 +187,13 @@ export class Connection {
   /** The body of a successful response; empty if If-None-Match matches. Throws the peer's error, OUTCOME_UNKNOWN or UNREACHABLE. */
   async text(request: Request): Promise<string> {
     const isRead = request.method === 'GET';
-    const { key = 'none', onTry, stop, waitMs } = request;
+    const { key = 'none', onTry, stop, waitMs, answerMs } = request;
     const canRepeat = isRead || key !== 'none';
     let headers = request.headers ?? {};
     if (this.#userAgent !== undefined) headers = { ...headers, 'user-agent': this.#userAgent };
     if (key !== 'new' && key !== 'none') headers = { ...headers, 'idempotency-key': key };
-    return this.#somewhere({ canRepeat, sharesProbe: canRepeat, onTry, stop, waitMs }, async (contact) => {
+    const attempts = { canRepeat, sharesProbe: canRepeat, onTry, stop, waitMs, answerMs };
+    return this.#somewhere(attempts, async (contact) => {
       if (key === 'new' && headers['idempotency-key'] === undefined) {
         headers = { ...headers, 'idempotency-key': keyOf(contact) };
       }
@@ -258,8 +261,9 @@ export class Connection {
    * get more, because the peer or this machine may only be busy.
    */
   async #somewhere<T>(options: Attempts, attempt: (contact: Contact) => Promise<T>): Promise<T> {
-    const { canRepeat, sharesProbe = false, stop, onTry, waitMs = 0 } = options;
-    const endMs = performance.now() + this.#deadlineMs + waitMs;
+    const { canRepeat, sharesProbe = false, stop, onTry, waitMs = 0, answerMs = 0 } = options;
+    let endMs = performance.now() + this.#deadlineMs + waitMs;
+    const latestEndMs = endMs + Math.max(0, answerMs - waitMs - this.#timeoutMs);
     const waitsForProbe = (): boolean =>
       sharesProbe &&
       this.#probing !== undefined &&
@@ -280,11 +284,13 @@ export class Connection {
       const contact = await this.#reach(round, { canRepeat, onFailure, onTry });
       stop?.throwIfAborted();
       if (contact !== undefined) {
+        const usualEndMs = performance.now() + this.#timeoutMs;
         try {
           return await attempt(contact);
         } catch (error) {
           if (isFinal(error, canRepeat) && !isOrionError(error, 'CLUSTER_UNREACHABLE')) throw error; // T5
           onFailure(contact.peer, error);
+          endMs = Math.min(latestEndMs, endMs + Math.max(0, performance.now() - usualEndMs)); // T8
         }
       }
       stop?.throwIfAborted();

@@ -141,8 +141,10 @@ export const limits = {
   clusterSecretsMax: 8,
   /** How long an invitation is valid, in seconds. */
   inviteSeconds: 900,
-  /** For one try to join a cluster, or to renew a certificate, in milliseconds: a small board signs slowly. */
-  joinMs: 15_000,
+  /** For one try to renew a certificate, in milliseconds: a small board signs slowly. */
+  renewMs: 15_000,
+  /** For one try to join a cluster, which needs two certificates. */
+  joinMs: 45_000,
   /** Timeout of a CA rotation, which signs twice and reseals the keys of all secrets. */
   rotateMs: 60_000,
   /** Between two rounds of such tries, in milliseconds. */

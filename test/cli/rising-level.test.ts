@@ -4,14 +4,17 @@ import { expect, test } from 'vitest';
 import { onceLevelRises } from '../../src/cli/commands/services/rising-level.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
+import { timeSkipper } from '../skip-time.ts';
 
-/** Tries of a write that is refused twice, with peers that support `levels`. */
+/** Tries of a write that is refused twice, first after a long upload, with peers that support `levels`. */
 async function triesWith(levels: readonly (number | null)[]): Promise<number> {
   const view = { level: { active: 1, supported: 2 }, peers: levels.map((level) => ({ level })) };
   const client = { cluster: () => Promise.resolve(view) } as unknown as OrionClient;
+  const skip = timeSkipper();
   let tries = 0;
   const write = (): Promise<number> => {
     tries += 1;
+    if (tries === 1) skip(60_000);
     if (tries <= 2) return Promise.reject(new OrionError('LEVEL_TOO_LOW', `try ${tries}`));
     return Promise.resolve(tries);
   };

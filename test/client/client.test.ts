@@ -3,6 +3,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { OrionClient as CoreClient } from '../../src/client/client.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { fetchHttp, type Http } from '../../src/lib/http.ts';
+import { timeSkipper } from '../skip-time.ts';
 import {
   answers,
   dies,
@@ -166,6 +167,19 @@ test('an error of a peer comes through with its code and every issue', async () 
   const error = await failure(new OrionClient({ peers: [url, nobody] }).apply('x', { format: 'yaml' }));
   expect(error).toMatchObject({ code: 'INVALID', message: 'it is INVALID', issues });
   expect(seen).toHaveLength(1);
+});
+
+test.each([
+  ['a slow request', {}, (client: OrionClient) => client.volume('data').history()],
+  ['a long timeout', { timeoutMs: 60_000 }, (client: OrionClient) => client.list('nodes')],
+])('%s gets a second attempt, and no third', async (_, options, ask) => {
+  const skip = timeSkipper();
+  const { url, seen } = await peer((one, response) => {
+    skip(50_000);
+    problem(503, 'NO_LEADER')(one, response);
+  });
+  expect((await failure(ask(new OrionClient({ peers: [url], ...options })))).code).toBe('NO_LEADER');
+  expect(seen).toHaveLength(2);
 });
 
 test('when nobody answers, everything that was tried is listed', async () => {

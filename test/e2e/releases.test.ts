@@ -125,6 +125,27 @@ journey('releases are uploaded, installed and dropped', (step) => {
     expect(await shell(line, env)).toEqual({ ...joined, stderr: expect.not.stringContaining('downloading') });
   });
 
+  step('the line leaves a peer that hangs, one of another build, and one whose download breaks', async () => {
+    const script = await client.installScript();
+    const server = createServer(({ url }, response) => {
+      if (url === '/other') response.end('touch ~/other');
+      else if (url === '/breaks') response.end(script);
+      else if (url !== '/hangs') response.destroy();
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const line = (await installLine()).replace(
+      'https://',
+      `${origin}/hangs ${origin}/other ${origin}/breaks https://`,
+    );
+    expect(await shell(line, { HOME: scratch() })).toMatchObject({
+      isOk: true,
+      stdout: expect.stringContaining('cluster join'),
+      stderr: expect.stringMatching(/hangs.*orion doctor --fix.*other.*wrong digest.*breaks\ndownloading/s),
+    });
+  });
+
   step.each(['script', 'tarball'])('a changed %s never runs, and the token is not sent', async (changed) => {
     const script = `${changed === 'script' ? 'touch ~/ran\n' : ''}${await client.installScript()}`;
     const tarball = fs.readFileSync(release().file);

@@ -1,9 +1,10 @@
 import { createPublicKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { systemClock } from '../../src/lib/clock.ts';
+import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody, Origin } from '../../src/model/command.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { openSecrets } from '../../src/platform/pki/cluster-secret.ts';
@@ -20,6 +21,7 @@ import { ClusterSecurity } from '../../src/server/security/cluster-security.ts';
 import { PeerRenewal } from '../../src/server/security/peer-renewal.ts';
 import { enrolRestoredPeer } from '../../src/server/security/restoring.ts';
 import { assigned, script } from '../agent/rig.ts';
+import { timeSkipper } from '../skip-time.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { labCluster, type LabCluster } from './lab-cluster.ts';
 
@@ -122,6 +124,26 @@ test('a box joins with a token, once, and gets the next one', async () => {
   await expect(joinCluster(answer.next ?? '', [peer])).rejects.toMatchObject({ code: 'CONFLICT' });
   const third = await joinCluster(answer.next ?? '', await box('pi-3'));
   expect(third.next).toBeDefined();
+});
+
+test('a slow join is retried, and a repeated command completes one that has used its invitation', async () => {
+  const { founded, registrar } = await labCluster();
+  const skip = timeSkipper();
+  const admit = registrar.join.bind(registrar);
+  const slow = vi.spyOn(registrar, 'join').mockImplementation(async (...call) => {
+    await admit(...call);
+    skip(45_000);
+    throw new OrionError('OUTCOME_UNKNOWN', 'timed out');
+  });
+  const options = { keysFile: join(await tempDirectory(), 'keys'), say: vi.fn<(text: string) => void>() };
+  await expect(joinCluster(founded.token, await box('pi-2'), options)).rejects.toThrow('timed out');
+  expect(slow).toHaveBeenCalledTimes(3);
+  expect(options.say).toHaveBeenCalledOnce();
+  expect(statSync(options.keysFile).mode & 0o077).toBe(0);
+  slow.mockRestore();
+  await expect(joinCluster(founded.token, await box('pi-3'))).rejects.toMatchObject({ code: 'FORBIDDEN' });
+  expect(await joinCluster(founded.token, await box('pi-2'), options)).toHaveProperty('next');
+  expect(existsSync(options.keysFile)).toBe(false);
 });
 
 test('an agent joins within 15 minutes, keeps its private keys, and gets neither the cluster secret nor an invitation', async () => {

@@ -2,6 +2,7 @@
 //
 // The line keeps the script of a peer (src/features/releases/install-script.ts) in a variable, and runs it only if it has the digest
 // that this client saw over its authenticated connection. So curl needs no CA, and the token is in no request of curl.
+// It tries the peers in turn, and passes their URLs on to the script.
 
 import { createHash } from 'node:crypto';
 import type { OrionClient } from '../../client/index.ts';
@@ -11,6 +12,9 @@ import { releaseInfoIn } from '../../platform/fs/installed-releases.ts';
 import { onceLevelRises } from '../commands/services/rising-level.ts';
 import { packageDirectory } from './program.ts';
 import { uploadUnpacked } from './release-files.ts';
+
+/** That a line names. */
+const peersMax = 3;
 
 export interface Installer {
   /** The line without the token, which is its next word. */
@@ -47,16 +51,19 @@ export async function prepareInstaller(client: OrionClient, mainFile: string): P
       `the cluster has no release of the build that it runs, ${build}: ${hint}`,
     );
   }
-  return {
-    command: commandFor(`https://${api.replace(/^\w+:\/\//, '')}/api/install`, await client.installScript()),
-    architectures,
-  };
+  const apis = new Set([api, ...peers.map((peer) => peer.api)]);
+  const urls = [...apis]
+    .slice(0, peersMax)
+    .map((one) => `https://${one.replace(/^\w+:\/\//, '')}/api/install`);
+  return { command: commandFor(urls, await client.installScript()), architectures };
 }
 
-function commandFor(url: string, script: string): string {
+function commandFor(urls: readonly string[], script: string): string {
   const digest = createHash('sha256').update(script).digest('hex');
-  const fetch = 's=$(curl -gfsSk --noproxy "*" "$0")';
-  const refuse = 'echo wrong digest: get a new line>&2;false';
-  const word = /^[\w:/.-]+$/.test(url) ? url : `'${url.replaceAll("'", '%27')}'`;
-  return `sh -c '${fetch}&&case $(printf %s "$s"|sha256sum) in ${digest}*)eval "$s";;*)${refuse};esac' ${word}`;
+  const fetch = 'echo trying $u>&2;s=$(curl -gfsSkm10 --noproxy "*" $u)';
+  const run = 'URLS=$0 exec sh -c "$s" $u "$@"';
+  const refuse = 'echo wrong digest: get a new line>&2';
+  const verify = `case $(printf %s "$s"|sha256sum) in ${digest}*)${run};;*)${refuse};esac`;
+  const advise = 'echo is it on? For its firewall, run there: orion doctor --fix>&2';
+  return `sh -c 'set -f;for u in $0;do ${fetch}&&${verify}||${advise};done;false' '${urls.join(' ').replaceAll("'", '%27')}'`;
 }

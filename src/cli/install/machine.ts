@@ -3,6 +3,7 @@
 //   cluster.toml   the peer's configuration (src/platform/config/cluster.ts); absent without a peer
 //   orion.env      machine name, cluster and peer URLs; also read by the systemd units
 //   restored-from  identifies the backup of `orion cluster init --restore`
+//   joining-keys   the keys of a join whose outcome is unknown (src/platform/pki/joining-keys.ts)
 //   peer/ agent/   data
 //   service-home/  home of the user that runs services (accounts.ts)
 //   logs/          logs of peer and agent when they run in a terminal
@@ -47,6 +48,7 @@ export const homeDirectory = (directory: string): string => join(directory, 'ser
 export const logDirectory = (directory: string): string => join(directory, 'logs');
 export const keptBackupsDirectory = (directory: string): string => join(directory, 'kept-backups');
 export const restoredFile = (directory: string): string => join(directory, 'restored-from');
+export const joiningKeysFile = (directory: string): string => join(directory, 'joining-keys');
 const beginningFile = (directory: string): string => join(directory, 'unfinished');
 
 /** Arguments of `orion` for its peer, as the unit has them. */

@@ -19,6 +19,7 @@ import {
   agentDirectory,
   clusterFile,
   type InstalledMachine,
+  joiningKeysFile,
   peerDirectory,
   urlOf,
   writeMachine,
@@ -36,7 +37,7 @@ export interface RejoinOptions {
 
 /** Prepares the files; the caller restarts peer and agent. Changes nothing if no peer of the token is reachable. */
 export async function rejoin(before: InstalledMachine, options: RejoinOptions): Promise<JoinedMachine> {
-  const { token, directory } = options;
+  const { token, directory, say } = options;
   const urls = parseInvitation(token)
     .peers.flatMap((text) => parseAddress(text) ?? [])
     .map(urlOf);
@@ -45,7 +46,7 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     isRefused(urls, agentDirectory(directory), []),
   ]);
   if (refusals.includes(undefined)) {
-    options.say(`warning: no response from ${urls.join(', ')}, so the token was not used`);
+    say(`warning: no response from ${urls.join(', ')}, so the token was not used`);
     return { machine: before, invitation: undefined };
   }
   const [isNewPeer, isNewAgent] = refusals; // J1
@@ -64,7 +65,8 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
       });
     }
     if (isNewAgent) joining.push({ role: 'agent', name, directory: agentDirectory(staging), addresses: [] });
-    const response = joining.length === 0 ? undefined : await joinCluster(token, joining); // J2
+    const keysFile = joiningKeysFile(directory);
+    const response = joining.length === 0 ? undefined : await joinCluster(token, joining, { keysFile, say }); // J2
     const peers = [...new Set([...before.peers, ...urls])];
     const machine: InstalledMachine = { ...before, peers, ...(isNewPeer && { role: 'member' }) };
     writeMachine(machine, undefined, directory);

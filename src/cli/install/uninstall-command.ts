@@ -13,6 +13,7 @@ import {
   clearMachine,
   homeDirectory,
   isUnfinished,
+  joiningKeysFile,
   keepBackups,
   keptBackupsDirectory,
   readMachine,
@@ -91,6 +92,7 @@ export class UninstallCommand extends MachineCommand {
       '-rf',
       '--',
       homeDirectory(directory),
+      joiningKeysFile(directory),
       ...(hasBackups ? [backups] : []),
       ...(hasVolumes ? [agentDirectory(directory)] : agentFiles(directory)),
     );

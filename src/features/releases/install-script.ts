@@ -1,6 +1,7 @@
 // The script that an install line runs (src/cli/install/install-line.ts), with its own URL in `$0` and the arguments of
 // `orion cluster join` in `$@`. The line has the script's digest, and the script has those of the tarballs, so neither download
 // needs a trusted connection. Only the verified program sends the token, to a peer with the CA that the token names.
+// `$URLS` has the script's URL on each peer, unless the line is from 0.3.0.
 
 import type { Release } from '../../model/objects.ts';
 
@@ -13,7 +14,7 @@ export function installScript(build: string, releases: readonly Release[]): stri
         `${spec.arch}) name=${metadata.name} digest=${spec.digest.replace('sha256:', '')} ;;`,
     )
     .toSorted();
-  return `set -e
+  return `set -ef
 umask 022
 fail() { echo "error: $*" >&2; exit 1; }
 
@@ -42,11 +43,25 @@ work=$(mktemp -d "$cache/new.XXXXXXXXXX")
 trap 'rm -rf "$work"; rmdir "$cache" 2>/dev/null || :' EXIT
 trap 'exit 130' HUP INT TERM
 
+# Leaves a peer that fails or stalls for the next one, and waits for those that are busy.
+download() {
+  for round in $(seq 60); do
+    busy=
+    for url in "$0" $URLS; do
+      status=$(curl -gfsSk --noproxy '*' --connect-timeout 10 --speed-limit 1 --speed-time 30 \\
+        -w '%{http_code}' -o "$work/tarball" "$url/$name") && return
+      case $status in 429 | 503) busy=yes ;; esac
+    done
+    [ -n "$busy" ] || break
+    sleep 2
+  done
+  return 1
+}
+
 orion=$cache/$digest/bin/orion
 if [ ! -x "$orion" ]; then
   echo "downloading orion ${build} for $arch" >&2
-  curl -gfsSk --noproxy '*' --retry 60 --retry-delay 2 -o "$work/tarball" "$0/$name" ||
-    fail "the download to $cache failed: repeat the line"
+  download || fail "the download to $cache failed: repeat the line"
   [ "$(sha256sum <"$work/tarball")" = "$digest  -" ] || fail "the download has the wrong digest, and was not run"
   tar -xzof "$work/tarball" -C "$work"
   rm "$work/tarball"

@@ -31,6 +31,8 @@ export interface PeerResponse {
 
 /** A response holds a few certificates, or a token. */
 const responseBytesMax = 4 * MiB;
+/** A machine that is off, or behind a firewall, must not take as long as a slow response may. */
+const connectMs = 10_000;
 
 /** Throws UNREACHABLE, or FORBIDDEN for a peer that is not trusted. */
 export async function callPeer({
@@ -40,10 +42,14 @@ export async function callPeer({
   headers,
   credentials,
   refusalOf,
-  timeoutMs = limits.joinMs,
+  timeoutMs = limits.renewMs,
 }: PeerCall): Promise<PeerResponse> {
   const signal = AbortSignal.timeout(timeoutMs);
-  const socket = await secureConnection(address, credentials, signal);
+  const socket = await secureConnection(
+    address,
+    credentials,
+    AbortSignal.timeout(Math.min(timeoutMs, connectMs)),
+  );
   const presented = presentedBy(socket);
   const refusal = presented === undefined ? 'it has no certificate' : refusalOf(presented);
   if (refusal !== undefined) {

@@ -12,11 +12,12 @@ type LevelSource = Pick<OrionClient, 'cluster'>;
 
 /** Repeats `write` while the cluster refuses it only because its level has yet to rise: nothing was applied then. */
 export async function onceLevelRises<T>(client: LevelSource, write: () => Promise<T>): Promise<T> {
-  const deadline = performance.now() + waitMs;
+  let deadline: number | undefined;
   for (;;) {
     try {
       return await write();
     } catch (error) {
+      deadline ??= performance.now() + waitMs; // The first write may include a long upload.
       const isTooLow = isOrionError(error, 'LEVEL_TOO_LOW') && performance.now() < deadline;
       if (!isTooLow || !(await isRising(client))) throw error;
     }

@@ -104,7 +104,7 @@ export const securityRoutes: readonly Handler[] = [
 
   handleKeyless(securitySpec.renew, async ({ context, request, reply, readBody }, origin) => {
     const { addresses, agent } = await readBody();
-    allowResponse(request, limits.joinMs);
+    allowResponse(request, limits.renewMs);
     return sendJson(reply, 200, await context.registrar.renew(request.raw.socket, addresses, origin, agent));
   }),
 
