@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { dockerSetupFault } from '../../src/cli/install/docker-setup.ts';
 import type { Finding } from '../../src/cli/install/finding.ts';
 import { examineInstallation, type Installation } from '../../src/cli/install/installed-checks.ts';
 import type { InstalledMachine } from '../../src/cli/install/machine.ts';
@@ -77,6 +78,15 @@ test('a process of another build is found', async () => {
     state: 'wrong',
     found: expect.stringContaining('started before'),
   });
+});
+
+test('Docker from snap and userns-remap are named', () => {
+  const usual = { DockerRootDir: '/var/lib/docker', SecurityOptions: ['name=cgroupns'] };
+  const found = (changes: object): string | undefined => dockerSetupFault({ ...usual, ...changes })?.found;
+  expect(found({ OperatingSystem: 'Ubuntu 24.04 LTS' })).toBeUndefined();
+  expect(found({ OperatingSystem: 'Ubuntu Core 22' })).toContain('snap');
+  expect(found({ DockerRootDir: '/var/snap/docker/common/var-lib-docker' })).toContain('snap');
+  expect(found({ SecurityOptions: ['name=userns'] })).toContain('userns-remap');
 });
 
 test('an installed engine without a socket is found', async () => {

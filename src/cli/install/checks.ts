@@ -12,6 +12,7 @@ import { buildOf } from '../../platform/build.ts';
 import { readDiskSpaceSync } from '../../platform/fs/disk-space.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { type Check, type Examined, type Finding, good, runChecks, warning, wrong } from './finding.ts';
+import { openPortsHint } from './firewall/firewall.ts';
 import { agentDirectory, peerDirectory } from './machine.ts';
 import { ownPlace } from './own-name.ts';
 import { directoryOfServices } from './services.ts';
@@ -60,7 +61,7 @@ const ports: Check<Examined> = async ({ machine, neighbours }) => {
   const silent = neighbours.filter(({ problem, aheadMs }) => aheadMs === undefined && problem !== '');
   if (silent.length === 0) return good(`${neighbours.length} of ${neighbours.length} peers answer`);
   const found = silent.map(({ url, problem }) => `${url} does not answer (${problem})`).join('; ');
-  const remedy = 'start these machines, and let TCP ports 6060 and 7060 through their firewalls';
+  const remedy = `start these machines, and ${openPortsHint}`;
   return { state: silent.length === neighbours.length ? 'wrong' : 'warning', found, remedy };
 };
 

@@ -1,14 +1,17 @@
 // Cluster state for `orion doctor`, fetched with the credentials of this machine's peer.
 
 import { OrionClient } from '../../client/client.ts';
+import { isLoopback } from '../../lib/address.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { Http, HttpRequest } from '../../lib/http.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
 import { addressName } from '../../model/network/shared-address.ts';
-import type { Node } from '../../model/objects.ts';
+import type { Node, Service } from '../../model/objects.ts';
 import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
+import type { Port } from './firewall/rules.ts';
 import { type InstalledMachine, peerDirectory } from './machine.ts';
 
 export interface ClusterFacts {
@@ -18,6 +21,8 @@ export interface ClusterFacts {
   readonly proxyProblems: readonly string[];
   readonly openToDevelopers: readonly OpenObject[];
   readonly nodes?: readonly Node[];
+  /** The ports of services and routes that this machine serves to others. */
+  readonly published?: readonly Port[];
   readonly hasBackupTargets?: boolean;
   readonly followsRepositories?: boolean;
   /** The shared address, and why this machine cannot hold it. */
@@ -32,13 +37,14 @@ export async function askCluster(
   if (machine.role === 'agent') return undefined;
   try {
     const client = clientOfPeer(machine, directory);
-    const [stats, { status }, nodes, services, jobs, settings, targets, repositories, shared] =
+    const [stats, { status }, nodes, services, jobs, routes, settings, targets, repositories, shared] =
       await Promise.all([
         client.stats(),
         client.get('nodes', machine.name),
         client.listAll('nodes'),
         client.listAll('services'),
         client.listAll('jobs'),
+        client.listAll('routes'),
         client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
         client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
         client.listAll('repositories').catch(() => undefined),
@@ -54,6 +60,10 @@ export async function askCluster(
       },
       proxyProblems: status.proxy?.problems ?? [],
       nodes: nodes.items,
+      published: publishedPorts(
+        services.items,
+        routes.items.length > 0 ? status.proxy?.routePorts : undefined,
+      ),
       openToDevelopers: openToDevelopers([...services.items, ...jobs.items], settings.items[0]?.spec.data),
       ...(targets !== undefined && { hasBackupTargets: targets.items.length > 0 }),
       ...(repositories !== undefined && { followsRepositories: repositories.items.length > 0 }),
@@ -66,6 +76,18 @@ export async function askCluster(
     throw error;
   }
 }
+
+const publishedPorts = (
+  services: readonly Service[],
+  routePorts: Readonly<Record<string, number>> = {},
+): readonly Port[] => [
+  ...Object.values(routePorts).map((port): Port => ({ protocol: 'tcp', port })),
+  ...services
+    .flatMap(({ spec }) => servicePorts(spec))
+    .flatMap(({ publish: port, protocol, address = '' }) =>
+      port === undefined || isLoopback(address) ? [] : { protocol, port },
+    ),
+];
 
 /** A peer may name the caller on whose behalf it sends a request. */
 export function clientOfPeer({ peers }: InstalledMachine, directory: string, caller = 'doctor'): OrionClient {

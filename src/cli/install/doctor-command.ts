@@ -1,14 +1,22 @@
 // `orion doctor`: finds the faults of this machine, and prints a hint for each.
 
+import { Option } from 'clipanion';
+import { existsSync } from 'node:fs';
+import { addressOfUrl } from '../../lib/address.ts';
+import { OrionError } from '../../lib/errors.ts';
 import type { Node } from '../../model/objects.ts';
+import { blockedPorts } from '../../model/scheduling/node.ts';
 import { isTrusted } from '../../model/security/node-trust.ts';
 import { findProxies } from '../../platform/process/proxy-processes.ts';
+import { confirm } from '../confirm.ts';
 import { exitFailed } from '../exit.ts';
 import { outputOption, parseOutputFormat, rendered } from '../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../output/table.ts';
 import { examine } from './checks.ts';
 import { askCluster, type ClusterFacts } from './cluster-facts.ts';
-import { type Finding, good, warning, wrong } from './finding.ts';
+import { type Finding, good, runChecks, warning, wrong } from './finding.ts';
+import { checkFirewall, firewallName, offerRules, openPortsHint } from './firewall/firewall.ts';
+import { type Host, placeOfMachine } from './firewall/needs.ts';
 import { examineInstallation } from './installed-checks.ts';
 import { MachineCommand } from './machine-command.ts';
 import { isSetUpByHand, readMachine } from './machine.ts';
@@ -33,21 +41,43 @@ export class DoctorCommand extends MachineCommand {
     category: 'This machine',
     description: 'Check this machine, before and after it joins a cluster.',
     details:
-      "Checks services, ports, clock, disk, certificates and names, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
+      "Checks services, ports, firewall, clock, disk, certificates and names, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
+    examples: [["Open orion's ports in ufw or firewalld", '$0 doctor --fix']] as [string, string][],
   };
 
   output = outputOption();
+  fix = Option.Boolean('--fix', false, {
+    description: 'Show the rules that ufw or firewalld lacks, and add them',
+  });
+  yes = Option.Boolean('--yes', false, { description: 'With --fix: do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
     const format = parseOutputFormat(this.output);
+    if (this.yes && !this.fix) throw new OrionError('USAGE', '--yes needs --fix');
     if (this.hasRunAsRoot()) return;
-    const { directory } = this;
-    const isByHand = isSetUpByHand(directory) && directoryOfServices(this.system) === directory;
+    const { directory, system } = this;
+    if (this.fix && !system.isRoot && firewallName(system) !== '') {
+      // Root has another default directory.
+      return existsSync(directory) ? this.runAsRoot('--data-dir', directory) : this.runAsRoot();
+    }
+    const isByHand = isSetUpByHand(directory) && directoryOfServices(system) === directory;
     const machine = isByHand ? undefined : readMachine(directory);
     const neighbours = machine === undefined ? [] : await askNeighbours(machine, directory);
     const cluster = machine && (await askCluster(machine, directory));
+    const members = [
+      ...neighbours.map(({ url }) => addressOfUrl(url).host),
+      ...(cluster?.nodes ?? []).map(({ status }) => status.address),
+    ];
+    const host = (): Host => ({ system, directory, place: placeOfMachine(machine, directory), members });
+    if (this.fix) await this.#openFirewall(host(), machine !== undefined);
     const findings = [
-      ...(isByHand ? [] : await examine({ machine, directory, neighbours, system: this.system })),
+      ...(isByHand ? [] : await examine({ machine, directory, neighbours, system })),
+      ...(await runChecks(
+        { firewall: () => checkFirewall(host(), cluster?.published) },
+        undefined,
+        openPortsHint,
+      )),
+      ...examineProbes(cluster?.nodes),
       ...(await this.#examineUnits(cluster)),
       ...examineTrust(cluster?.nodes),
     ];
@@ -57,6 +87,16 @@ export class DoctorCommand extends MachineCommand {
     };
     this.print(await rendered(format, findings, views, this.tableStyle(format)));
     if (findings.some(({ state }) => state === 'wrong')) this.exitCode = exitFailed;
+  }
+
+  async #openFirewall(host: Host, isSecure: boolean): Promise<void> {
+    const agrees = async (): Promise<boolean> => {
+      if (!isSecure)
+        this.say('warning: for an insecure cluster, add rules that admit only its own machines instead');
+      if (!this.yes) await confirm(this.context, 'this opens these ports to all addresses');
+      return true;
+    };
+    await offerRules(host, { say: (text) => this.say(text), agrees });
   }
 
   async #examineUnits(cluster: ClusterFacts | undefined): Promise<readonly Finding[]> {
@@ -82,6 +122,13 @@ function hintsIn(findings: readonly Finding[]): string {
     remedy === undefined ? [] : [`${check}: ${remedy}\n`],
   );
   return lines.length === 0 ? '' : `\n${lines.join('')}`;
+}
+
+/** Only a warning, since the cause may be on another machine, and the probes follow a fix with a delay. */
+function examineProbes(nodes: readonly Node[] = []): readonly Finding[] {
+  const found = nodes.flatMap((node) => blockedPorts(node)?.message.split('. ', 1) ?? []);
+  if (found.length === 0) return [];
+  return [{ check: 'probes', ...warning(`at the last probe, ${found.join('; ')}`, openPortsHint) }];
 }
 
 const namesOf = (nodes: readonly Node[]): string => nodes.map(({ metadata }) => metadata.name).join(', ');

@@ -47,6 +47,7 @@ export class ClusterInitCommand extends InstalledCommand {
     const site = { directory, runner: this.runner(directory) };
     await removeUnfinished(site);
     const place = await ownPlace(this.address);
+    await this.openFirewall(place);
     this.say(`starting cluster ${cluster} on this machine, ${name} (${place.api.host})`);
     const { machine, recoveryKey, invitation } = await bootstrapMachine(site, { cluster, name, place });
     try {
@@ -90,6 +91,7 @@ export class ClusterInitCommand extends InstalledCommand {
     const name = ownName(this.id);
     await removeUnfinished(site);
     const place = await ownPlace(this.address);
+    await this.openFirewall(place);
     const cluster = this.name ?? backup.header.name;
     const machine: InstalledMachine = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
     const time = timeText(backup.header.takenAt);

@@ -12,6 +12,7 @@ import type { Program } from '../../platform/fs/installed-releases.ts';
 import type { ProxyProcess } from '../../platform/process/proxy-processes.ts';
 import { accountOf, canAccess, gitUser, serviceUser } from './accounts.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
+import { type DockerInfo, dockerSetupFault } from './docker-setup.ts';
 import { rootSockets } from './engine-access.ts';
 import { type Check, type Finding, good, runChecks, warning, wrong } from './finding.ts';
 import type { AgentProcess } from './processes.ts';
@@ -159,7 +160,10 @@ const engine: Check<Installation> = async (machine) => {
     try {
       const found = new Engine(() => socket);
       await found.ask({ path: '/version', timeoutMs: engineMs });
-      const names = (await found.isPodman()) ? await podmanNamesProblem(found, `${system.root}/`) : undefined;
+      const isPodman = await found.isPodman();
+      const fault = isPodman ? undefined : dockerSetupFault(await found.ask<DockerInfo>({ path: '/info' }));
+      if (fault !== undefined) return fault;
+      const names = isPodman ? await podmanNamesProblem(found, `${system.root}/`) : undefined;
       if (names !== undefined) return warning(names.problem, names.hint);
     } catch (error) {
       problems.push(messageOf(error));

@@ -2,9 +2,14 @@
 // the caller.
 
 import { Option } from 'clipanion';
+import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import { agrees } from '../confirm.ts';
+import { isTerminal } from '../is-terminal.ts';
+import { fixHint, offerRules, openPortsHint } from './firewall/firewall.ts';
+import { placeOfMachine } from './firewall/needs.ts';
 import { MachineCommand } from './machine-command.ts';
-import type { InstalledMachine } from './machine.ts';
+import type { InstalledMachine, Place } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import { rejoin } from './rejoin.ts';
 import type { Runner } from './runner.ts';
@@ -23,12 +28,15 @@ export abstract class InstalledCommand extends MachineCommand {
   foreground = Option.Boolean('--foreground', false, {
     description: 'Run peer and agent in this terminal instead of as services',
   });
+  yes = Option.Boolean('--yes', false, {
+    description: 'Add the rules that ufw or firewalld lacks without asking',
+  });
 
   #terminal: Terminal | undefined;
 
   protected override advise(error: unknown): string | undefined {
     if (!isOrionError(error, 'UNREACHABLE')) return undefined;
-    return 'Are the other machines on, and do their firewalls let TCP ports 6060 and 7060 through? Then repeat the command.';
+    return `Start the other machines, and ${openPortsHint}. Then repeat the command.`;
   }
 
   protected override get isAboutServices(): boolean {
@@ -43,6 +51,24 @@ export abstract class InstalledCommand extends MachineCommand {
     }
     this.#terminal = new Terminal({ directory, mainFile, say: (text) => this.say(text) });
     return this.#terminal;
+  }
+
+  /** Without the rules, the command continues: a single machine works, and an administrator may prefer narrower ones. */
+  protected async openFirewall(place: Place | undefined, members: readonly string[] = []): Promise<void> {
+    const { system, directory, context } = this;
+    const isOpen = await offerRules(
+      { system, directory, place, members },
+      {
+        say: (text) => this.say(text),
+        agrees: async () =>
+          this.yes || (isTerminal(context.stdin) && agrees(context, 'Run them now? [y/N] ')),
+      },
+    ).catch((error: unknown) => {
+      if (!isOrionError(error, 'INTERNAL')) throw error;
+      this.say(`warning: ${error.message}`);
+      return false;
+    });
+    if (!isOpen) this.say(`warning: the firewall may block other machines and containers: ${fixHint}`);
   }
 
   /** The error for a command that targets a different cluster than this machine's. */
@@ -63,6 +89,8 @@ export abstract class InstalledCommand extends MachineCommand {
     this.say(
       `this machine belongs to cluster ${machine.cluster} already, as ${machine.name}: starting what it runs`,
     );
+    const members = machine.peers.map((url) => addressOfUrl(url).host);
+    await this.openFirewall(placeOfMachine(machine, directory), members);
     await site.runner.start(machine);
     if (machine.role !== 'agent') {
       await untilReady(site, machine);

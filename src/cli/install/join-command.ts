@@ -1,6 +1,7 @@
 // `orion cluster join`: adds this machine to a running cluster.
 
 import { Option } from 'clipanion';
+import { parseAddress } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { parseInvitation } from '../../platform/pki/invitation.ts';
 import { InstalledCommand } from './installed-command.ts';
@@ -25,7 +26,7 @@ export class ClusterJoinCommand extends InstalledCommand {
   token = Option.String({ name: 'TOKEN' });
 
   protected override async run(): Promise<void> {
-    const { role, authority } = parseInvitation(this.token);
+    const { role, authority, peers } = parseInvitation(this.token);
     if (this.hasRunAsRoot()) return;
     const { directory } = this;
     const existing = readMachine(directory);
@@ -43,7 +44,14 @@ export class ClusterJoinCommand extends InstalledCommand {
     const site = { directory, runner: this.runner(directory) };
     await removeUnfinished(site);
     const place = role === 'agent' ? undefined : await ownPlace(this.address);
-    const { machine, invitation } = await joinMachine(site, { token: this.token, name, place });
+    const members = peers.flatMap((text) => parseAddress(text)?.host ?? []);
+    await this.openFirewall(place, members);
+    const { machine, invitation } = await joinMachine(site, {
+      token: this.token,
+      name,
+      place,
+      say: (text) => this.say(text),
+    });
     this.say(`this machine joined cluster ${machine.cluster} as ${name}`);
     if (place !== undefined) await this.openAccess(site, machine);
     if (invitation !== undefined) {

@@ -50,9 +50,14 @@ export abstract class MachineCommand extends OrionCommand {
   /** Reruns the command with sudo if it needs root. Returns false if this process should continue. */
   protected hasRunAsRoot(): boolean {
     if (!this.isAboutServices || this.system.isRoot) return false;
-    this.say('This needs root, so sudo may ask for your password.');
-    const line = [process.execPath, this.context.programs.mainFile, ...process.argv.slice(2)];
-    this.exitCode = this.system.asRoot(line);
+    this.runAsRoot();
     return true;
+  }
+
+  /** `more`: further arguments. */
+  protected runAsRoot(...more: readonly string[]): void {
+    this.say('This needs root, so sudo may ask for your password.');
+    const line = [process.execPath, this.context.programs.mainFile, ...process.argv.slice(2), ...more];
+    this.exitCode = this.system.asRoot(line);
   }
 }

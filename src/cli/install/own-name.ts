@@ -6,13 +6,14 @@ import { hostname } from 'node:os';
 import { formatAddress, isWildcard, parseAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import { defaultPorts } from '../../model/network/default-ports.ts';
 import { isHere, machineAddresses } from '../../platform/discovery/machine-addresses.ts';
 import { tryListening } from '../../platform/net/sockets.ts';
 import type { Place } from './machine.ts';
 
-const apiPort = 6_060;
+const apiPort = defaultPorts.api;
 /** The Raft port is the API port plus this offset. */
-const raftOffset = 1_000;
+const raftOffset = defaultPorts.raft - apiPort;
 
 /** `given`, or the host name converted to a valid node name. Throws USAGE. */
 export function ownName(given: string | undefined, host: string = hostname()): string {

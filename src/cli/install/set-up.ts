@@ -1,7 +1,7 @@
 // Sets up this machine as the first member of a new cluster, or as a member of a running one.
 //
-// S1. A failure before the cluster knows the machine leaves nothing behind. After that, the files stay, and
-//     repeating the command resumes.
+// S1. A failure before the cluster knows the machine leaves nothing behind, except the keys of a join that it may
+//     have accepted. After that, the files stay, and repeating the command resumes.
 // S2. The first machine is complete only once its recovery key has been printed (`finishMachine`).
 
 import { X509Certificate } from 'node:crypto';
@@ -27,6 +27,7 @@ import {
   clearMachine,
   finishMachine,
   isUnfinished,
+  joiningKeysFile,
   peerDirectory,
   type Place,
   urlOf,
@@ -134,7 +135,13 @@ export async function joinMachine(
     token,
     name,
     place,
-  }: { readonly token: string; readonly name: string; readonly place: Place | undefined },
+    say,
+  }: {
+    readonly token: string;
+    readonly name: string;
+    readonly place: Place | undefined;
+    readonly say: (text: string) => void;
+  },
 ): Promise<JoinedMachine> {
   const { directory, runner } = site;
   const agent: JoiningMachine = { role: 'agent', name, directory: agentDirectory(directory), addresses: [] };
@@ -148,7 +155,10 @@ export async function joinMachine(
   await begin(site);
   let joined: JoinedMachine;
   try {
-    const { cluster, peers, next } = await joinCluster(token, peer === undefined ? [agent] : [peer, agent]);
+    const { cluster, peers, next } = await joinCluster(token, peer === undefined ? [agent] : [peer, agent], {
+      keysFile: joiningKeysFile(directory),
+      say,
+    });
     const urls = peers.filter(({ id }) => id !== name).map(({ api }) => api);
     const machine: InstalledMachine = {
       role: place === undefined ? 'agent' : 'member',

@@ -1,0 +1,84 @@
+// The rules that administrators have made themselves. test/machines runs the real firewalls.
+
+import { expect, test } from 'vitest';
+import { checkFirewall, offerRules } from '../../src/cli/install/firewall/firewall.ts';
+import { readFirewalld } from '../../src/cli/install/firewall/firewalld.ts';
+import { readUfw } from '../../src/cli/install/firewall/ufw.ts';
+import { fakeSystem, put } from './fake-system.ts';
+
+const link = { address: '10.0.0.1', device: 'eth0', sources: ['10.0.0.2', '10.0.0.3'] };
+const relay = { kind: 'port', protocol: 'tcp', port: 8_060 } as const;
+const allow = 'ufw allow 8060/tcp comment orion';
+
+test.each([
+  ['allow tcp 22 0.0.0.0/0 any 0.0.0.0/0 OpenSSH - in', [allow]],
+  ['allow tcp 22,8000:8100 0.0.0.0/0 any 0.0.0.0/0 in comment=6f', []],
+  ['allow udp 8060 0.0.0.0/0 any 0.0.0.0/0 in', [allow]],
+  ['allow any any 0.0.0.0/0 any 10.0.0.0/24 in', []],
+  ['allow any any 0.0.0.0/0 any 10.0.0.2 in', [allow]],
+  ['allow any any 0.0.0.0/0 any 0.0.0.0/0 in_eth0', []],
+  ['allow any any 0.0.0.0/0 any 0.0.0.0/0 in_wg0', [allow]],
+  ['allow any any 247.0.0.0/8 any 0.0.0.0/0 in', [allow]],
+  ['allow tcp 8060 0.0.0.0/0 any 0.0.0.0/0 out', [allow]],
+  ['route:allow tcp 8060 0.0.0.0/0 any 0.0.0.0/0 in', [allow]],
+  ['limit tcp 8060 0.0.0.0/0 any 0.0.0.0/0 in', [allow]],
+  ['deny any any 0.0.0.0/0 any 192.0.2.7 in', [allow]],
+  [
+    'deny any 8060 0.0.0.0/0 any 0.0.0.0/0 in',
+    ['ufw delete allow 8060/tcp', 'ufw prepend allow 8060/tcp comment orion'],
+  ],
+])('ufw with the rule "%s" needs %j', async (tuple, commands) => {
+  const system = await fakeSystem();
+  put(`${system.root}/etc/ufw/user.rules`, `### tuple ### ${tuple}\n`);
+  expect(readUfw(system, link)(relay).map((words) => words.join(' '))).toEqual(commands);
+});
+
+test.each([
+  ['  interfaces: wlan0\n  target: ACCEPT', 'public'],
+  ['  interfaces: eth0\n  ports: 8060/udp', 'home'],
+  ['  interfaces: eth0\n  ports: 22/tcp 8000-8100/tcp', undefined],
+  ['  interfaces: eth0\n  services: mine', undefined],
+  ['  sources: 10.0.0.0/24\n  target: ACCEPT', undefined],
+  ['  interfaces: eth0\n  rich rules: \n\trule family="ipv4" source address="10.0.0.0/24" accept', undefined],
+])('firewalld with the zone home %j needs the port in %s', async (home, zone) => {
+  const outputs: Record<string, string> = {
+    '--get-default-zone': 'public\n',
+    '--list-all-zones': `home (active)\n${home}\n\npublic\n  target: default\n  ports: \n`,
+    '--info-service=mine': 'mine\n  ports: 8060/tcp\n',
+  };
+  const system = await fakeSystem((...words) => outputs[words.at(-1) ?? ''] ?? '');
+  const commands = readFirewalld(system, { ...link, sources: ['10.0.0.2'] })(relay);
+  const scopes = zone === undefined ? [] : [[], ['--permanent']];
+  expect(commands).toEqual(
+    scopes.map((scope) => ['firewall-cmd', scope, `--zone=${zone}`, '--add-port=8060/tcp'].flat()),
+  );
+});
+
+test('rules are added only with consent, and for the ports that this machine uses', async () => {
+  const ran: string[] = [];
+  const system = await fakeSystem((...words) => {
+    if (words[0] === 'ufw') ran.push(words.slice(2, -2).join(' '));
+    return '';
+  });
+  const place = { api: { host: '', port: 6_070 }, raft: { host: '', port: 7_070 } };
+  const host = { system, directory: system.root, place, members: [] };
+  for (const program of ['sbin/ufw', 'bin/docker']) put(`${system.root}/usr/${program}`, '');
+  put(`${system.root}/agent/relay-port`, '8061');
+  expect(checkFirewall(host).state).toBe('good');
+  put(`${system.root}/etc/ufw/ufw.conf`, 'ENABLED=yes\n');
+  expect(checkFirewall(host).state).toBe('wrong');
+  expect(checkFirewall({ ...host, system: { ...system, isRoot: false } }).state).toBe('warning');
+  for (const agrees of [false, true])
+    expect(await offerRules(host, { say: () => {}, agrees: async () => agrees })).toBe(agrees);
+  expect(ran).toEqual([
+    '6070/tcp',
+    '7070/tcp',
+    '8061/tcp',
+    '9060/tcp',
+    '9160/tcp',
+    '7060/udp',
+    'to 247.0.0.0/8',
+  ]);
+  put(`${system.root}/etc/default/ufw`, 'DEFAULT_INPUT_POLICY="ACCEPT"\n');
+  expect(checkFirewall(host).state).toBe('good');
+});
