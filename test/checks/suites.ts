@@ -235,6 +235,7 @@ export const groups: readonly Stage[] = [
     machines('machines', 'fresh upgrade'),
     machines('machines-release', 'release'),
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
+    needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('getting-started', 'getting-started'),
     needing('debootstrap postgres uml', machines('kernel', 'kernel')),
   ]),

@@ -16,7 +16,7 @@ import { control, type Machine } from './machine.ts';
 const quoted = (word: string): string => `'${word}'`;
 
 /** A visit through `machine`. Resolves with the rows in PostgreSQL. */
-export const visitApp = ({ address }: Machine): Promise<number> =>
+export const visitApp = ({ address }: Pick<Machine, 'address'>): Promise<number> =>
   until(`the app responds at ${address}`, async () => {
     const url = `http://${address}:${guestbookPort}/cgi-bin/visit`;
     return visitsIn(await control('lan', 'curl', '-fsS', '--noproxy', '*', '-m', '5', url))[0];
@@ -28,11 +28,16 @@ export async function startApp(): Promise<void> {
     const options = importOptions(image).map(quoted).join(' ');
     await second.root(`podman import -q ${options} /share/guestbook/${part}.tar ${guestbookImageName(part)}`);
   }
+  await deployApp();
+  await onAll(visitApp);
+}
+
+/** The machine must have its images. */
+export async function deployApp(): Promise<void> {
   const others = machines.filter((machine) => machine !== second);
   for (const { name } of others) await first.type(`orion node cordon ${name}`);
   await first.type('cd /share/guestbook && orion start compose.yaml');
   for (const { name } of others) await first.type(`orion node uncordon ${name}`);
-  await onAll(visitApp);
   for (const service of ['web', 'db', 'cache']) {
     const nodes = (await replicasOf(`guestbook-${service}`)).map(({ spec }) => spec.node);
     assert.deepEqual(nodes, [second.name]);

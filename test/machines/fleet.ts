@@ -60,11 +60,13 @@ export async function installBuild(machine: Machine, build: 'current' | 'release
     ${machine === first ? 'chown -R tester: .' : ''}`);
 }
 
-export async function formCluster(): Promise<void> {
-  const joinLine = (output: string): string =>
-    /orion cluster join \S+/.exec(output)?.[0] ?? assert.fail(output);
-  const invitation = joinLine(await first.type('orion cluster init'));
-  await third.type(`${joinLine(await second.type(invitation))} --data-dir ${dataOf(third)}`);
+export const joinLine = (output: string): string =>
+  /orion cluster join \S+/.exec(output)?.[0] ?? assert.fail(output);
+
+export async function formCluster(flags = ''): Promise<void> {
+  const founded = await first.type(`orion cluster init ${flags}`);
+  const joined = await second.type(`${joinLine(founded)} ${flags}`);
+  await third.type(`${joinLine(joined)} ${flags} --data-dir ${dataOf(third)}`);
   await untilThreeVote();
   await first.type(`orion node label ${second.name} disk=ssd`);
 }

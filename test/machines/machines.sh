@@ -2,7 +2,8 @@
 # Test machines on one Linux host. Each boots systemd as PID 1, with its own root file system (an overlay over one Debian base), /run,
 # /dev, cgroup subtree and network. They share a bridge that has no route out. Needs root, debootstrap, util-linux and iproute2.
 #
-#   machines.sh build           create the base file system, once; the only step that uses the network
+#   machines.sh build           create the base file system, once
+#   machines.sh fetch PACKAGE   download it to /share/packages/PACKAGE, with what the base lacks; only these two use the network
 #   machines.sh kernel N...     empty the disk, and give the machine a kernel of its own (own-kernel.sh) until it is wiped
 #   machines.sh up N...         power on; machine N is "pi-N" at 10.77.0.1N, with the user tester (sudo without password)
 #   machines.sh root N CMD...   run CMD on machine N as root
@@ -57,6 +58,16 @@ build() {
   printf '[containers]\npids_limit = 0\ndefault_ulimits = ["nofile=4096:4096","nproc=4096:4096"]\n[engine]\nruntime = "runc"\n' > "$base/etc/containers/containers.conf"
   printf '[storage]\ndriver = "vfs"\nrunroot = "/run/containers/storage"\ngraphroot = "/var/lib/containers/storage"\n' > "$base/etc/containers/storage.conf"
   echo "$packages" > "$base/.packages"
+}
+
+fetch() {
+  local state=$dir/apt target=$dir/share/packages/$1
+  mkdir -p "$state/lists/partial" "$target/partial"
+  echo "deb $(host_mirror) ${MACHINES_SUITE:-bookworm} main" > "$state/sources.list"
+  local apt=(apt-get -qq -o "Dir::Etc::SourceList=$state/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State=$state" -o "Dir::Cache=$state"
+    -o "Dir::State::status=$dir/base/var/lib/dpkg/status" -o "Dir::Cache::archives=$target" -o Debug::NoLocking=1)
+  "${apt[@]}" update
+  "${apt[@]}" install --download-only --no-install-recommends "$1"
 }
 
 network() {
@@ -148,6 +159,7 @@ contain() {
 verb=${1:-help}; shift || true
 case $verb in
   build) build ;;
+  fetch) fetch "$1" ;;
   kernel) wipe "$@"; for n; do unshare --mount "$self" _format "$n"; done ;;
   up)
     network

@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | protect | protect-podman | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | protect | protect-podman | everyday | firewalls | getting-started | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; `kernel` also needs `.ci/install uml`.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -8,6 +8,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
+import { everyday } from './everyday.ts';
+import { firewalls } from './firewalls.ts';
 import { databasePort, machines, writerAt } from './fleet.ts';
 import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
@@ -59,11 +61,12 @@ async function writeJournals(): Promise<void> {
 }
 
 await control('build');
-const isOnlyProtect = positionals.length > 0 && positionals.every((one) => one.startsWith('protect'));
+const isOnlyCompose =
+  positionals.length > 0 && positionals.every((one) => /^(protect|everyday|firewalls)/.test(one));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
-else await prepareSupplies({ needsReleaseAndApp: !isOnlyProtect });
+else await prepareSupplies({ needsReleaseAndApp: !isOnlyCompose });
 // `npm ci` asks a registry only for the tarballs in its lock file.
 const registry = spawnInNetwork(
   join(directory, 'base/bin/busybox'),
@@ -81,6 +84,8 @@ try {
     release,
     protect: protect('docker'),
     'protect-podman': protect('podman'),
+    everyday,
+    firewalls,
     'getting-started': gettingStarted,
     kernel,
   })) {

@@ -4,55 +4,20 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AppView } from '../../src/protocol/api/apps.ts';
-import { guestbookImageName, guestbookImages } from '../apps/guestbook.ts';
-import { importOptions } from '../apps/images.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
-import { first, formCluster, machines, onAll, provision, second, third } from './fleet.ts';
+import { type Engine, installEngines, programs } from './engines.ts';
+import { first, formCluster, machines, provision, second, third } from './fleet.ts';
 import { assertLifecycleInReboot } from './lifecycle.ts';
-import { control, type Machine, run, share } from './machine.ts';
+import { control, type Machine, share } from './machine.ts';
 import type { Scenario } from './scenarios.ts';
 
-type Engine = 'docker' | 'podman';
-
-const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 const ports = { photos: 2_283, documents: 8_000, home: 8_123 } as const;
 const apps = Object.keys(ports) as readonly (keyof typeof ports)[];
 
-/** Docker's packages need their own C library (test/apps/docker.ts). A machine's root is an overlay, on which only vfs works. */
-const installDocker = String.raw`cat > /usr/local/bin/in-docker-root <<'SCRIPT'
-#!/bin/sh
-exec unshare --mount --propagation=slave sh -ec 'mount -t overlay -o lowerdir=/share/docker/usr:/usr none /usr; exec "$@"' sh "$@"
-SCRIPT
-printf '#!/bin/sh\nexec /usr/local/bin/in-docker-root /usr/bin/docker "$@"\n' > /usr/local/bin/docker
-chmod +x /usr/local/bin/docker /usr/local/bin/in-docker-root
-cat > /etc/systemd/system/docker.service <<'UNIT'
-[Service]
-Type=notify
-Delegate=yes
-KillMode=process
-Environment=container=machines
-ExecStart=/usr/local/bin/in-docker-root /usr/sbin/dockerd --storage-driver=vfs --default-ulimit=nofile=4096
-[Install]
-WantedBy=multi-user.target
-UNIT
-systemctl disable -q --now podman.socket podman.service; mv /usr/bin/podman /usr/bin/podman.removed
-groupadd docker; systemctl enable -q --now docker`;
-
-async function supply(engine: Engine): Promise<void> {
+function supply(): void {
   cpSync(join(projectRoot, 'test/machines/shapes'), join(share, 'shapes'), { recursive: true });
   cpSync(join(programs, 'compose/bin/docker-compose'), join(share, 'docker-compose'), { dereference: true });
-  if (engine === 'docker') await run('cp', ['-aT', join(programs, 'docker'), join(share, 'docker')]);
-}
-
-async function install(machine: Machine, engine: Engine): Promise<void> {
-  if (engine === 'docker') await machine.root(installDocker);
-  for (const [part, image] of Object.entries(guestbookImages)) {
-    const options = importOptions(image).map((word) => `'${word}'`);
-    await machine.root(
-      `${engine} import ${options.join(' ')} /share/guestbook/${part}.tar ${guestbookImageName(part)}`,
-    );
-  }
 }
 
 const request = ({ address }: Machine, app: keyof typeof ports, item = ''): Promise<string> =>
@@ -103,9 +68,9 @@ export const protect =
     const items = { photos: ['compose'], documents: ['compose'], home: ['compose'] };
     return {
       [`three machines with ${engine}`]: async () => {
-        await supply(engine);
+        supply();
         await provision('current');
-        await onAll((machine) => install(machine, engine));
+        await installEngines(engine);
         await formCluster();
       },
       'in a reboot, a worker stops before its database, and a one-off container stays ended':
