@@ -50,7 +50,7 @@ export async function untilAppWorks(entries: readonly Pick<Machine, 'address'>[]
 }
 
 /** Runs the commands that doctor prints for the published port of the app. */
-export async function openAppPort(machine: Machine): Promise<void> {
+async function openAppPort(machine: Machine): Promise<void> {
   const commands = await until(`doctor names the port of the app on ${machine.name}`, async () => {
     const { stdout } = await machine.attempt('orion doctor');
     return stdout.match(new RegExp(`sudo .*${guestbookPort}/tcp.*`, 'g')) ?? assert.fail(stdout);

@@ -66,7 +66,7 @@ export class PortController extends LeaderLoop {
       if (undecided.has(name) || node.status.state === 'unknown') return []; // B2
       const blockage = blockageOf(bySubject.get(name) ?? []);
       if (blockage?.message === blockedPorts(node)?.message) return [];
-      return { kind: 'node.ports', fence: { term }, node: name, ...(blockage && { blockage }) };
+      return { kind: 'node.ports', fence: { term }, node: name, blockage };
     });
     for (const command of commands) await this.attempt(() => propose(term, command));
   }

@@ -13,7 +13,7 @@ export interface Blockage {
 export type PortCommand = Fenced & {
   readonly kind: 'node.ports';
   readonly node: string;
-  readonly blockage?: Blockage;
+  readonly blockage?: Blockage | undefined;
 };
 
 export const portProbeModel = {

@@ -6,7 +6,15 @@ import { unreachable } from '../../../lib/assert.ts';
 import { routedRange } from '../../../model/network/service-address.ts';
 import { readOr } from '../../../platform/process/proc-files.ts';
 import type { System } from '../system.ts';
-import { type Admit, decidingRule, type Link, type Need, type Rule, type Traffic } from './rules.ts';
+import {
+  type Admit,
+  type CommandLine,
+  decidingRule,
+  type Link,
+  type Need,
+  type Rule,
+  type Traffic,
+} from './rules.ts';
 
 export function isUfwActive(system: System): boolean {
   const { root, isRoot } = system;
@@ -37,8 +45,10 @@ export const readUfw =
     const allow = `allow ${words} comment orion`;
     // It would not prepend a rule that it has further down.
     const steps = mustPrecede ? [`delete allow ${words}`, `prepend ${allow}`] : [allow];
-    return steps.map((step) => ['ufw', ...(isRouted ? ['route'] : []), ...step.split(' ')]);
+    return steps.map((step) => commandOf(isRouted ? `route ${step}` : step));
   };
+
+const commandOf = (words: string): CommandLine => ['ufw', ...words.split(' ')];
 
 function describe(
   need: Need,
