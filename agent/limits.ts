@@ -18,6 +18,8 @@ export const agentLimits = {
   appProbesMax: 3,
   /** How long the firewall must stay unchanged before the rules of the engine are restored. */
   firewallSettleMs: 1_000,
+  /** Size of the list of the machine's firewall rules or interfaces. */
+  networkListBytesMax: 16 * MiB,
   /** Timeout of `ip` and `nft`. */
   namesCommandMs: 20_000,
   /** A container that has made its hosts file larger gets no further names. */

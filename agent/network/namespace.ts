@@ -27,6 +27,9 @@ export async function inNetworkOf<T>(
     if (descriptors.some(isNetworkOfNode)) return undefined; // The program of a privileged container can enter it.
     const enter = kinds.map((kind, at) => `--${kind}=/proc/self/fd/${3 + at}`);
     return await run({ prefix: ['nsenter', ...enter, '--preserve-credentials'], descriptors });
+  } catch (error) {
+    if (isAlive(handle)) throw error;
+    return undefined;
   } finally {
     for (const descriptor of descriptors) closeSync(descriptor);
   }

@@ -35,3 +35,13 @@ export async function configure(
     throw new Error(`${program} is missing: install the package ${packages[program]}`);
   if (error !== undefined) throw new Error(`${program} failed: ${error.reason.split('\n')[0]}`);
 }
+
+/** Empty if the program is not installed. Rejects if it fails. */
+export async function outputOf(...command: readonly string[]): Promise<string> {
+  const { stdout, error } = await tryRun(command, {
+    ...toolOptions(),
+    outputBytesMax: agentLimits.networkListBytesMax,
+  });
+  if (error !== undefined && error.kind !== 'missing') throw error;
+  return stdout;
+}

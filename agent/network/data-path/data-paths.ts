@@ -20,6 +20,7 @@ import { isAppNetwork } from '../../runtimes/containers/engine-networks.ts';
 import { mayConfigureNetwork } from '../capabilities.ts';
 import { Updater } from '../updater.ts';
 import { type BridgePort, listBridgePorts } from './bridge-ports.ts';
+import { Bridges } from './bridges.ts';
 import { type Bridged, mayFilter, probeFromNode, probeFromWithin } from './probes.ts';
 import { FirewallRepair, type FirewallState, type RepairHost } from './repair.ts';
 
@@ -30,6 +31,7 @@ export class DataPaths implements Lifecycle {
   readonly #updater = new Updater(() => this.#update());
   /** Undefined without root. */
   readonly #repair: FirewallRepair | undefined;
+  readonly #bridges: Bridges;
   #listed: { readonly pids: string; readonly ports: readonly BridgePort[] } = { pids: '', ports: [] };
   /** P3: the groups of containers that have passed under these filters. */
   #passed = { filters: '', groups: new Set<string>() };
@@ -42,6 +44,7 @@ export class DataPaths implements Lifecycle {
 
   constructor(host: Host) {
     this.#host = host;
+    this.#bridges = new Bridges(host.log);
     this.#repair = mayConfigureNetwork() ? new FirewallRepair(host) : undefined;
   }
 
@@ -94,6 +97,7 @@ export class DataPaths implements Lifecycle {
     const { ports } = this.#listed;
     if (ports.length === 0 && !this.#isDocker) return;
     if (this.#repair === undefined) return this.#probe(undefined);
+    await this.#bridges.restore(ports);
     const firewall = (await this.#repair.run(ports)) ?? (await this.#repair.run(ports)); // P2: the second run verifies the first.
     if (firewall !== undefined) await this.#probe(firewall);
   }

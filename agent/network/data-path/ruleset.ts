@@ -1,8 +1,6 @@
 // Reads the firewall of the machine, without its counters.
 
-import { MiB } from '../../../src/lib/limits.ts';
-import { tryRun } from '../../../src/platform/process/run.ts';
-import { toolOptions } from '../tools.ts';
+import { outputOf } from '../tools.ts';
 
 /** The lines of each table, by its name. */
 export type Tables = Readonly<Record<string, readonly string[]>>;
@@ -15,8 +13,6 @@ export interface Ruleset {
   /** The names of orion's own tables. */
   readonly own: readonly string[];
 }
-
-const rulesetBytesMax = 16 * MiB;
 
 /** A program that is not installed has no rules. Rejects if one fails. */
 export async function readRuleset(): Promise<Ruleset> {
@@ -51,10 +47,4 @@ function splitTables(text: string, heading: RegExp): Tables {
   return Object.fromEntries(
     parts.flatMap((name, at) => (at % 2 === 0 ? [[name, linesOf(parts[at + 1])]] : [])),
   );
-}
-
-async function outputOf(...command: readonly string[]): Promise<string> {
-  const { stdout, error } = await tryRun(command, { ...toolOptions(), outputBytesMax: rulesetBytesMax });
-  if (error !== undefined && error.kind !== 'missing') throw error;
-  return stdout;
 }

@@ -11,7 +11,6 @@ import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import type { Status } from '../../replicas/status.ts';
 import { hasOwnNetwork } from '../../runtimes/containers/container-network.ts';
-import { isAlive } from '../../runtimes/process/process-table.ts';
 import type { Handle } from '../../runtimes/runtime.ts';
 import { inNetworkOf } from '../namespace.ts';
 import { toolOptions } from '../tools.ts';
@@ -73,7 +72,7 @@ export class Redirects implements Lifecycle {
         loaded.set(key, rules.script);
       } catch (error) {
         loaded.set(key, '');
-        if (isAlive(process)) problem = messageOf(error);
+        problem = messageOf(error);
       }
     }
     this.#loaded = loaded;
