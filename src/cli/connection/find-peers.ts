@@ -11,6 +11,7 @@ import { parseUrls } from '../arguments.ts';
 import { readDevState } from '../dev/dev-state.ts';
 import { type Environment, readContexts } from './context-file.ts';
 import { credentialsFor, type UserCredentials } from './credentials.ts';
+import { withMovedPeer } from './moved-peer.ts';
 
 /** Where `orion dev` keeps its cluster, relative to the working directory. */
 export const defaultDevDirectory = '.orion/dev';
@@ -68,7 +69,7 @@ function placesOf({
 function inContext(context: string, env: Wanted['env']): Omit<Found, 'credentials'> {
   const contexts = readContexts(env);
   const peers = contexts.peers.get(context);
-  if (peers !== undefined) return { peers, context };
+  if (peers !== undefined) return { peers: withMovedPeer(peers, ownPeerIn(installedVariables())), context };
   throw absentContext(context, [...contexts.peers.keys()]);
 }
 
@@ -84,8 +85,7 @@ export function absentContext(name: string, names: readonly string[]): OrionErro
  * module, and the installer is large.
  */
 export function peersOfThisMachine(env: Environment, root = ''): readonly string[] | undefined {
-  const unit = readOr(`${root}/etc/systemd/system/orion-agent.service`);
-  const variables = readOr(valueIn(unit, 'EnvironmentFile') ?? '');
+  const variables = installedVariables(root);
   const role = valueIn(variables, 'ORION_ROLE');
   const peers = valueIn(variables, 'ORION_PEERS')?.split(',');
   if (role === undefined || peers === undefined) return undefined;
@@ -102,6 +102,13 @@ export function peersOfThisMachine(env: Environment, root = ''): readonly string
     `not logged in to cluster ${valueIn(variables, 'ORION_CLUSTER')}: ${hint}`,
   );
 }
+
+/** The URL that the peer of this machine had at its setup. */
+const ownPeerIn = (variables: string): string | undefined =>
+  valueIn(variables, 'ORION_ROLE') === 'agent' ? undefined : valueIn(variables, 'ORION_PEERS')?.split(',')[0];
+
+const installedVariables = (root = ''): string =>
+  readOr(valueIn(readOr(`${root}/etc/systemd/system/orion-agent.service`), 'EnvironmentFile') ?? '');
 
 const valueIn = (text: string, key: string): string | undefined =>
   new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1];

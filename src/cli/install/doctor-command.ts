@@ -19,7 +19,7 @@ import { checkFirewall, firewallName, offerRules, openPortsHint } from './firewa
 import { type Host, placeOfMachine } from './firewall/needs.ts';
 import { examineInstallation } from './installed-checks.ts';
 import { MachineCommand } from './machine-command.ts';
-import { isSetUpByHand, readMachine } from './machine.ts';
+import { isSetUpByHand, locateMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { directoryOfServices } from './services.ts';
@@ -61,7 +61,7 @@ export class DoctorCommand extends MachineCommand {
       return existsSync(directory) ? this.runAsRoot('--data-dir', directory) : this.runAsRoot();
     }
     const isByHand = isSetUpByHand(directory) && directoryOfServices(system) === directory;
-    const machine = isByHand ? undefined : readMachine(directory);
+    const machine = isByHand ? undefined : locateMachine(directory);
     const neighbours = machine === undefined ? [] : await askNeighbours(machine, directory);
     const cluster = machine && (await askCluster(machine, directory));
     const members = [

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { OrionError } from '../../lib/errors.ts';
 import { assertReadable } from '../../platform/fs/readable.ts';
 import { OrionCommand } from '../orion-command.ts';
-import { type InstalledMachine, isSetUpByHand, peerDirectory, readMachine } from './machine.ts';
+import { type InstalledMachine, isSetUpByHand, peerDirectory, locateMachine } from './machine.ts';
 import { directoryLeftBehind, directoryOfServices } from './services.ts';
 import { type System, thisSystem } from './system.ts';
 import { defaultDirectory } from './units.ts';
@@ -42,7 +42,7 @@ export abstract class MachineCommand extends OrionCommand {
   protected machineWithPeer(hint: string): InstalledMachine {
     const { directory } = this;
     assertReadable(peerDirectory(directory));
-    const machine = isSetUpByHand(directory) ? undefined : readMachine(directory);
+    const machine = isSetUpByHand(directory) ? undefined : locateMachine(directory);
     if (machine !== undefined && machine.role !== 'agent') return machine;
     throw new OrionError('USAGE', `${directory} has no peer of \`orion cluster init\` or \`join\`: ${hint}`);
   }

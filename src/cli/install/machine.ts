@@ -18,6 +18,7 @@ import { formatAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { readOr } from '../../platform/process/proc-files.ts';
+import { withMovedPeer } from '../connection/moved-peer.ts';
 
 /** `founder` created the cluster, `member` joined it with a peer, and `agent` has no peer. */
 const roles = ['founder', 'member', 'agent'] as const;
@@ -84,6 +85,13 @@ export function readMachine(directory: string): InstalledMachine | undefined {
   }
   const message = `${file} was not written by \`orion cluster init\` or \`orion cluster join\`: this machine was set up by hand`;
   throw new OrionError('CONFIG_INVALID', message);
+}
+
+/** Like {@link readMachine}, for commands that connect to its peer: the first URL is that of its current address. */
+export function locateMachine(directory: string): InstalledMachine | undefined {
+  const machine = readMachine(directory);
+  if (machine === undefined || machine.role === 'agent') return machine;
+  return { ...machine, peers: withMovedPeer(machine.peers, machine.peers[0]) };
 }
 
 export const isSetUpByHand = (directory: string): boolean =>

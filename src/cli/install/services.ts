@@ -27,7 +27,7 @@ import {
   type InstalledMachine,
   homeDirectory,
   isSetUpByHand,
-  readMachine,
+  locateMachine,
   variablesFile,
 } from './machine.ts';
 import {
@@ -80,7 +80,7 @@ export function installedMachine(
 ): { readonly machine: InstalledMachine; readonly directory: string } | undefined {
   const directory = directoryOfServices(system);
   if (directory === undefined || isSetUpByHand(directory)) return undefined;
-  const machine = readMachine(directory);
+  const machine = locateMachine(directory);
   return machine && { machine, directory };
 }
 

@@ -16,7 +16,7 @@ import {
   joiningKeysFile,
   keepBackups,
   keptBackupsDirectory,
-  readMachine,
+  locateMachine,
   variablesFile,
   volumesDirectory,
   volumesIn,
@@ -54,7 +54,7 @@ export class UninstallCommand extends MachineCommand {
     if (this.hasRunAsRoot()) return;
     const { directory } = this;
     const { programs } = this.context;
-    const machine = readMachine(directory);
+    const machine = locateMachine(directory);
     const volumes = this.data ? volumesIn(directory) : [];
     const hasVolumes = this.volumes && volumes.length > 0;
     const backups = keptBackupsDirectory(directory);
