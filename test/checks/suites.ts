@@ -236,6 +236,7 @@ export const groups: readonly Stage[] = [
     machines('machines-release', 'release'),
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
+    machines('machines-networks', 'networks'),
     machines('getting-started', 'getting-started'),
     needing('debootstrap postgres uml', machines('kernel', 'kernel')),
   ]),

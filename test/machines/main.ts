@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | protect | protect-podman | everyday | firewalls | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | protect | protect-podman | everyday | firewalls | networks | getting-started | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; `kernel` also needs `.ci/install uml`.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -14,6 +14,7 @@ import { databasePort, machines, writerAt } from './fleet.ts';
 import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
 import { control, directory, hostAddress, isContained, runContained, spawnInNetwork } from './machine.ts';
+import { networks } from './networks.ts';
 import { protect } from './protect.ts';
 import { releaseGit, releaseGitRestored } from './release-git.ts';
 import { releaseInstall } from './release-install.ts';
@@ -62,7 +63,7 @@ async function writeJournals(): Promise<void> {
 
 await control('build');
 const isOnlyCompose =
-  positionals.length > 0 && positionals.every((one) => /^(protect|everyday|firewalls)/.test(one));
+  positionals.length > 0 && positionals.every((one) => /^(protect|everyday|firewalls|networks)/.test(one));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
@@ -86,6 +87,7 @@ try {
     'protect-podman': protect('podman'),
     everyday,
     firewalls,
+    networks,
     'getting-started': gettingStarted,
     kernel,
   })) {
