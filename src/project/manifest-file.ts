@@ -165,7 +165,7 @@ export class ManifestFiles {
   /** Likely mistakes, each as a peer words it and with file and line. */
   get mistakes(): readonly { readonly told: string; readonly placed: string }[] {
     return this.#sources.flatMap(({ manifest, document, file }) =>
-      [...mistakesIn(manifest), ...this.#withoutPackages(manifest)].map((mistake) => {
+      [...mistakesIn(manifest), ...this.#omissions(manifest)].map((mistake) => {
         const told = mistakeText(mistake);
         const odd = mistake.message.includes('(U+') ? document.oddAt(mistake.path) : undefined;
         const line = odd?.line ?? document.lineOf(mistake.path);
@@ -178,13 +178,11 @@ export class ManifestFiles {
     );
   }
 
-  /** Warns if a program would lack its packages, which are usually ignored by git. */
-  #withoutPackages(manifest: Manifest): readonly Mistake[] {
+  /** Warns if a program may lack files that git ignores. */
+  #omissions(manifest: Manifest): readonly Mistake[] {
     return programsIn(manifest).flatMap(({ name, spec, path }) => {
-      if (!this.#files.lacksPackages(spec)) return [];
-      const message =
-        'node_modules is not sent: install the packages on the nodes, as build: npm ci --omit=dev';
-      return [{ service: name, path: [...path, 'source'], message }];
+      const message = this.#files.omissionOf(spec);
+      return message === undefined ? [] : [{ service: name, path: [...path, 'source'], message }];
     });
   }
 

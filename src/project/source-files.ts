@@ -23,6 +23,7 @@ import {
 } from '../platform/tar/packed-source.ts';
 import type { FileUpload } from '../protocol/agent/named-files.ts';
 import { assertInCheckout, checkoutRoot, inCheckout } from './checkout.ts';
+import { gitIgnoredNote } from './git-ignored.ts';
 import { textOfFile, unreadable } from './input-text.ts';
 import { MountedArchives } from './mounted-archives.ts';
 import { packageIn } from './project.ts';
@@ -47,6 +48,8 @@ export class SourceFiles {
   readonly #read = new Set<string>();
   /** Digests of directories whose package.json names packages that are not in them. */
   readonly #bare = new Set<string>();
+  /** What .gitignore keeps out of build contexts, by their digests. */
+  readonly #ignoredNotes = new Map<string, string | undefined>();
   readonly #ends: (() => void)[] = [];
 
   addManifest(file: string): void {
@@ -118,10 +121,13 @@ export class SourceFiles {
     return this.#packed.get(source.digest)?.source ?? source;
   }
 
-  /** Whether the packages that the program in a directory needs are neither sent nor installed. */
-  lacksPackages({ source, build, runtime }: ServiceSpec): boolean {
-    if (source === undefined || build !== undefined || !['node', 'command'].includes(runtime)) return false;
-    return this.#bare.has(source.digest);
+  /** A warning about the files that a program may need, but that are not sent. */
+  omissionOf({ source, build, runtime, dockerfile }: ServiceSpec): string | undefined {
+    if (source === undefined) return undefined;
+    if (dockerfile !== undefined) return this.#ignoredNotes.get(source.digest);
+    return build === undefined && ['node', 'command'].includes(runtime) && this.#bare.has(source.digest)
+      ? 'node_modules is not sent: install the packages on the nodes, as build: npm ci --omit=dev'
+      : undefined;
   }
 
   get archives(): readonly PackedSource[] {
@@ -168,6 +174,11 @@ export class SourceFiles {
       const { dependencies } = packageIn(place.directory);
       const needsPackages = isRaw(dependencies) && Object.keys(dependencies).length > 0;
       if (needsPackages && !packed.hasPackages) this.#bare.add(packed.source.digest);
+      if (place.dockerfile !== undefined)
+        this.#ignoredNotes.set(
+          packed.source.digest,
+          gitIgnoredNote(place.directory, place.dockerfile, this.#local),
+        );
       return packed;
     }
     const { directory, commit, remove } = await checkOut(place.git);

@@ -55,7 +55,7 @@ export async function listSource(directory: string, options: SourceOptions): Pro
 }
 
 /** Keeps the Dockerfile and its ignore file, which the builder needs. Throws `INVALID`. */
-function contextOf(directory: string, dockerfile: string, { textOf }: IgnoreOptions): ContextFilter {
+export function contextOf(directory: string, dockerfile: string, { textOf }: IgnoreOptions): ContextFilter {
   const exists = (path: string): boolean => existsSync(join(directory, path));
   if (!exists(dockerfile))
     throw new OrionError(

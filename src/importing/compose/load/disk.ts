@@ -20,9 +20,9 @@ export interface Disk {
   readonly filesBelow: (directory: string) => readonly string[];
   /** Why a mount with `files: path` would fail, such as "it is larger than 16 MiB". `exclude` is relative to `path`. The walk is bounded. */
   readonly whyNotSent: (path: string, exclude: readonly string[]) => string | undefined;
-  /** `source` and Dockerfile of a build in `directory`, or why it cannot be built. */
+  /** `source` and Dockerfile of a build in `directory`, with a note on the files that it lacks, or why it cannot be built. */
   readonly buildIn: (
     directory: string,
     dockerfile: string | undefined,
-  ) => { readonly source: string; readonly file: string } | string;
+  ) => { readonly source: string; readonly file: string; readonly note: string | undefined } | string;
 }

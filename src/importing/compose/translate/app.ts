@@ -59,6 +59,8 @@ export interface Build {
   readonly source: string;
   /** The Dockerfile, within `source`. */
   readonly file: string;
+  /** Names the files that are not sent. */
+  readonly note?: string | undefined;
 }
 
 /** A Compose service that becomes a service of the app. */

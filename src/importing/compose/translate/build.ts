@@ -37,7 +37,7 @@ function sharedBuild({ name, services }: Project, image: string): Field | undefi
   return builder?.get('build');
 }
 
-export function setBuild(member: Member, { field, source, file }: Build, app: App): void {
+export function setBuild(member: Member, { field, source, file, note }: Build, app: App): void {
   const args = (field.get('args')?.entries() ?? []).map(([name, value]) => [
     name,
     value.content === null ? value.variable(name) : value.text(),
@@ -59,6 +59,7 @@ export function setBuild(member: Member, { field, source, file }: Build, app: Ap
   member.service.get('pull_policy')?.accept();
   if (field.get('pull')?.flag() === true) member.container['pull'] = 'always';
   member.draft.set('source', source);
+  if (note !== undefined) member.draft.note(`${note}.`, 'source'); // Applying the manifest warns, too.
   member.draft.set('dockerfile', options === undefined ? file : { file, ...options });
 }
 

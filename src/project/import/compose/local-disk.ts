@@ -9,6 +9,7 @@ import { messageOf } from '../../../lib/errors.ts';
 import { decodeText } from '../../../lib/text-encoding.ts';
 import { assertInCheckout, checkoutRoot, leavesCheckout } from '../../checkout.ts';
 import { dockerfileIn } from '../../detect/dockerfile.ts';
+import { gitIgnoredNote } from '../../git-ignored.ts';
 import { textOfFile, unreadable } from '../../input-text.ts';
 import { listMounted } from '../../mounted-entries.ts';
 import { textOf } from '../../project.ts';
@@ -99,5 +100,5 @@ function buildIn(directory: string, named: string | undefined): ReturnType<Disk[
   if (textOf(path) === '') return `there is no file ${path}`;
   if (file.startsWith('../')) return `${path} is outside its context`;
   if (isTooBroad(directory)) return `all of ${directory} would be uploaded`;
-  return { source: pathFor(directory), file };
+  return { source: pathFor(directory), file, note: gitIgnoredNote(resolve(directory), file) };
 }
