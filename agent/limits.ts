@@ -64,6 +64,8 @@ export const agentLimits = {
   imageAnswerMs: 600_000,
   /** Interval between progress notes of an image pull. */
   imageNoteMs: 5_000,
+  /** A replica that restarts pulls its tag again only after this time, so that a crash loop does not use up a registry's quota. */
+  imageRepullMs: 3_600_000,
   /** How long the agent keeps asking an unresponsive engine for a container's exit status. */
   containerEndMs: 30_000,
   /** Networks whose addresses the agent remembers. It forgets the one that has been unchanged for longest. */

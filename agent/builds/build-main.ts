@@ -14,16 +14,18 @@ import { namesIn } from '../../src/platform/fs/directories.ts';
 import { memoryKills } from '../runtimes/containers/container-run.ts';
 import { readMark } from '../runtimes/process/process-table.ts';
 import { mask } from '../secrets/mask.ts';
-import { openAll, readRequest } from '../secrets/opened.ts';
+import { loginOf, openAll, readRequest } from '../secrets/opened.ts';
 import type { BuildEnd, BuildEvent, BuildRequest } from './build-process.ts';
+import { solve } from './buildkit/solve.ts';
+import { limitStep } from './buildkit/step-limits.ts';
 import { BuildContext } from './context.ts';
-import { buildInEngine } from './engine-build.ts';
+import { buildInEngine, type BuildResult, type EngineBuild } from './engine-build.ts';
 import { buildLimits } from './limits.ts';
 
 const niceness = 15;
-const scanMs = 1_000;
+const scanMs = 500;
 const killMs = 100;
-/** How an engine fails if the kernel, or its user, lacks the cgroup controller for a limit. */
+/** How an engine fails if the kernel, or its user, lacks the cgroup controller for a limit. Only the text tells this from a failed step. */
 const refusals = {
   'CPU weight': /cpu\.(weight|shares)|set cpu limit|controller .cpu\b|cgroup.*(permission denied|read-only)/i,
   'memory limit':
@@ -38,11 +40,13 @@ const secrets = new Map<string, Buffer>();
 let pending = '';
 /** The keys of `refusals` that the engine has reported. */
 const refused = new Set<string>();
+let hasMemoryLimit = false;
+const killsBefore = memoryKills();
 
 process.stdout.on('error', () => {}); // The agent is gone.
 input.once('close', () => void cancel());
 process.once('SIGTERM', () => void cancel());
-setInterval(() => forEachProcess((pid) => setPriority(pid, niceness)), scanMs);
+setInterval(() => forEachProcess(restrain), scanMs);
 const end = await build().catch((error: unknown): BuildEnd => ({
   error: messageOf(error),
   isFaultOfNode: !isStatus(error, 400),
@@ -51,28 +55,43 @@ onOutput('\n');
 send(end, () => process.exit());
 
 async function build(): Promise<BuildEnd> {
-  const { archive, dockerfile, opening } = request;
+  const { archive, dockerfile, opening, credentials, recipe } = request;
+  let login: EngineBuild['login'];
   if (opening !== undefined) {
     const secretOf = openAll(readRequest(opening));
     for (const [id, name] of Object.entries(dockerfile.secrets ?? {})) secrets.set(id, secretOf(name));
+    if (credentials !== undefined) login = () => loginOf(credentials, secretOf);
   }
   const context = await BuildContext.open(archive);
-  const options = { ...request, engine, context, file: dockerfile.file, secrets, onOutput };
+  const options = { ...request, engine, context, file: dockerfile.file, secrets, login, onOutput };
+  const result = await (recipe.usesBuildKit ? solve(options) : buildWithLimits(options));
+  if ('id' in result) return result;
+  const error = masked(result.error.slice(-buildLimits.lineCharsMax));
+  const cause = wasKilled(result.error) ? memoryHint() : '';
+  return { error: error + cause, isFaultOfNode: /no space left/i.test(result.error) };
+}
+
+/** Builds again without a limit that the engine refuses. */
+async function buildWithLimits(options: EngineBuild): Promise<BuildResult> {
   for (;;) {
     const known = refused.size;
-    const killsBefore = memoryKills();
-    const memoryBytes = refused.has('memory limit') ? undefined : request.memoryBytes;
-    const result = await buildInEngine({ ...options, hasCpuWeight: !refused.has('CPU weight'), memoryBytes });
+    hasMemoryLimit = !refused.has('memory limit');
+    const memoryBytes = hasMemoryLimit ? request.memoryBytes : undefined;
+    const result = await buildInEngine(options, { hasCpuWeight: !refused.has('CPU weight'), memoryBytes });
     if ('id' in result) return result;
     noteRefusals(result.error);
-    const wasKilled = memoryKills() > killsBefore || /(code:?|status) 137\b/.test(result.error);
-    if (wasKilled || refused.size === known) {
-      const error = masked(result.error.slice(-buildLimits.lineCharsMax));
-      const cause = wasKilled ? memoryHint(memoryBytes) : '';
-      return { error: error + cause, isFaultOfNode: /no space left/i.test(result.error) };
-    }
+    if (wasKilled(result.error) || refused.size === known) return result;
     onOutput(`\n[orion] this engine cannot set a ${[...refused].join(' or a ')}: building without one\n`);
   }
+}
+
+function restrain(pid: number): void {
+  if (request.recipe.usesBuildKit && limitStep(pid, request.memoryBytes)) hasMemoryLimit = true;
+  setPriority(pid, niceness);
+}
+
+function wasKilled(error: string): boolean {
+  return memoryKills() > killsBefore || /(code:?|status) 137\b/.test(error);
 }
 
 function noteRefusals(text: string): void {
@@ -80,9 +99,9 @@ function noteRefusals(text: string): void {
 }
 
 /** The kernel does not say whose process it has killed, and a step whose child is killed may exit with any status. */
-function memoryHint(limitBytes: number | undefined): string {
-  if (limitBytes === undefined) return ' (a step was killed, probably because the node ran out of memory)';
-  return ` (a step was killed, probably at its memory limit of ${limitBytes / MiB}Mi: to raise it, set a higher resources.limits.memory, or mem_limit in a Compose file)`;
+function memoryHint(): string {
+  if (!hasMemoryLimit) return ' (a step was killed, probably because the node ran out of memory)';
+  return ` (a step was killed, probably at its memory limit of ${request.memoryBytes / MiB}Mi: to raise it, set a higher resources.limits.memory, or mem_limit in a Compose file)`;
 }
 
 function onOutput(text: string): void {

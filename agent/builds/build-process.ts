@@ -10,12 +10,15 @@ import { buildLimits } from './limits.ts';
 
 export interface BuildRequest extends Pick<
   EngineBuild,
-  'recipe' | 'mark' | 'ulimits' | 'usesCache' | 'memoryBytes'
+  'recipe' | 'bases' | 'cacheScope' | 'mark' | 'ulimits' | 'usesCache'
 > {
   readonly socket: string;
   /** Path of the source archive. */
   readonly archive: string;
   readonly dockerfile: Dockerfile;
+  readonly memoryBytes: number;
+  /** The name of the secret for registries. */
+  readonly credentials: string | undefined;
   /** Path of the request to open the secrets (secrets/opening.ts). */
   readonly opening: string | undefined;
 }

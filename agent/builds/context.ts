@@ -13,7 +13,7 @@ import { blockBytes, encodeHeader, paddedBytes, type TarEntry } from '../../src/
 import { sourceLimits } from '../sources/limits.ts';
 import { buildLimits } from './limits.ts';
 
-/** Begins the names of the files that orion adds. Only BuildKit lets COPY see them, and gets no secrets this way. */
+/** Begins the names of the files that orion adds to a tar file. COPY does not see them. */
 export const addedPrefix = '.orion-build-';
 
 /** Engines would read these as further rules, or as orion's files. */
@@ -23,6 +23,15 @@ const isReserved = (path: string): boolean =>
 interface Located extends TarEntry {
   /** Of its content in the archive. */
   readonly offset: number;
+}
+
+export interface ContextFile extends TarEntry {
+  readonly read: () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+}
+
+export function addedFile(path: string, content: string | Buffer): ContextFile {
+  const data = Buffer.from(content);
+  return { path, kind: 'file', mode: 0o600, bytes: data.length, read: () => [data] };
 }
 
 export class BuildContext {
@@ -54,8 +63,8 @@ export class BuildContext {
     return text(this.#contentOf(entry));
   }
 
-  /** The tar file for the engine: what the ignore file of `dockerfile` leaves, and the files in `added`. */
-  async *pack(dockerfile: string, added: ReadonlyMap<string, Buffer>): AsyncGenerator<Uint8Array> {
+  /** Those that the ignore file of `dockerfile` leaves. */
+  async files(dockerfile: string): Promise<readonly ContextFile[]> {
     const rules = await Promise.all(dockerIgnoreFiles(dockerfile).map((file) => this.textOf(file)));
     const isKept = contextFilter(rules.find((one) => one !== undefined) ?? '');
     const kept = new Set<string>();
@@ -63,17 +72,19 @@ export class BuildContext {
       if (isReserved(path) || !isKept(path, false)) continue;
       for (let at = path; at !== '.'; at = posix.dirname(at)) kept.add(at);
     }
+    return [...this.#entries.values()]
+      .filter(({ path }) => kept.has(path))
+      .map((entry) => ({ ...entry, read: () => this.#contentOf(entry) }));
+  }
+
+  /** A tar file with the `files` for `dockerfile`, and with `added`. */
+  async *pack(dockerfile: string, added: readonly ContextFile[]): AsyncGenerator<Uint8Array> {
     const stamp = { uid: 0, gid: 0, seconds: Math.floor(Date.now() / 1_000) }; // C2
-    for (const entry of this.#entries.values()) {
-      if (!kept.has(entry.path)) continue;
-      yield encodeHeader(entry, stamp);
-      yield* this.#contentOf(entry);
-      yield paddingOf(entry.bytes);
-    }
-    const ignored = Buffer.from(`.dockerignore\n${addedPrefix}*\n`);
-    for (const [path, content] of [...added, ['.dockerignore', ignored] as const]) {
-      const header = encodeHeader({ path, kind: 'file', mode: 0o600, bytes: content.length });
-      yield Buffer.concat([header, content, paddingOf(content.length)]);
+    const ignored = addedFile('.dockerignore', `.dockerignore\n${addedPrefix}*\n`);
+    for (const file of [...(await this.files(dockerfile)), ...added, ignored]) {
+      yield encodeHeader(file, stamp);
+      yield* file.read();
+      yield Buffer.alloc(paddedBytes(file.bytes) - file.bytes);
     }
     yield Buffer.alloc(2 * blockBytes);
   }
@@ -94,5 +105,3 @@ export class BuildContext {
     if (bytes > 0) yield* createReadStream(this.#archive, { start: offset, end: offset + bytes - 1 });
   }
 }
-
-const paddingOf = (bytes: number): Buffer => Buffer.alloc(paddedBytes(bytes) - bytes);

@@ -1,13 +1,13 @@
-// One `POST /build`. It runs in build-main.ts, since it has secrets in plain text.
+// One `POST /build`, for Podman and for Docker's classic builder. It runs in build-main.ts, since it has secrets in plain text.
 
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import type { Ulimit } from '../runtimes/containers/container-body.ts';
-import { openSession, traceText } from './buildkit.ts';
-import { addedPrefix, type BuildContext } from './context.ts';
+import type { Login } from '../secrets/opened.ts';
+import { addedFile, addedPrefix, type BuildContext, type ContextFile } from './context.ts';
 import { buildLimits } from './limits.ts';
-import type { Recipe } from './recipe.ts';
+import type { Base, Recipe } from './recipe.ts';
 
 export interface EngineBuild {
   readonly engine: Engine;
@@ -15,6 +15,10 @@ export interface EngineBuild {
   /** The user's Dockerfile. */
   readonly file: string;
   readonly recipe: Recipe;
+  readonly bases: readonly Base[];
+  readonly cacheScope: string;
+  /** Opens `container.credentials`. */
+  readonly login: (() => Login) | undefined;
   /** By id. */
   readonly secrets: ReadonlyMap<string, Buffer>;
   /** Marks its processes (T3 of process-table.ts). */
@@ -22,24 +26,29 @@ export interface EngineBuild {
   /** Podman's defaults may be above what the node permits. */
   readonly ulimits: readonly Ulimit[];
   readonly usesCache: boolean;
-  readonly hasCpuWeight: boolean;
-  /** The limit of each step. */
-  readonly memoryBytes: number | undefined;
   readonly onOutput: (text: string) => void;
 }
+
+interface StepLimits {
+  readonly hasCpuWeight: boolean;
+  readonly memoryBytes: number | undefined;
+}
+
+/** The id of the image, or why the engine could not build it. */
+export type BuildResult = { readonly id: string } | { readonly error: string };
 
 /** One line of the response. */
 interface Progress {
   readonly stream?: string;
   readonly error?: string;
   readonly errorDetail?: { readonly message?: string };
-  readonly aux?: string | { readonly ID?: string };
+  readonly aux?: { readonly ID?: string };
 }
 
-/** Returns the id of the image, or why the engine could not build it. Throws if the engine itself fails. */
-export async function buildInEngine(build: EngineBuild): Promise<{ id: string } | { error: string }> {
+/** Throws if the engine itself fails. */
+export async function buildInEngine(build: EngineBuild, limits: StepLimits): Promise<BuildResult> {
   const { engine, context, file, onOutput } = build;
-  const { query, added } = await requestOf(build);
+  const { query, added } = await requestOf(build, limits);
   const response = await engine.open({
     method: 'POST',
     path: `/build?${query.toString()}`,
@@ -47,13 +56,12 @@ export async function buildInEngine(build: EngineBuild): Promise<{ id: string } 
     data: Readable.from(context.pack(file, added)),
     timeoutMs: buildLimits.buildMs,
   });
-  const shown = new Set<string>();
   let id: string | undefined;
   let error: string | undefined;
   for await (const line of createInterface(response)) {
     const { stream = '', aux, ...progress } = JSON.parse(line || '{}') as Progress;
-    onOutput(typeof aux === 'string' ? traceText(Buffer.from(aux, 'base64'), shown) : stream);
-    if (typeof aux === 'object') id = aux.ID ?? id;
+    onOutput(stream);
+    id = aux?.ID ?? id;
     error ??= progress.errorDetail?.message ?? progress.error; // A failed build has the status 200, too.
   }
   if (error !== undefined) return { error: error.trim() };
@@ -64,11 +72,11 @@ export async function buildInEngine(build: EngineBuild): Promise<{ id: string } 
 const pathOf = (id: string): string => `${addedPrefix}secret-${id}`;
 
 async function requestOf(
-  build: EngineBuild,
-): Promise<{ query: URLSearchParams; added: ReadonlyMap<string, Buffer> }> {
-  const { engine, recipe, secrets, mark, ulimits, usesCache, hasCpuWeight, memoryBytes } = build;
+  { engine, recipe, secrets, mark, ulimits, usesCache }: EngineBuild,
+  { hasCpuWeight, memoryBytes }: StepLimits,
+): Promise<{ query: URLSearchParams; added: readonly ContextFile[] }> {
   const dockerfile = `${addedPrefix}file`;
-  const added = new Map<string, Buffer>([[dockerfile, Buffer.from(recipe.text)]]);
+  const added = [addedFile(dockerfile, recipe.text)];
   const query = new URLSearchParams({ dockerfile, buildargs: JSON.stringify(recipe.args), forcerm: '1' });
   const marking = { Name: 'locks', Soft: mark, Hard: mark };
   if (!usesCache) query.set('nocache', '1');
@@ -78,12 +86,8 @@ async function requestOf(
     const texts = [marking, ...ulimits].map(({ Name, Soft, Hard }) => `${Name}=${Soft}:${Hard}`);
     query.set('ulimits', JSON.stringify(texts));
     // Podman moves these files out of the context before the first step.
-    for (const [id, secret] of secrets) added.set(pathOf(id), secret);
+    for (const [id, secret] of secrets) added.push(addedFile(pathOf(id), secret));
     query.set('secrets', JSON.stringify([...secrets.keys()].map((id) => `id=${id},src=${pathOf(id)}`)));
   } else query.set('ulimits', JSON.stringify([marking]));
-  if (recipe.needsBuildKit) {
-    query.set('version', '2');
-    query.set('session', await openSession(engine, secrets));
-  }
   return { query, added };
 }

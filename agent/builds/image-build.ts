@@ -61,7 +61,7 @@ export async function buildImage(build: ImageBuild): Promise<StoredImage> {
 /** Storing has verified its layers. Replicas accept it by this name (I1 of images.ts), which must not keep the cache from removing it. */
 async function nameResult(stored: StoredImage, { engine, cache }: ImageBuild): Promise<void> {
   const record = await cache.owned.expect();
-  await nameImage(engine, stored.config.digest, stored);
+  await nameImage(engine, stored.config.digest, engineNameOf(stored));
   record({ Id: stored.config.digest, RepoTags: [engineNameOf(stored)] });
 }
 
@@ -78,7 +78,9 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
   const cacheScope = usesCache ? service : `privileged/${service}`;
   const input = { dockerfile, cacheScope, sourceDigest: source.digest, engine: await engine.kind() };
   const obtained = new Map<string, Base>();
-  for (const name of recipeOf(content, input).bases) obtained.set(name, await obtainBase(name, build));
+  for (const [key, wanted] of recipeOf(content, input).bases)
+    obtained.set(key, await obtainBase(wanted, build));
+  const bases = [...obtained.values()];
   const recipe = recipeOf(content, { ...input, obtained });
   const used = new Set<string>();
   const onLine = (line: string): void => {
@@ -88,23 +90,24 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
   };
   const record = await cache.expect(
     service,
-    Array.from(obtained.values(), ({ id }) => id),
+    bases.flatMap(({ facts }) => facts?.Id ?? []),
   );
   const opening = build.secrets.writeRequest(assigned);
   const mark = markOf(build.agentId, build.lane);
-  // BuildKit ignores a limit.
-  const memoryBytes = recipe.needsBuildKit ? undefined : memoryLimitOf(workload);
   const end = await runBuildProcess(
     {
       socket: engine.socket,
       archive,
       dockerfile,
       recipe,
+      bases,
+      cacheScope,
+      credentials: workload.container?.credentials,
       opening,
       mark,
       ulimits: ownUlimits(),
       usesCache,
-      memoryBytes,
+      memoryBytes: memoryLimitOf(workload),
     },
     onLine,
     signal,

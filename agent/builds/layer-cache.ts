@@ -1,12 +1,13 @@
 // The images that builds leave in the engine: base images, and one for each step. They are the cache of the next build.
 // A service keeps those of its last successful build and of its last failed one. `PulledImages` ensures that no image of a user
-// or of a container is removed.
+// or of a container is removed. BuildKit keeps its steps as records instead of images.
 
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { PulledImages } from '../runtimes/containers/pulled-images.ts';
+import { CacheRecords } from './buildkit/cache-records.ts';
 import { buildLimits } from './limits.ts';
 
 const idsSchema = z.array(z.string());
@@ -14,7 +15,15 @@ const cacheSchema = z.object({
   format: z.literal(1),
   /** The most recent first. */
   services: z.array(
-    z.object({ name: z.string(), atMs: z.number(), bases: idsSchema, built: idsSchema, failed: idsSchema }),
+    z.object({
+      name: z.string(),
+      atMs: z.number(),
+      bases: idsSchema,
+      built: idsSchema,
+      failed: idsSchema,
+      /** Those of BuildKit, for each of its last builds. */
+      records: z.array(idsSchema).default([]),
+    }),
   ),
 });
 
@@ -24,12 +33,14 @@ export const shortId = (id: string): string => id.replace('sha256:', '').slice(0
 export class LayerCache {
   /** The images that builds have brought to the engine. */
   readonly owned: PulledImages;
+  readonly #records: CacheRecords;
   readonly #engine: Engine;
   readonly #path: string;
   #services: z.infer<typeof cacheSchema>['services'];
 
   constructor(engine: Engine, directory: string) {
     this.owned = new PulledImages(engine, directory);
+    this.#records = new CacheRecords(engine, directory);
     this.#engine = engine;
     this.#path = join(directory, 'cache.json');
     this.#services = readWhole(this.#path, cacheSchema)?.services ?? [];
@@ -51,14 +62,17 @@ export class LayerCache {
     bases: string[],
   ): Promise<(used: ReadonlySet<string>, isBuilt: boolean) => Promise<void>> {
     const own = await this.owned.expect();
+    const usedRecords = await this.#records.expect();
     return async (used, isBuilt) => {
       const all = await this.#engine.ask<readonly { Id: string }[]>({ path: '/images/json?all=1' });
       const ids = all.map(({ Id }) => Id).filter((id) => used.has(shortId(id)));
       for (const Id of ids) own({ Id });
+      const latest = await usedRecords();
       const before = this.#services.find((one) => one.name === name);
       const kept = isBuilt ? { built: ids, failed: [] } : { built: before?.built ?? [], failed: ids };
+      const records = [latest, ...(before?.records ?? [])].slice(0, buildLimits.cachedBuildsMax);
       const others = this.#services.filter((one) => one !== before);
-      this.#services = [{ name, atMs: Date.now(), bases, ...kept }, ...others].slice(
+      this.#services = [{ name, atMs: Date.now(), bases, records, ...kept }, ...others].slice(
         0,
         buildLimits.cachedServicesMax,
       );
@@ -68,8 +82,9 @@ export class LayerCache {
 
   /** Must not run during a build. Throws EngineError or EngineGone. */
   async prune(): Promise<void> {
-    if (this.owned.isEmpty) return;
     this.#services = this.#services.filter(({ atMs }) => Date.now() - atMs < buildLimits.cacheMs);
+    await this.#records.keepOnly(new Set(this.#services.flatMap(({ records }) => records.flat())));
+    if (this.owned.isEmpty) return;
     const kept = new Set(
       this.#services.flatMap(({ bases, built, failed }) => [...bases, ...built, ...failed]),
     );

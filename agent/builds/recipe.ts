@@ -4,25 +4,45 @@
 // R2. Podman before 5.4 may follow `..` and links in the sources of mounts (CVE-2024-1753, CVE-2024-9675). So a cache gets a plain
 //     id, and a bind mount there is read-only, of the validated context (context.ts) or of the root of a stage.
 // R3. ONBUILD triggers run unseen in a later stage, so they may not use mounts or other images.
+// R4. The engine gets only the stages that the target needs, because the others are not checked.
 
+import { posix } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Dockerfile } from '../../src/model/services/dockerfile-schema.ts';
 import {
   type Instruction,
   invalid,
   parseDockerfile,
-  wordsOf,
   writeDockerfile,
 } from '../../src/platform/engine/dockerfile.ts';
-import { type EngineKind, isPodmanBefore } from '../../src/platform/engine/engine.ts';
+import { type EngineKind, hasCurrentBuildKit, isPodmanBefore } from '../../src/platform/engine/engine.ts';
 import { withRegistry } from '../../src/platform/engine/image-references.ts';
+import type { ImageFacts } from '../runtimes/containers/image-defaults.ts';
+import { nativePlatform, platformArgs, type Stage, Stages } from './stages.ts';
+import { declare, expand } from './variables.ts';
 
-/** A base image in the engine. */
+/** An image that a Dockerfile builds on or copies from. */
+export interface WantedBase {
+  /** As the Dockerfile names it. */
+  readonly image: string;
+  /** Undefined for that of the node. */
+  readonly platform: string | undefined;
+}
+
+/** An image for another platform, which BuildKit fetches into its own cache. */
+export interface ForeignImage {
+  readonly reference: string;
+  readonly platform: string;
+  readonly pullsAlways: boolean;
+}
+
 export interface Base {
-  /** Podman gets this, so that a tag cannot move after its triggers were verified. */
-  readonly id: string;
   /** Docker gets this, because BuildKit accepts no id. */
   readonly name: string;
+  /** If the engine has it. Podman gets its id, so that a tag cannot move after its triggers were verified. */
+  readonly facts?: ImageFacts;
+  /** What `name` stands for, if it is only a placeholder. */
+  readonly foreign?: ForeignImage;
 }
 
 export interface RecipeInput {
@@ -31,7 +51,7 @@ export interface RecipeInput {
   readonly cacheScope: string;
   readonly sourceDigest: string;
   readonly engine: EngineKind;
-  /** By the entries of `Recipe.bases`. */
+  /** By the keys of `Recipe.bases`. */
   readonly obtained?: ReadonlyMap<string, Base>;
 }
 
@@ -39,18 +59,19 @@ export interface Recipe {
   /** The Dockerfile, which ends with the target stage. */
   readonly text: string;
   readonly args: Readonly<Record<string, string>>;
-  /** The images that it builds on or copies from, as it names them. */
-  readonly bases: readonly string[];
-  /** Docker's classic builder cannot build it. That one is preferred, because BuildKit ignores the CPU weight. */
-  readonly needsBuildKit: boolean;
+  readonly bases: ReadonlyMap<string, WantedBase>;
+  /** Before Docker 23, only if the classic builder cannot build it: the steps of that BuildKit cannot be marked, and so not limited. */
+  readonly usesBuildKit: boolean;
 }
 
-const arch = process.arch === 'x64' ? 'amd64' : process.arch;
-const platformArgs = ['BUILD', 'TARGET'].flatMap((side): [string, string][] => [
-  [`${side}PLATFORM`, `linux/${arch}`],
-  [`${side}OS`, 'linux'],
-  [`${side}ARCH`, arch],
-]);
+/** The state of a stage at one instruction. A stage that builds on it starts with a copy. */
+interface Scope {
+  readonly stage: Stage;
+  /** Undefined for that of the node. */
+  readonly platform: string | undefined;
+  readonly variables: Map<string, string>;
+  workdir: string;
+}
 
 const mountOptions =
   /^(type|id|target|dst|destination|source|src|from|ro|readonly|rw|readwrite|required|sharing|mode|uid|gid|env|size)$/;
@@ -70,18 +91,16 @@ export const isSafeDockerTrigger = (trigger: string): boolean =>
 
 /** Throws INVALID, with the line. */
 export function recipeOf(content: string, input: RecipeInput): Recipe {
-  const { file, target, args, secrets } = input.dockerfile;
+  const { file, secrets } = input.dockerfile;
+  // Like `# syntax`, this argument would hand the build to a program of the user's choice.
+  const { BUILDKIT_SYNTAX: _syntax, ...args } = input.dockerfile.args ?? {};
   const parsed = parseDockerfile(file, content);
-  const rewriter = new Rewriter(input);
-  const isAtTarget = (): boolean => target !== undefined && rewriter.stages.at(-1) === target.toLowerCase();
-  const instructions: Instruction[] = [];
-  for (const instruction of parsed.instructions) {
-    if (instruction.keyword === 'FROM' && isAtTarget()) break;
-    instructions.push(...rewriter.rewrite(instruction));
-  }
-  if (rewriter.stages.length === 0) throw invalid(file, 'it has no FROM instruction');
-  if (target !== undefined && !isAtTarget())
-    throw invalid(file, `it has no stage ${target}: check dockerfile.target`);
+  const stages = new Stages(parsed.instructions, input.dockerfile);
+  const rewriter = new Rewriter(input, stages);
+  const instructions = [...stages.preamble, ...stages.needed.flatMap((stage) => rewriter.rewrite(stage))]; // R4
+  // Without a step, Podman's result is the base image itself, which it cannot export if that has zstd layers.
+  if (input.engine.podman !== undefined && instructions.at(-1)?.keyword === 'FROM')
+    instructions.push({ place: file, keyword: 'LABEL', flags: [], text: 'built-by=orion', heredocs: [] });
   if (secrets !== undefined && isPodmanBefore(input.engine, 4, 3))
     throw invalid(
       file,
@@ -91,8 +110,9 @@ export function recipeOf(content: string, input: RecipeInput): Recipe {
   return {
     text,
     args: { ...Object.fromEntries(platformArgs.filter(([name]) => text.includes(name))), ...args },
-    bases: [...rewriter.bases],
-    needsBuildKit: input.engine.podman === undefined && instructions.some(isModern),
+    bases: rewriter.bases,
+    usesBuildKit:
+      hasCurrentBuildKit(input.engine) || (input.engine.podman === undefined && instructions.some(isModern)),
   };
 }
 
@@ -100,19 +120,63 @@ const isModern = ({ keyword, flags, heredocs }: Instruction): boolean =>
   heredocs.length > 0 ||
   (keyword !== 'HEALTHCHECK' && flags.some(([name]) => name !== 'from' && name !== 'chown'));
 
-class Rewriter {
-  /** Names of the stages so far; their index for those without one. */
-  readonly stages: string[] = [];
-  readonly bases = new Set<string>();
-  readonly #input: RecipeInput;
-  /** The arguments that are declared before the first stage. */
-  readonly #globals = new Map(platformArgs);
+const repositoryPattern = /^\W*https?:\/\/\S+\.git["#\s]/;
 
-  constructor(input: RecipeInput) {
+/** Other engines would download the web page of the repository. Docker 25 has the API 1.44. */
+const canAddRepositories = (engine: EngineKind): boolean =>
+  engine.podman === undefined ? (engine.apiMinor ?? 0) >= 44 : !isPodmanBefore(engine, 5, 3);
+
+const keyOf = ({ image, platform }: WantedBase): string =>
+  platform === undefined ? image : `${image} ${platform}`;
+
+class Rewriter {
+  readonly bases = new Map<string, WantedBase>();
+  readonly #input: RecipeInput;
+  readonly #stages: Stages;
+  /** Of the stages so far. */
+  readonly #scopes = new Map<Stage, Scope>();
+
+  constructor(input: RecipeInput, stages: Stages) {
     this.#input = input;
+    this.#stages = stages;
   }
 
-  rewrite(instruction: Instruction): readonly Instruction[] {
+  rewrite(stage: Stage): readonly Instruction[] {
+    const { from, base, name, steps } = stage;
+    const { needed, globals } = this.#stages;
+    if (/^\d+$/.test(expand(base, globals)))
+      throw invalid(from.place, 'write FROM IMAGE, or FROM IMAGE AS NAME');
+    if (name !== undefined && needed.find((one) => one.name === name) !== stage)
+      throw invalid(from.place, `another stage is named ${name}`);
+    const scope = this.#scopeOf(stage);
+    this.#scopes.set(stage, scope);
+    if (
+      scope.platform !== undefined &&
+      (stage === needed.at(-1) || steps.some(({ keyword }) => keyword === 'RUN'))
+    )
+      throw invalid(
+        from.place,
+        `this node builds for ${nativePlatform}, and can only copy files from a stage for ${scope.platform}: remove --platform, or set the placement`,
+      );
+    const image = this.#image(from.place, base, stage, scope.platform);
+    return [
+      { ...from, flags: [], text: name === undefined ? image : `${image} AS ${name}` },
+      ...steps.flatMap((step) => this.#step(step, scope)),
+    ];
+  }
+
+  #scopeOf(stage: Stage): Scope {
+    const parent = this.#stages.find(stage.base, stage);
+    const inherited = parent && this.#scopes.get(parent);
+    if (inherited !== undefined) return { ...inherited, stage, variables: new Map(inherited.variables) };
+    const platform = this.#stages.foreignPlatformOf(stage);
+    const image = expand(stage.base, this.#stages.globals);
+    const { Env, WorkingDir } = this.#input.obtained?.get(keyOf({ image, platform }))?.facts?.Config ?? {};
+    const variables = new Map(Env?.map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
+    return { stage, platform, variables, workdir: posix.resolve('/', WorkingDir ?? '') };
+  }
+
+  #step(instruction: Instruction, scope: Scope): readonly Instruction[] {
     const { place, keyword, heredocs, text } = instruction;
     const { engine } = this.#input;
     if (heredocs.length > 0 && isPodmanBefore(engine, 5, 0))
@@ -128,11 +192,14 @@ class Rewriter {
       if (!isSafeTrigger(trigger))
         throw invalid(place, 'ONBUILD cannot use mounts, heredocs or other images');
     }
-    if (keyword === 'FROM') return [this.#stage(instruction)];
-    if (keyword === 'ARG' && this.stages.length === 0) this.#declare(text);
+    if (keyword === 'ADD' && repositoryPattern.test(text) && !canAddRepositories(engine))
+      throw invalid(place, 'ADD of a git repository needs Docker 25 or Podman 5.3: use RUN git clone');
+    if (keyword === 'ARG') declare(scope.variables, text, this.#stages.given, this.#stages.globals);
+    if (keyword === 'ENV') declare(scope.variables, text.replace(/^(\w+)\s+(.*)/, '$1="$2"'));
+    if (keyword === 'WORKDIR') scope.workdir = posix.resolve(scope.workdir, expand(text, scope.variables));
     const flags = instruction.flags.flatMap(([name, value]): Instruction['flags'] => {
-      if (name === 'from') return [[name, this.#image(place, value ?? '')]];
-      if (name === 'mount') return [[name, this.#mount(place, value ?? '')]];
+      if (name === 'from') return [[name, this.#image(place, value ?? '', scope.stage)]];
+      if (name === 'mount') return [[name, this.#mount(place, value ?? '', scope)]];
       if (name === 'link') return []; // It only tunes the cache, and older engines refuse it.
       if (keyword === 'RUN' && !/^network=(none|default)$/.test(`${name}=${value}`))
         throw invalid(place, `builds may not use RUN --${name}=${value}`);
@@ -163,57 +230,23 @@ class Rewriter {
     ];
   }
 
-  #declare(text: string): void {
-    const given = new Map(Object.entries(this.#input.dockerfile.args ?? {}));
-    for (const word of wordsOf(text)) {
-      const [name = '', written] = word.split(/=(.*)/);
-      const value = given.get(name) ?? (written && this.#expand(written));
-      if (value !== undefined) this.#globals.set(name, value);
-    }
-  }
-
-  #expand(word: string): string {
-    const valueOf = (_: string, bare?: string, braced = '', operator?: string, other = ''): string => {
-      const value = this.#globals.get(bare ?? braced) ?? '';
-      if (operator === undefined) return value;
-      return (operator === '-') === (value === '') ? this.#expand(other) : value;
-    };
-    const variable = /\$(\w+)|\$\{(\w+)(?::?([-+])((?:[^{}]|\{\w+\})*))?\}/g;
-    return word.replaceAll(/["']/g, '').replaceAll(variable, valueOf).slice(0, 512);
-  }
-
-  #stage(instruction: Instruction): Instruction {
-    const { place, flags, text } = instruction;
-    const [, base, name] = /^(\S+)(?:\s+AS\s+([a-z][\w.-]*))?$/i.exec(text) ?? [];
-    if (base === undefined || /^\d+$/.test(this.#expand(base)))
-      throw invalid(place, 'write FROM IMAGE, or FROM IMAGE AS NAME');
-    for (const [flag, value = ''] of flags) {
-      if (flag !== 'platform' || !this.#expand(value).split('/').includes(arch))
-        throw invalid(place, `this node builds for linux/${arch}: remove --${flag}, or set the placement`);
-    }
-    const image = this.#image(place, base);
-    const stage = name?.toLowerCase();
-    if (stage !== undefined && this.stages.includes(stage))
-      throw invalid(place, `another stage is named ${stage}`);
-    this.stages.push(stage ?? String(this.stages.length));
-    return { ...instruction, flags: [], text: stage === undefined ? image : `${image} AS ${stage}` };
-  }
-
-  /** R1. Returns a stage, or the full name of an image. */
-  #image(place: string, written: string): string {
-    const name = this.#expand(written);
-    const isIndex = /^\d+$/.test(name) && Number(name) < this.stages.length;
-    if (name === 'scratch' || isIndex || this.stages.includes(name.toLowerCase())) return name.toLowerCase();
-    const full = withRegistry(name);
+  /** R1. Returns a stage before `user`, or the full name of an image. */
+  #image(place: string, written: string, user: Stage, platform?: string): string {
+    const stage = this.#stages.find(written, user);
+    if (stage !== undefined) return stage.name ?? String(this.#stages.needed.indexOf(stage));
+    const image = expand(written, this.#stages.globals);
+    if (image === 'scratch') return image;
+    const full = withRegistry(image);
     if (full === undefined)
-      throw invalid(place, `"${name}" is neither an earlier stage nor the name of an image`);
-    this.bases.add(name);
-    const base = this.#input.obtained?.get(name);
-    return (this.#input.engine.podman === undefined ? base?.name : base?.id) ?? full;
+      throw invalid(place, `"${image}" is neither an earlier stage nor the name of an image`);
+    const wanted = { image, platform };
+    this.bases.set(keyOf(wanted), wanted);
+    const base = this.#input.obtained?.get(keyOf(wanted));
+    return (this.#input.engine.podman === undefined ? base?.name : base?.facts?.Id) ?? full;
   }
 
   /** Rewrites a mount so that its source cannot lead out of the context or stage (R2). */
-  #mount(place: string, written: string): string {
+  #mount(place: string, written: string, { stage, workdir }: Scope): string {
     const { engine, cacheScope } = this.#input;
     const options = new Map<string, string | undefined>([['type', 'bind']]);
     for (const [key = '', value] of written.split(',').map((option) => option.split('='))) {
@@ -226,8 +259,14 @@ class Rewriter {
     const { type = '', from, source = '/', id, target } = Object.fromEntries(options);
     if (!/^(bind|cache|secret|tmpfs)$/.test(type))
       throw invalid(place, `mounts of type ${type} are not supported: use a secret or COPY`);
-    if (from !== undefined) options.set('from', this.#image(place, from));
+    if (from !== undefined) options.set('from', this.#image(place, from, stage));
     if (type === 'cache') options.set('id', `orion-${hash128(`${cacheScope} ${id ?? target}`)}`);
+    if (target?.startsWith('/') === false && isPodmanBefore(engine, 5, 4)) {
+      // Older versions refuse a relative target. Other characters in the directory could add options to the mount.
+      if (!/^[\w/.@+~-]+$/.test(workdir))
+        throw invalid(place, 'write the target of the mount as an absolute path');
+      options.set('target', posix.resolve(workdir, target));
+    }
     if (engine.podman !== undefined && [...options.values()].some((value) => value?.includes('$')))
       throw invalid(place, 'write the mount without variables');
     if (type !== 'secret' && isPodmanBefore(engine, 5, 4)) {

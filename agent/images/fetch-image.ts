@@ -11,7 +11,7 @@ import type { Engine, EngineRequest } from '../../src/platform/engine/engine.ts'
 import { parseImageConfig } from '../../src/platform/engine/image-config.ts';
 import { blockBytes, encodeHeader, paddedBytes } from '../../src/platform/tar/tar-header.ts';
 import { followPull } from '../runtimes/containers/pull-progress.ts';
-import { type BlobReader, serveImage } from './loopback-registry.ts';
+import { type BlobReader, manifestOf, manifestType, serveImage } from './loopback-registry.ts';
 
 export interface FetchOptions {
   readonly engine: Engine;
@@ -19,6 +19,8 @@ export interface FetchOptions {
   readonly signal: AbortSignal;
   /** `bytes`: fetched since the last call. */
   readonly onProgress: (bytes: number) => void;
+  /** Also sends the layers that the engine has unpacked for another image. */
+  readonly isWhole?: boolean;
 }
 
 /** An engine may respond only once it has the whole image. */
@@ -44,7 +46,7 @@ export async function fetchImage(image: StoredImage, options: FetchOptions): Pro
   };
   try {
     await verifyLayers(image, read);
-    await transfer(image, read, { ...options, signal });
+    await (options.isWhole === true ? load : transfer)(image, read, { ...options, signal });
   } catch (error) {
     ended.signal.throwIfAborted(); // It says more than the engine's "unexpected EOF".
     throw error;
@@ -70,6 +72,10 @@ async function transfer(image: StoredImage, read: BlobReader, options: FetchOpti
     registry.close();
   }
   // Rootless Docker has a loopback of its own, so it gets the whole image.
+  return load(image, read, options);
+}
+
+function load(image: StoredImage, read: BlobReader, options: FetchOptions): Promise<void> {
   const data = Readable.from(savedImage(image, read), { objectMode: false });
   return run({ path: '/images/load', data, headers: { 'content-type': 'application/x-tar' } }, options);
 }
@@ -82,13 +88,13 @@ async function pull(image: StoredImage, repository: string, options: FetchOption
     ? `/v4.0.0/libpod/images/pull?reference=${pulled}&tlsVerify=false`
     : `/images/create?fromImage=${pulled}`;
   await run({ path }, options);
-  await nameImage(engine, `${repository}:latest`, image);
+  await nameImage(engine, `${repository}:latest`, engineNameOf(image));
   await engine.ask({ method: 'DELETE', path: `/images/${pulled}?noprune=1` });
 }
 
-/** Gives the name `engineNameOf(image)` to what the engine has under the exact `reference`. */
-export async function nameImage(engine: Engine, reference: string, image: StoredImage): Promise<void> {
-  const { name, version } = parseImageName(engineNameOf(image));
+/** Gives the name `tag` to what the engine has under the exact `reference`. */
+export async function nameImage(engine: Engine, reference: string, tag: string): Promise<void> {
+  const { name, version } = parseImageName(tag);
   const path = `/images/${encodeURIComponent(reference)}/tag?repo=${name}&tag=${version}`;
   await engine.ask({ method: 'POST', path });
 }
@@ -99,9 +105,9 @@ async function run(request: EngineRequest, { engine, signal, onProgress }: Fetch
   if (failure !== undefined) throw new Error(failure);
 }
 
-const pathOf = ({ digest }: StoredImage['config']): string => digest.replace(':', '-');
+const pathOf = ({ digest }: { readonly digest: string }): string => `blobs/${digest.replace(':', '/')}`;
 
-/** In the format of `docker save`. */
+/** In the format of `docker save`. containerd reads its OCI index, and so gives the image the same id as after a pull. */
 async function* savedImage(image: StoredImage, read: BlobReader): AsyncGenerator<Uint8Array> {
   for (const [path, blob] of new Map(blobsOf(image).map((one) => [pathOf(one), one])))
     yield* tarFile(path, blob.bytes, read(blob));
@@ -110,8 +116,20 @@ async function* savedImage(image: StoredImage, read: BlobReader): AsyncGenerator
     RepoTags: [engineNameOf(image)],
     Layers: image.layers.map(pathOf),
   };
-  const manifest = Buffer.from(JSON.stringify([entry]));
-  yield* tarFile('manifest.json', manifest.length, [manifest]);
+  const manifest = manifestOf(image);
+  const descriptor = {
+    mediaType: manifestType,
+    digest: `sha256:${createHash('sha256').update(manifest).digest('hex')}`,
+    size: manifest.length,
+    annotations: { 'io.containerd.image.name': engineNameOf(image) },
+  };
+  const files = {
+    [pathOf(descriptor)]: manifest,
+    'index.json': JSON.stringify({ schemaVersion: 2, manifests: [descriptor] }),
+    'oci-layout': JSON.stringify({ imageLayoutVersion: '1.0.0' }),
+    'manifest.json': JSON.stringify([entry]),
+  };
+  for (const [path, json] of Object.entries(files)) yield* tarFile(path, json.length, [Buffer.from(json)]);
   yield Buffer.alloc(2 * blockBytes);
 }
 

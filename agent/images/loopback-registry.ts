@@ -20,7 +20,7 @@ export interface LoopbackRegistry {
 }
 
 /** Docker's format, because Podman ignores the HEALTHCHECK of an OCI image. */
-const manifestType = 'application/vnd.docker.distribution.manifest.v2+json';
+export const manifestType = 'application/vnd.docker.distribution.manifest.v2+json';
 const connectionsMax = 256;
 
 export async function serveImage(image: StoredImage, read: BlobReader): Promise<LoopbackRegistry> {
@@ -63,7 +63,7 @@ const descriptorOf = (mediaType: string, { digest, bytes }: ImageBlob): object =
   digest,
 });
 
-const manifestOf = ({ config, layers }: StoredImage): string =>
+export const manifestOf = ({ config, layers }: StoredImage): string =>
   JSON.stringify({
     schemaVersion: 2,
     mediaType: manifestType,

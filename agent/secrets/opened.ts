@@ -48,3 +48,15 @@ export function lineOf(secret: Buffer): Buffer {
   if (secret.indexOf('\n') !== end || end < 0) return secret;
   return secret.subarray(0, secret[end - 1] === 13 ? end - 1 : end);
 }
+
+export interface Login {
+  readonly username: string;
+  readonly password: string;
+}
+
+/** The credentials for a registry in the secret `name`. Throws if it has another form. */
+export function loginOf(name: string, secretOf: (name: string) => Buffer): Login {
+  const [, username, password = ''] = /^([^:]+):(.+)$/s.exec(lineOf(secretOf(name)).toString()) ?? [];
+  if (username === undefined) throw new Error(`the secret ${name} has not the form USER:PASSWORD`);
+  return { username, password };
+}

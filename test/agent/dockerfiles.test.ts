@@ -1,12 +1,16 @@
 // What the engine gets of a user's Dockerfile and source. test/builds runs them.
 
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { Progress } from '../../agent/builds/buildkit/progress.ts';
 import { BuildContext } from '../../agent/builds/context.ts';
 import { isSafeDockerTrigger, type Recipe, recipeOf } from '../../agent/builds/recipe.ts';
+import { encode } from '../../src/platform/grpc/protobuf.ts';
 import { contextFilter } from '../../src/platform/tar/docker-ignore.ts';
 import { encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
+import { gitIgnoredNote } from '../../src/project/git-ignored.ts';
+import { localDisk } from '../../src/project/import/compose/local-disk.ts';
 import { temporaryDirectory } from './rig.ts';
 
 const recipe = (text: string, podman = '4.3.1'): Recipe =>
@@ -21,10 +25,89 @@ test('images get their full names, and instructions one line each', () => {
   const { text, bases } = recipe(
     '# syntax=other\r\nARG V=20\r\nfrom --platform=$BUILDPLATFORM node:${V}${KIND:--slim} as Build\nRUN a \\\n# why\n\n b\nFROM scratch\nCOPY --link --from=build a b\nCOPY --from="me/tool" a b',
   );
-  expect(bases).toEqual(['node:22-slim', 'me/tool']);
+  expect([...bases.keys()]).toEqual(['node:22-slim', 'me/tool']);
   expect(text).toBe(
     `ARG V=20\nFROM docker.io/library/node:22-slim AS build\nRUN a  b\nFROM scratch\nCOPY --from=build a b\nCOPY --from=docker.io/me/tool a b\n`,
   );
+});
+
+test('stages that the target does not need are neither checked nor pulled', () => {
+  const { text, bases } = recipe(
+    'FROM oci:/x AS v20\nRUN --mount=type=ssh <<END\nEND\nFROM a\nFROM b AS v22\nFROM c AS mounted\nFROM v${V:-22}\nCOPY --from=1 a b\nRUN --mount=from=mounted,target=/a true',
+  );
+  expect([...bases.keys()]).toEqual(['a', 'b', 'c']);
+  expect(text).toMatch(/^FROM \S+\/a\n.*\nFROM v22\nCOPY --from=0 a b\n/s);
+});
+
+test('a stage for another platform gives its files, but runs nothing', () => {
+  const text =
+    'FROM --platform=linux/s390x a AS other\nFROM other AS derived\nSTEP\nFROM scratch\nCOPY --from=derived a b';
+  expect([...recipe(text.replace('STEP', 'COPY a b')).bases.values()]).toEqual([
+    { image: 'a', platform: 'linux/s390x' },
+  ]);
+  expect(() => recipe(text.replace('STEP', 'RUN true'))).toThrow(/^Dockerfile:2: .*linux\/s390x/);
+});
+
+test('older Podman gets the target of a mount as an absolute path', () => {
+  const mount = 'RUN --mount=target=./c true';
+  const { text } = recipe(
+    `FROM scratch AS first\nENV A /a\nWORKDIR $A\nFROM first\nARG V\nWORKDIR b$V\n${mount}`,
+  );
+  expect(text).toContain('target=/a/b22/c ');
+  expect(() => recipe(`FROM scratch\nWORKDIR /a,rw,id=\n${mount}`)).toThrow('absolute path');
+});
+
+test.each([
+  [41, 'RUN true', false],
+  [41, 'COPY --chmod=644 a b', true],
+  [42, 'RUN true', true],
+])('Docker with the API 1.%i builds %j with BuildKit: %s', (apiMinor, line, usesBuildKit) => {
+  const dockerfile = { file: 'Dockerfile', args: { BUILDKIT_SYNTAX: 'me/frontend' } };
+  const input = { dockerfile, cacheScope: '', sourceDigest: '', engine: { podman: undefined, apiMinor } };
+  const made = recipeOf(`FROM scratch\n${line}`, input);
+  expect([made.usesBuildKit, made.args]).toEqual([usesBuildKit, {}]);
+});
+
+test("the output of BuildKit's parallel steps is passed on in whole lines", () => {
+  let output = '';
+  const progress = new Progress((text) => (output += text));
+  const logs = [
+    encode({ 1: 'a', 4: 'sec' }),
+    encode({ 1: 'b', 4: 'other\n' }),
+    encode({ 1: 'a', 4: 'ret\nend' }),
+  ];
+  progress.add(encode({ 3: logs }));
+  progress.close();
+  expect(output.trimEnd()).toBe('other\nsecret\nend');
+});
+
+test('a warning names the files that only .gitignore keeps out of a build', () => {
+  const directory = temporaryDirectory();
+  const rules = {
+    '.gitignore': '*.conf\ndist\n.env',
+    '.dockerignore': 'docker.conf',
+    '.orionignore': 'orion.conf\n!sent.conf',
+  };
+  for (const [name, text] of Object.entries(rules)) writeFileSync(join(directory, name), text);
+  for (const name of ['dist', 'etc']) mkdirSync(join(directory, name));
+  for (const name of [
+    'Dockerfile',
+    '.env',
+    'docker.conf',
+    'orion.conf',
+    'sent.conf',
+    'dist/a',
+    'etc/site.conf',
+  ])
+    writeFileSync(join(directory, name), 'x');
+  expect(gitIgnoredNote(directory, 'Dockerfile', new Set([join(directory, '.env')]))).toContain(
+    'keeps dist/, etc/site.conf out',
+  );
+  expect(localDisk().buildIn(directory, undefined)).toMatchObject({
+    note: expect.stringContaining('site.conf'),
+  });
+  writeFileSync(join(directory, '.dockerignore'), '**/*.conf\ndist\n.env');
+  expect(gitIgnoredNote(directory, 'Dockerfile')).toBeUndefined();
 });
 
 test('the id of a cache may have variables', () => {
@@ -54,6 +137,7 @@ test.each([
   ['RUN <<END', 'never closed'],
   ['RUN <<END "\nEND', 'write a heredoc as'],
   ['RUN <<"A B"', 'write a heredoc as'],
+  ['ADD https://example.org/a.git#main /a', 'git repository needs'],
   ['RUM true', 'unknown or empty instruction'],
 ])('%j is refused with its line', (line, problem) => {
   expect(() => recipe(`FROM scratch\n${line}`)).toThrow(new RegExp(`^Dockerfile:2: .*${problem}`));

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { Image } from '../../src/model/objects.ts';
 import { blobsOf } from '../../src/model/services/stored-image.ts';
-import { allowingKnownFault } from '../builds/known-faults.ts';
 import { mainFile } from '../e2e/program.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
@@ -79,7 +78,7 @@ journey(
       expect(await orion('logs', 'shop')).toMatch(/after fetching [\d.]+ ?K/);
     });
 
-    step('a Dockerfile can build on a pushed image', async (context) => {
+    step('a Dockerfile can build on a pushed image', async () => {
       lab.node.engine.cli('tag', image, 'base');
       await orion('image', 'push', 'base');
       const source = fs.mkdtempSync(join(lab.directory, 'job-'));
@@ -97,9 +96,7 @@ journey(
       fs.writeFileSync(join(source, 'orion.json'), JSON.stringify(manifest));
       await orion('apply', '-f', join(source, 'orion.json'));
       try {
-        await allowingKnownFault(context, async () => {
-          expect(await orion('run', 'derived', '--follow')).toMatch(/\btwo\b/);
-        });
+        expect(await orion('run', 'derived', '--follow')).toMatch(/\btwo\b/);
       } finally {
         await orion('delete', 'job', 'derived');
         await orion('delete', 'image', 'base-latest');

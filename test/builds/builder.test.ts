@@ -7,11 +7,11 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Builder } from '../../agent/builds/builder.ts';
+import { buildLimits } from '../../agent/builds/limits.ts';
 import { markOf, readMark } from '../../agent/runtimes/process/process-table.ts';
 import { SecretOpening } from '../../agent/secrets/opening.ts';
 import { present } from '../../src/lib/assert.ts';
-import { messageOf } from '../../src/lib/errors.ts';
-import { randomId } from '../../src/lib/hash.ts';
+import { createSha256, randomId } from '../../src/lib/hash.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { Engine } from '../../src/platform/engine/engine.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
@@ -24,7 +24,6 @@ import { canRunApps } from '../apps/app-lab.ts';
 import { isDocker } from '../apps/engine-name.ts';
 import { image, type LabEngine, type LoneEngine, startLoneEngine } from '../apps/engines.ts';
 import { until } from '../e2e/until.ts';
-import { allowingKnownFault } from './known-faults.ts';
 import { startRegistry } from './registry.ts';
 
 let engine: LabEngine;
@@ -141,6 +140,16 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
   });
   afterAll(() => lone?.close());
 
+  /** A layer that the engine does not have: busybox, and `word` in the file /origin. */
+  function newLayer(word = ''): string {
+    const directory = fs.mkdtempSync(join(engine.directory, 'layer-'));
+    const [tar, unique] = [join(directory, 'layer.tar'), randomId()];
+    fs.copyFileSync(lone.files, tar);
+    for (const name of ['origin', unique]) fs.writeFileSync(join(directory, name), word);
+    execFileSync('tar', ['-C', directory, '-rf', tar, 'origin', unique]);
+    return tar;
+  }
+
   test('stages, arguments and .dockerignore apply', async () => {
     const id = await new Rig().build(
       {
@@ -192,9 +201,7 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
 
   test('a build runs at low priority, shows no secret in the process list, and ends when it is dropped', async () => {
     const token = randomId();
-    const Dockerfile = from(
-      `RUN ${isDocker ? '' : '--mount=type=secret,id=token '}echo waiting && sleep 3600`,
-    );
+    const Dockerfile = from('RUN --mount=type=secret,id=token echo waiting && sleep 3600');
     const rig = await new Rig().start(
       { Dockerfile },
       { dockerfile: { file: 'Dockerfile', secrets: { token: 'token' } } },
@@ -235,7 +242,7 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
   test('a step that exceeds its memory limit is killed, and the failure says how to raise it', async () => {
     const total = vi.spyOn(os, 'totalmem').mockReturnValue(0);
     onTestFinished(() => total.mockRestore());
-    const Dockerfile = from('RUN a=x; while test ${#a} -lt 400000000; do a=$a$a; done');
+    const Dockerfile = from('RUN a=x; while test ${#a} -lt 400000000; do a=$a$a; done; sleep 3600; true');
     await expect(new Rig().build({ Dockerfile })).rejects.toThrow(/512Mi.*resources\.limits\.memory/);
   });
 
@@ -279,36 +286,126 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
 
   test.for([
     ['copies several files to "."', ['WORKDIR /app', 'COPY package*.json .']],
-    ['writes to a WORKDIR that follows USER', ['USER 1000', 'WORKDIR /app', 'RUN mkdir node_modules']],
+    ['writes to a WORKDIR that follows USER', ['USER 1000:1000', 'WORKDIR /app', 'RUN mkdir node_modules']],
     ['has an unused stage that would fail', ['RUN false', `FROM ${image}`, 'RUN true']],
-  ] as const)('a Dockerfile that %s is built', async ([, lines], context) => {
+    [
+      'has an unused stage on a missing image',
+      ['FROM localhost/missing:1', `FROM ${image}`, 'COPY --from=0 /www /a'],
+    ],
+    [
+      'mounts at relative targets',
+      [
+        'ENV APP=/app',
+        'WORKDIR $APP',
+        'RUN --mount=source=package.json,target=p.json --mount=type=cache,target=.cache ls /app/p.json /app/.cache',
+      ],
+    ],
+  ] as const)('a Dockerfile that %s is built', async ([, lines]) => {
     const files = { Dockerfile: from(...lines), 'package.json': '{}', 'package-lock.json': '{}' };
-    await allowingKnownFault(context, async () => {
-      expect(run(await new Rig().build(files), 'echo runs')).toBe('runs\n');
-    });
+    expect(run(await new Rig().build(files), 'echo runs')).toBe('runs\n');
   });
 
-  test('a base image may have layers that the engine has from another image', async (context) => {
+  test('a base image may have layers that the engine has from another image', async () => {
     const Dockerfile = `FROM ${await startRegistry(lone.box, lone.files)}/public/tool:1\nRUN echo built > /word`;
-    await allowingKnownFault(context, async () => {
-      expect(run(await new Rig().build({ Dockerfile }), 'cat /word')).toBe('built\n');
-    });
+    expect(run(await new Rig().build({ Dockerfile }), 'cat /word')).toBe('built\n');
   });
 
-  test('a base image may be private', async (context) => {
+  test.for(['new', 'known'])('a base image with %s layers may be private', async (kind) => {
     const rig = new Rig();
-    const newLayer = join(rig.directory, 'layer.tar');
-    fs.copyFileSync(lone.files, newLayer);
-    execFileSync('tar', ['-C', rig.directory, '-rf', newLayer, 'replicas']);
-    const files = {
-      Dockerfile: `FROM ${await startRegistry(lone.box, newLayer, { asksForLogin: true })}/private/tool:1\nENV A=b`,
-    };
-    await allowingKnownFault(context, async () => {
-      const refusal = await rig.build(files).catch(messageOf);
-      const id = await rig.build(files, { container: { credentials: 'login' } }, { login: 'user:password' });
-      expect(run(id, 'echo $A')).toBe('b\n');
-      expect(refusal).toContain('container.credentials');
+    const layer = newLayer();
+    if (kind === 'known') engine.cli('import', layer, 'localhost/known:1');
+    const registry = await startRegistry(lone.box, layer, { asksForLogin: true });
+    const files = { Dockerfile: `FROM ${registry}/private/tool:1\nENV A=b` };
+    await expect(rig.build(files)).rejects.toThrow('container.credentials');
+    const id = await rig.build(files, { container: { credentials: 'login' } }, { login: 'user:password' });
+    expect(run(id, 'echo $A')).toBe('b\n');
+  });
+
+  test('a base image may have zstd layers', async () => {
+    const registry = await startRegistry(lone.box, newLayer('zstd'), { compression: 'zstd' });
+    const id = await new Rig().build({ Dockerfile: `FROM ${registry}/public/tool:1\nRUN cp /origin /word` });
+    expect(run(id, 'cat /word')).toBe('zstd');
+    expect(run(await new Rig().build({ Dockerfile: `FROM ${registry}/public/tool:1` }), 'cat /origin')).toBe(
+      'zstd',
+    );
+  });
+
+  test("a registry's rate limit is named", async () => {
+    const registry = await startRegistry(lone.box, lone.files, { isRateLimited: true });
+    await expect(new Rig().build({ Dockerfile: `FROM ${registry}/public/tool:1` })).rejects.toThrow(
+      'rate limit',
+    );
+  });
+
+  test.for(['tag', 'digest'])(
+    'files are copied from another platform, and the %s still means the native image',
+    async (kind) => {
+      const rig = new Rig();
+      const registry = await startRegistry(lone.box, newLayer('native'), {
+        foreign: newLayer('foreign'),
+        asksForLogin: true,
+      });
+      const index = lone.box.inside.do(
+        'busybox',
+        'wget',
+        '-Yoff',
+        '-qO-',
+        `http://${registry}/v2/public/tool/manifests/1`,
+      );
+      const version = kind === 'tag' ? ':1' : `@sha256:${createSha256().update(index).digest('hex')}`;
+      const base = `${registry}/private/tool${version}`;
+      const Dockerfile = `FROM --platform=linux/s390x ${base} AS other\nFROM ${base}\nCOPY --from=other /origin /copy`;
+      for (const pull of [undefined, 'always', undefined] as const) {
+        const container = { credentials: 'login', pull };
+        const id = await rig.build({ Dockerfile }, { container }, { login: 'user:password' });
+        expect(run(id, 'cat /origin /copy')).toBe('nativeforeign');
+        expect(run(base, 'cat /origin')).toBe('native');
+      }
+    },
+  );
+
+  test('the context arrives whole, whatever its names and sizes', async () => {
+    const many = Array.from({ length: 300 }, (_, index) => [`many/${index}`, 'x'] as const);
+    const files = { 'a/b': '1', 'a.b': '2', 'a-b/ä': '3', empty: '', large: 'x'.repeat(5_000_000) };
+    const id = await new Rig().build({
+      Dockerfile: from('WORKDIR /app', 'COPY . .'),
+      ...files,
+      ...Object.fromEntries(many),
     });
+    expect(run(id, 'cat a/b a.b a-b/ä empty; echo; cat large many/* | wc -c')).toBe('123\n5000300\n');
+  });
+
+  test('a Dockerfile of the largest size fails with its cause', async () => {
+    const Dockerfile = from(`RUN exit 3; ${'x'.repeat(buildLimits.textBytesMax - 100)}`);
+    await expect(new Rig().build({ Dockerfile })).rejects.toThrow(/(status|code:) 3\b/);
+  });
+
+  test("unchanged steps stay cached, old ones leave the engine's disk, and those of the user stay", async () => {
+    const rig = new Rig();
+    const [own, shared] = [randomId(), randomId()];
+    const versions = Array.from({ length: buildLimits.cachedBuildsMax + 2 }, randomId);
+    const isOnDisk = (name = ''): boolean =>
+      execFileSync('find', [engine.directory, '-ignore_readdir_race', '-name', name]).length > 0;
+    const context = fs.mkdtempSync(join(engine.directory, 'own-'));
+    fs.writeFileSync(join(context, 'Dockerfile'), 'FROM scratch\nCOPY . /');
+    fs.writeFileSync(join(context, own), '');
+    engine.cli('build', context);
+    fs.rmSync(context, { recursive: true });
+    const stamps = new Set<string>();
+    onTestFinished(() => void vi.useRealTimers());
+    for (const version of versions) {
+      if (version === versions.at(-1))
+        vi.useFakeTimers({
+          toFake: ['Date'],
+          now: Date.now() + buildLimits.containerdPruneMs,
+          shouldAdvanceTime: true,
+        });
+      const Dockerfile = from(`RUN cat /proc/uptime > /${shared}`, `RUN touch /${version}`);
+      stamps.add(run(await rig.build({ Dockerfile }), `cat /${shared}`));
+    }
+    await rig.builder.close();
+    await until('the first version is gone', () => !isOnDisk(versions[0]));
+    expect([stamps.size, isOnDisk(versions.at(-1)), isOnDisk(own)]).toEqual([1, true, true]);
   });
 
   test('a base image may not mount or name an image through ONBUILD', async () => {

@@ -12,9 +12,8 @@ import { orion } from '../cli/terminal.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { equip, tokenFor } from '../e2e/locked.ts';
-import { allowingKnownFault } from './known-faults.ts';
 
-test.skipIf(!canRunApps)('a build outlives its leader, and leaves its secret nowhere', async (context) => {
+test.skipIf(!canRunApps)('a build outlives its leader, and leaves its secret nowhere', async () => {
   const { engine, close } = await startLoneEngine();
   onTestFinished(close);
   const cluster = await Cluster.create({ agents: 0 });
@@ -82,7 +81,5 @@ test.skipIf(!canRunApps)('a build outlives its leader, and leaves its secret now
   const filesWith = (text: string): string =>
     spawnSync('grep', ['-rlF', text, cluster.directory, engine.directory], { encoding: 'utf8' }).stdout;
   expect(filesWith(secret.split('').toReversed().join(''))).toContain('/archives/');
-  const leaks = filesWith(secret).match(/.+/g) ?? [];
-  expect(leaks.filter((path) => !path.includes('content/blobs/'))).toEqual([]);
-  await allowingKnownFault(context, () => expect(leaks, 'blobs with the secret').toEqual([]));
+  expect(filesWith(secret)).toBe('');
 });

@@ -2,7 +2,6 @@
 
 import { dayOf } from '../../src/model/services/usage-counts.ts';
 import { findProgram } from '../agent/containers/engine.ts';
-import { knownFaults } from '../builds/known-faults.ts';
 import { isInHistory, releasedCommits } from '../released/build.ts';
 
 interface AllowedSkip {
@@ -38,7 +37,6 @@ const allowedSkips: readonly AllowedSkip[] = [
     reason: 'the daily counts started again at midnight',
     when: () => dayOf(performance.timeOrigin) !== dayOf(Date.now()),
   },
-  ...knownFaults.map(({ test, reason }) => ({ test, reason: `known fault: ${reason}` })),
 ];
 
 /** Why `test` may be skipped, or undefined if it may not. */

@@ -13,6 +13,7 @@ export interface ImageFacts {
   readonly Architecture?: string;
   readonly Config?: {
     readonly WorkingDir?: string;
+    readonly Env?: readonly string[] | null;
     readonly User?: string;
     readonly Volumes?: Readonly<Record<string, unknown>> | null;
     readonly StopSignal?: string;

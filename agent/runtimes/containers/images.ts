@@ -10,7 +10,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import { engineNameOf, type StoredImage } from '../../../src/model/services/stored-image.ts';
-import { type Engine, EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import {
   exactReference,
   haveSameRepository,
@@ -25,6 +25,7 @@ import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
 import type { Healthcheck, ImageFacts } from './image-defaults.ts';
 import { idOf, isNative, pinOf } from './image-pins.ts';
+import { explainPull, type PullFailure } from './pull-failure.ts';
 import { followPull } from './pull-progress.ts';
 import type { PulledImages } from './pulled-images.ts';
 import { callWithSecrets } from './secret-call.ts';
@@ -47,18 +48,16 @@ export interface Waiting {
 
 interface PullRequest extends Omit<Waiting, 'isWanted'> {
   readonly image: string;
+  readonly platform: string | undefined;
   readonly signal: AbortSignal;
 }
 
 interface Pull {
   readonly waiting: Set<Waiting>;
   /** Resolves with why it failed. */
-  readonly done: Promise<string | undefined>;
+  readonly done: Promise<PullFailure | undefined>;
   readonly cancel: AbortController;
 }
-
-/** How `explain` begins if a registry has responded that it does not serve an image. */
-export const notServed = /^(there is no image|the registry does not give out)/;
 
 export class Images {
   readonly #engine: Engine;
@@ -66,6 +65,8 @@ export class Images {
   readonly #pulled: PulledImages;
   readonly #archives: FetchOptions['archives'];
   readonly #pulls = new Map<string, Pull>();
+  /** When replicas last pulled their tag, by assignment. Entries expire after `imageRepullMs`. */
+  readonly #pulledAtMs = new Map<string, number>();
 
   constructor(
     engine: Engine,
@@ -91,7 +92,7 @@ export class Images {
     for (const reference of referencesOf(image, await this.#engine.isPodman())) {
       const path = `/images/${encodeURIComponent(reference)}/json`;
       const facts = await this.#engine.ask<ImageFacts>({ path }).catch(ignoreMissing);
-      if (facts !== undefined) return { reference, facts };
+      if (facts !== undefined && !isOtherVariant(facts, reference)) return { reference, facts };
     }
     return undefined;
   }
@@ -117,7 +118,9 @@ export class Images {
     const { storedImage, workload } = replica.assigned;
     if (storedImage !== undefined) {
       const isHere = (await this.#findStored(storedImage, workload.image ?? '', last)) !== undefined;
-      return isHere ? undefined : this.#join(replica, workload.image ?? storedImage.config.digest);
+      return isHere
+        ? undefined
+        : (await this.pull(replica, workload.image ?? storedImage.config.digest))?.message;
     }
     const pin = pinOf(replica.assigned, last);
     return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin, last);
@@ -175,15 +178,15 @@ export class Images {
   ): Promise<string | undefined> {
     const { assigned } = replica;
     if ((await this.#findPinned(assigned, pin, last)) !== undefined) return undefined;
-    const failures: string[] = [];
+    const failures: PullFailure[] = [];
     for (const digest of assigned.workload.container?.pull === 'never' ? [] : pin.digests) {
-      const failure = await this.#join(replica, digest);
-      if (!replica.isWanted()) return failure;
+      const failure = await this.pull(replica, digest);
+      if (!replica.isWanted()) return failure?.message;
       if ((await this.#findPinned(assigned, pin, last)) !== undefined) return undefined;
-      failures.push(failure ?? `the image ${digest} is for another architecture`);
+      failures.push(failure ?? { message: `the image ${digest} is for another architecture` });
     }
     if (pin.hasRunHere === true || (failures.length > 0 && !(await this.#isLocalBuild(replica, failures)))) {
-      return pinnedIsGone(assigned, pin, failures[0]);
+      return pinnedIsGone(assigned, pin, failures[0]?.message);
     }
     const { image } = assigned.workload;
     replica.note(`no registry has the pinned image ${imageText(pin)}: it runs ${image} of this node`);
@@ -194,16 +197,16 @@ export class Images {
    * Podman lists digests for local builds, too. It is one if the registry serves neither the pinned image (`failures`) nor the one that has
    * the tag here. A registry that is down proves nothing.
    */
-  async #isLocalBuild(replica: Waiting, failures: readonly string[]): Promise<boolean> {
+  async #isLocalBuild(replica: Waiting, failures: readonly PullFailure[]): Promise<boolean> {
     const { image = '' } = replica.assigned.workload;
     const own = await this.find(image);
-    if (own === undefined || !failures.every((failure) => notServed.test(failure))) return false;
+    if (own === undefined || !failures.every(({ isNotServed }) => isNotServed === true)) return false;
     const [digest] = idOf(own, image).digests;
-    return digest === undefined || notServed.test((await this.#join(replica, digest)) ?? '');
+    return digest === undefined || (await this.pull(replica, digest))?.isNotServed === true;
   }
 
   async #obtainTag(replica: Waiting): Promise<string | undefined> {
-    const { workload, pullsImage } = replica.assigned;
+    const { assignmentId, workload, pullsImage } = replica.assigned;
     const { image = '', container } = workload;
     const found = await this.locate(image);
     const isHere = found !== undefined;
@@ -212,22 +215,27 @@ export class Images {
     }
     if (isHere && !isPullable(found.reference)) return undefined;
     if (isHere && container?.pull !== 'always' && pullsImage !== true) return undefined;
-    const failure = await this.#join(replica, image);
+    for (const [id, atMs] of this.#pulledAtMs)
+      if (performance.now() - atMs >= agentLimits.imageRepullMs) this.#pulledAtMs.delete(id);
+    if (isHere && this.#pulledAtMs.has(assignmentId)) return undefined;
+    const failure = (await this.pull(replica, image))?.message;
+    if (replica.isWanted()) this.#pulledAtMs.set(assignmentId, performance.now());
     if (failure === undefined || !isHere || !replica.isWanted()) return failure;
     replica.note(`${failure}; it starts with the one that this node has`);
     return undefined;
   }
 
-  async #join(replica: Waiting, image: string): Promise<string | undefined> {
+  /** Pulls `image` even if the node has it, or joins the pull that is in flight. The default `platform` is that of the node. */
+  async pull(replica: Waiting, image: string, platform?: string): Promise<PullFailure | undefined> {
     const { container, usedSecrets } = replica.assigned.workload;
     const { credentials = '' } = container ?? {};
     const key = JSON.stringify(
-      replica.assigned.storedImage ?? [image, credentials, usedSecrets?.versions[credentials]],
+      replica.assigned.storedImage ?? [image, platform, credentials, usedSecrets?.versions[credentials]],
     );
-    const pull = this.#pulls.get(key) ?? this.#begin(key, replica.assigned, image);
+    const pull = this.#pulls.get(key) ?? this.#begin(key, replica.assigned, image, platform);
     replica.note(`${pull.waiting.size === 0 ? 'fetches' : 'waits for'} the image ${image}`);
     pull.waiting.add(replica);
-    const unneeded = `the image ${image} is not needed any more`;
+    const unneeded = { message: `the image ${image} is not needed any more` };
     try {
       return await whileWanted(replica.isWanted, (unwanted) =>
         Promise.race([pull.done, once(unwanted, 'abort').then(() => unneeded)]),
@@ -238,7 +246,7 @@ export class Images {
     }
   }
 
-  #begin(key: string, assigned: Assigned, image: string): Pull {
+  #begin(key: string, assigned: Assigned, image: string, platform: string | undefined): Pull {
     const waiting = new Set<Waiting>();
     const cancel = new AbortController();
     const note = (text: string): void => {
@@ -247,7 +255,7 @@ export class Images {
     const onProgress = (amount?: string): void => {
       for (const one of waiting) one.onProgress(amount);
     };
-    const request = { assigned, image, note, onProgress, signal: cancel.signal };
+    const request = { assigned, image, platform, note, onProgress, signal: cancel.signal };
     const done = assigned.storedImage ? this.#fetch(assigned.storedImage, request) : this.#pull(request);
     const pull = { waiting, done, cancel };
     this.#pulls.set(key, pull);
@@ -260,7 +268,7 @@ export class Images {
   async #fetch(
     stored: StoredImage,
     { image, note, onProgress, signal }: PullRequest,
-  ): Promise<string | undefined> {
+  ): Promise<PullFailure | undefined> {
     let fetched = 0;
     let shown = 0;
     const timer = setInterval(() => {
@@ -285,38 +293,47 @@ export class Images {
       note(`has the image ${image} after fetching ${formatBytes(fetched)} from the cluster`);
       return undefined;
     } catch (error) {
-      return `the image ${image} cannot be fetched from the cluster: ${messageOf(error)}`;
+      return { message: `the image ${image} cannot be fetched from the cluster: ${messageOf(error)}` };
     } finally {
       clearInterval(timer);
     }
   }
 
-  async #pull({ assigned, image, note, onProgress, signal }: PullRequest): Promise<string | undefined> {
+  async #pull(request: PullRequest): Promise<PullFailure | undefined> {
+    const { assigned, image, note, onProgress } = request;
     const reference = exactReference(image);
-    if (reference === undefined) return `"${image}" is not the name of an image: write REGISTRY/PATH:TAG`;
-    if (!isPullable(reference))
-      return `there is no image ${image} on this node, and no registry is asked for it: build it here, or push it to the cluster`;
+    if (reference === undefined)
+      return { message: `"${image}" is not the name of an image: write REGISTRY/PATH:TAG` };
+    if (!isPullable(reference)) {
+      const message = `there is no image ${image} on this node, and no registry is asked for it: build it here, or push it to the cluster`;
+      return { message, isNotServed: true };
+    }
     const since = performance.now();
     try {
       const record = await this.#pulled.expect();
-      const response = await this.#ask(assigned, reference, signal);
+      const response = await this.#ask(reference, request);
       const failure = await followPull(response, onProgress, (amount) => {
         note(`fetches the image ${image}: ${amount}`);
         onProgress(amount);
       });
-      if (failure !== undefined) return explain(failure, assigned, image);
+      if (failure !== undefined) throw new Error(failure);
       const facts = await this.find(reference);
       if (facts !== undefined) record(facts);
       note(`has the image ${image} after ${Math.ceil((performance.now() - since) / 1_000)} s`);
       return undefined;
     } catch (error) {
-      return error instanceof EngineGone ? error.message : explain(messageOf(error), assigned, image);
+      return explainPull(error, image, assigned.workload.container?.credentials);
     }
   }
 
-  async #ask(assigned: Assigned, reference: string, signal: AbortSignal): Promise<Readable> {
+  async #ask(reference: string, { assigned, platform, signal }: PullRequest): Promise<Readable> {
     const { name, version } = parseImageName(reference);
-    const path = `/images/create?fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(version)}`;
+    const query = new URLSearchParams({
+      fromImage: name,
+      tag: version,
+      ...(platform !== undefined && { platform }),
+    });
+    const path = `/images/create?${query.toString()}`;
     const credentials = assigned.workload.container?.credentials;
     const opening = credentials === undefined ? undefined : this.#secrets.writeRequest(assigned);
     const timeoutMs = agentLimits.imageAnswerMs;
@@ -330,30 +347,12 @@ export class Images {
 const isIn = (repositories: readonly string[], name: string): boolean =>
   repositories.some((one) => haveSameRepository(one, name));
 
+/** By the digest of an index, Podman also finds the image for another platform that a build keeps under a name of its own. */
+const isOtherVariant = (facts: ImageFacts, reference: string): boolean =>
+  reference.includes('@') && !isNative(facts) && !isIn(facts.RepoDigests ?? [], reference);
+
 function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: string): string {
   const problem = `this node does not have ${imageText(pin)}, the version of ${workload.image} that this revision runs`;
   const hint = `restore it, or run the tag's current version with \`orion restart ${service} --pull\``;
   return `${problem}: ${hint}${failure === undefined ? '' : ` (${failure})`}`;
-}
-
-/** Turns an engine's or registry's error into a message with a hint. */
-function explain(message: string, { workload }: Assigned, image: string): string {
-  const credentials = workload.container?.credentials;
-  const is = (pattern: RegExp): boolean => pattern.test(message);
-  if (is(/no space left|disk quota/i)) {
-    return `there is no room on this node for the image ${image}: remove what is not needed, as with \`docker image prune\` (${message})`;
-  }
-  if (is(/unauthorized|authentication required|access to the resource is denied|denied:|forbidden/i)) {
-    return credentials === undefined
-      ? `the registry does not give out the image ${image}: check its name, or name a secret with USER:PASSWORD in container.credentials (${message})`
-      : `the registry refuses the secret ${credentials} for the image ${image}: ${message}`;
-  }
-  if (
-    is(
-      /manifest unknown|manifest .*not found|: not found$|name unknown|no such image|repository .*(does not exist|not found)/i,
-    )
-  ) {
-    return `there is no image ${image}: check its name and its tag (${message})`;
-  }
-  return `the image ${image} cannot be fetched: ${message}`;
 }

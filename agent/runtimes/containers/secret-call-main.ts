@@ -8,7 +8,7 @@ import { requestStream, type StreamedResponse } from '../../../src/platform/net/
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
 import { agentLimits } from '../../limits.ts';
 import { makePrivate } from '../../private-directory.ts';
-import { lineOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
+import { loginOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
 import { substituted } from './substitution.ts';
 
@@ -69,8 +69,6 @@ function withSecrets(
 
 /** Docker's form: JSON in base64 for URLs, with its padding. */
 function registryAuth(secret: string, secretOf: (name: string) => Buffer): string {
-  const [, username, password] = /^([^:]+):(.+)$/s.exec(lineOf(secretOf(secret)).toString()) ?? [];
-  if (username === undefined) throw new Error(`the secret ${secret} has not the form USER:PASSWORD`);
-  const encoded = Buffer.from(JSON.stringify({ username, password })).toString('base64');
+  const encoded = Buffer.from(JSON.stringify(loginOf(secret, secretOf))).toString('base64');
   return encoded.replaceAll('+', '-').replaceAll('/', '_');
 }

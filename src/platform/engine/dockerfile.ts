@@ -57,9 +57,6 @@ export function parseDockerfile(file: string, content: string, { isLenient = fal
     if (!trimmed.endsWith(escape)) add();
   }
   if (joined !== '') add();
-  const unclear = instructions.find(({ text }) => text.includes('<<') && !isPlain(text));
-  if (!isLenient && unclear !== undefined && instructions.some(({ heredocs }) => heredocs.length > 0))
-    throw invalid(unclear.place, 'move this use of << into a heredoc');
   return { escape, instructions };
 }
 
@@ -98,7 +95,11 @@ function parseInstruction(place: string, line: string, nextLine: () => string | 
 const isPlain = (text: string): boolean =>
   !/[^\t -~]|["'\\`]|\$\{/.test(text.replaceAll(/\$\{\w+\}/g, '').replaceAll(/(["'])[^"'\\{<]*\1/g, ''));
 
+/** Throws INVALID. */
 export function writeDockerfile({ escape, instructions }: ParsedDockerfile): string {
+  const unclear = instructions.find(({ text }) => text.includes('<<') && !isPlain(text));
+  if (unclear !== undefined && instructions.some(({ heredocs }) => heredocs.length > 0))
+    throw invalid(unclear.place, 'move this use of << into a heredoc');
   const lines = instructions.flatMap(({ keyword, flags, text, heredocs }) => {
     const written = flags.map(([name, value]) => (value === undefined ? `--${name}` : `--${name}=${value}`));
     return [[keyword, ...written, text].join(' '), ...heredocs];

@@ -42,7 +42,13 @@ export interface EngineRequest {
 export interface EngineKind {
   /** Podman's version, such as 4.3.1. Undefined for Docker. */
   readonly podman: string | undefined;
+  /** The newest API that it has, such as 41 for 1.41. */
+  readonly apiMinor?: number | undefined;
 }
+
+/** Whether it is Docker 23 or later, where `docker build` uses BuildKit. */
+export const hasCurrentBuildKit = ({ podman, apiMinor = 0 }: EngineKind): boolean =>
+  podman === undefined && apiMinor >= 42;
 
 export function isPodmanBefore({ podman }: EngineKind, major: number, minor: number): boolean {
   if (podman === undefined) return false;
@@ -100,14 +106,15 @@ export class Engine {
   /** Returns the response as a stream. Throws EngineError or EngineGone. */
   async open(asked: EngineRequest): Promise<IncomingMessage> {
     if (/^\/(_ping|v\d)/.test(asked.path)) return this.#request(asked);
-    const send = async (): Promise<IncomingMessage> =>
-      this.#request({ ...asked, path: (await this.#negotiate(asked)).prefix + asked.path });
+    const { prefix } = await this.#negotiate(asked);
     try {
-      return await send();
+      return await this.#request({ ...asked, path: prefix + asked.path });
     } catch (error) {
-      const isReplaced = isStatus(error, 400) && /version \S+ is too (old|new)/.test(messageOf(error));
-      if (isReplaced || error instanceof EngineGone) this.#negotiated = undefined;
-      if ((isReplaced && asked.data === undefined) || hasMetExit(asked, error)) return send();
+      // An engine that was replaced refuses a version that it lacks with 400.
+      if (isStatus(error, 400) || error instanceof EngineGone) this.#negotiated = undefined;
+      const current = isStatus(error, 400) ? (await this.#negotiate(asked)).prefix : prefix;
+      if ((current !== prefix && asked.data === undefined) || mayHaveMetExit(asked, error))
+        return this.#request({ ...asked, path: current + asked.path });
       throw error;
     }
   }
@@ -127,7 +134,8 @@ export class Engine {
     if (this.#negotiated?.socket === socket) return this.#negotiated;
     const { timeoutMs = answerMs, isBackground = false } = asked;
     const { headers } = (await this.open({ path: '/_ping', timeoutMs, isBackground })).resume();
-    let minor = minorOf(headers['api-version']);
+    const apiMinor = minorOf(headers['api-version']);
+    let minor = apiMinor;
     if (minor !== undefined && minor > preferredMinor) {
       const { MinAPIVersion } = await this.ask<{ readonly MinAPIVersion?: string }>({
         path: `/v1.${minor}/version`,
@@ -137,7 +145,12 @@ export class Engine {
       minor = Math.max(preferredMinor, minorOf(MinAPIVersion) ?? 0);
     }
     const podman = headers['libpod-api-version']?.toString();
-    return (this.#negotiated = { socket, podman, prefix: minor === undefined ? '' : `/v1.${minor}` });
+    return (this.#negotiated = {
+      socket,
+      podman,
+      apiMinor,
+      prefix: minor === undefined ? '' : `/v1.${minor}`,
+    });
   }
 
   async #request(asked: EngineRequest): Promise<IncomingMessage> {
@@ -186,8 +199,8 @@ export class Engine {
  * Podman 4.3 fails to describe a container whose process is reaped while Podman reads its cgroup. A second request
  * finds no process, and describes the container as usual.
  */
-const hasMetExit = ({ method = 'GET' }: EngineRequest, error: unknown): boolean =>
-  method === 'GET' && isStatus(error, 500) && /\/proc\/\d+\/cgroup: no such process/.test(messageOf(error));
+const mayHaveMetExit = ({ method = 'GET', path }: EngineRequest, error: unknown): boolean =>
+  method === 'GET' && path.startsWith('/containers/') && isStatus(error, 500);
 
 function minorOf(version: unknown): number | undefined {
   const minor = /^1\.(\d+)$/.exec(String(version))?.[1];

@@ -4,7 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { agentLimits } from '../../../agent/limits.ts';
 import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
 import type { RuntimeOptions } from '../../../agent/runtimes/runtime.ts';
 import { storeLocalImage } from '../../../src/cli/commands/images/local-image.ts';
@@ -109,6 +110,25 @@ describe.skipIf(obstacle !== undefined)(
       expect([await make(rig.options).pulledImages.remove(ids), has()]).toEqual([[], true]);
       engine().podman('untag', image, 'localhost/mine:1');
       expect([await make(rig.options).pulledImages.remove(ids), has()]).toEqual([ids, false]);
+    });
+
+    test('with `pull: always`, a new replica pulls, and one that restarts does so once an hour', async () => {
+      const registry = await Registry.open(engine().files);
+      onTestFinished(() => registry.close());
+      const image = `${registry.address}/public/tool:1`;
+      onTestFinished(() => void engine().podman('rmi', '--force', image));
+      const rig = new RuntimeRig(make, shell('false', { image, container: { pull: 'always' } }));
+      const runtime = make(rig.options);
+      const pulls = async (assignmentId = rig.assigned.assignmentId): Promise<boolean> => {
+        const before = registry.resolved;
+        expect(await runtime.obtain({ ...rig.assigned, assignmentId }, () => true)).toBeUndefined();
+        return registry.resolved > before;
+      };
+      expect([await pulls(), await pulls(), await pulls('next')]).toEqual([true, false, true]);
+      const later = performance.now() + agentLimits.imageRepullMs;
+      const clock = vi.spyOn(performance, 'now').mockReturnValue(later);
+      onTestFinished(() => clock.mockRestore());
+      expect([await pulls(), await pulls()]).toEqual([true, false]);
     });
 
     test('a short name is a local build, but neither the end of another name nor the beginning of an id', async () => {
@@ -265,7 +285,7 @@ describe.skipIf(obstacle !== undefined)(
         execFileSync('tar', ['-C', directory, '-rf', tar, 'origin']);
         return tar;
       });
-      const [own, foreign] = [await Registry.open(real), await Registry.open(real, other)];
+      const [own, foreign] = [await Registry.open(real), await Registry.open(real, { served: other })];
       onTestFinished(() => [own, foreign].forEach((registry) => registry.close()));
       const rigOf = ({ address }: Registry): RuntimeRig =>
         new RuntimeRig(make, shell('cat /origin', { image: `${address}/public/tool:1` }));

@@ -1,61 +1,94 @@
 // A registry with one image, on loopback: as much of its protocol as engines need to fetch that.
 
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { gzipSync } from 'node:zlib';
 
-interface Blob {
+interface Descriptor {
+  readonly mediaType: string;
   readonly digest: string;
+  readonly size: number;
+}
+
+interface Blob extends Descriptor {
   readonly data: Buffer;
 }
 
 const digestOf = (data: Buffer): string => `sha256:${createHash('sha256').update(data).digest('hex')}`;
-const blobOf = (data: Buffer): Blob => ({ digest: digestOf(data), data });
 
-const manifestType = 'application/vnd.docker.distribution.manifest.v2+json';
+const mediaTypes = {
+  gzip: {
+    index: 'application/vnd.docker.distribution.manifest.list.v2+json',
+    manifest: 'application/vnd.docker.distribution.manifest.v2+json',
+    config: 'application/vnd.docker.container.image.v1+json',
+    layer: 'application/vnd.docker.image.rootfs.diff.tar.gzip',
+  },
+  zstd: {
+    index: 'application/vnd.oci.image.index.v1+json',
+    manifest: 'application/vnd.oci.image.manifest.v1+json',
+    config: 'application/vnd.oci.image.config.v1+json',
+    layer: 'application/vnd.oci.image.layer.v1.tar+zstd',
+  },
+};
+
+export interface ImageOptions {
+  /** A tar file that replaces the files of the image, under the same id. */
+  readonly served?: string;
+  /** A tar file with the files of a second image under the same name, for linux/s390x. */
+  readonly foreign?: string;
+  readonly compression?: 'gzip' | 'zstd';
+}
 
 export class Registry {
   readonly #server: Server;
-  readonly #layer: Blob;
-  readonly #config: Blob;
-  readonly #manifest: Blob;
+  readonly #blobs: Blob[] = [];
+  readonly #tagged: Descriptor;
+  /** How often an engine has asked for the tag. */
+  resolved = 0;
+  /** While it is, it responds to requests for the image with 429. */
+  isRateLimited = false;
   /** How often the files of the image were fetched. */
   fetched = 0;
   /** While it does, Docker's classic image store pulls nothing without credentials, not even the public image. */
   asksForLogin = true;
 
-  /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. `served` replaces them, under the same id. */
-  static async open(tar: string, served = tar): Promise<Registry> {
-    const registry = new Registry(readFileSync(tar), readFileSync(served));
+  /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. */
+  static async open(tar: string, options: ImageOptions = {}): Promise<Registry> {
+    const registry = new Registry(tar, options);
     registry.#server.listen(0, '127.0.0.1');
     await once(registry.#server, 'listening');
     return registry;
   }
 
-  private constructor(files: Buffer, served: Buffer) {
-    this.#layer = blobOf(gzipSync(served, { level: 1 }));
-    const config = {
-      architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-      os: 'linux',
-      config: { Cmd: ['/bin/echo', 'fetched'] },
-      rootfs: { type: 'layers', diff_ids: [digestOf(files)] },
+  private constructor(tar: string, { served = tar, foreign, compression = 'gzip' }: ImageOptions) {
+    const types = mediaTypes[compression];
+    const addImage = (
+      architecture: string,
+      files: string,
+      content: string,
+    ): Descriptor & { platform: object } => {
+      const platform = { architecture, os: 'linux' };
+      const config = this.#add(types.config, {
+        ...platform,
+        config: { Cmd: ['/bin/echo', 'fetched'] },
+        rootfs: { type: 'layers', diff_ids: [digestOf(readFileSync(files))] },
+        history: [{ created: '2024-01-01T00:00:00Z', created_by: 'tar' }],
+      });
+      const layer = execFileSync(compression, ['-1'], { input: readFileSync(content), maxBuffer: Infinity });
+      const layers = [this.#add(types.layer, layer)];
+      return {
+        ...this.#add(types.manifest, { schemaVersion: 2, mediaType: types.manifest, config, layers }),
+        platform,
+      };
     };
-    this.#config = blobOf(Buffer.from(JSON.stringify(config)));
-    const entryOf = ({ digest, data }: Blob, mediaType: string): object => ({
-      digest,
-      size: data.length,
-      mediaType,
-    });
-    const manifest = {
-      schemaVersion: 2,
-      mediaType: manifestType,
-      config: entryOf(this.#config, 'application/vnd.docker.container.image.v1+json'),
-      layers: [entryOf(this.#layer, 'application/vnd.docker.image.rootfs.diff.tar.gzip')],
-    };
-    this.#manifest = blobOf(Buffer.from(JSON.stringify(manifest)));
+    this.#tagged = addImage(process.arch === 'x64' ? 'amd64' : process.arch, tar, served);
+    if (foreign !== undefined) {
+      const manifests = [this.#tagged, addImage('s390x', foreign, foreign)];
+      this.#tagged = this.#add(types.index, { schemaVersion: 2, mediaType: types.index, manifests });
+    }
     this.#server = createServer((request, response) => {
       const { url = '', headers, method } = request;
       const isKnown = headers.authorization === `Basic ${Buffer.from('user:password').toString('base64')}`;
@@ -63,15 +96,21 @@ export class Registry {
         response.writeHead(401, { 'www-authenticate': 'Basic realm="test"' }).end();
         return;
       }
-      const found = this.#find(url);
-      if (found === this.#layer && method === 'GET') this.fetched += 1;
+      const isTag = /^\/v2\/(public|private)\/tool\/manifests\/1$/.test(url);
+      const found = this.#blobs.find(({ digest }) => (isTag ? this.#tagged.digest : url).endsWith(digest));
+      if (isTag) this.resolved += 1;
+      if (found !== undefined && this.isRateLimited) {
+        response.writeHead(429, { 'retry-after': '0' }).end();
+        return;
+      }
+      if (found?.mediaType === types.layer && method === 'GET') this.fetched += 1;
       if (found === undefined) {
         const errors = [{ code: 'MANIFEST_UNKNOWN', message: 'manifest unknown' }];
         response.writeHead(url === '/v2/' ? 200 : 404).end(JSON.stringify({ errors }));
         return;
       }
       response.writeHead(200, {
-        'content-type': found === this.#manifest ? manifestType : 'application/octet-stream',
+        'content-type': found.mediaType,
         'content-length': found.data.length,
         'docker-content-digest': found.digest,
       });
@@ -89,8 +128,10 @@ export class Registry {
     this.#server.close();
   }
 
-  #find(url: string): Blob | undefined {
-    if (/^\/v2\/(public|private)\/tool\/manifests\/1$/.test(url)) return this.#manifest;
-    return [this.#layer, this.#config, this.#manifest].find(({ digest }) => url.endsWith(digest));
+  #add(mediaType: string, content: Buffer | object): Descriptor {
+    const data = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));
+    const descriptor = { mediaType, digest: digestOf(data), size: data.length };
+    this.#blobs.push({ ...descriptor, data });
+    return descriptor;
   }
 }
