@@ -135,7 +135,7 @@ async function pullBase(wanted: WantedBase, images: Images, build: BaseOptions):
   const found = failure === undefined ? await images.locate(image) : known;
   if (found === undefined) throw new Error(failure ?? `this node does not have the image ${image}`);
   if (failure !== undefined) build.onLine(`[orion] ${failure}; it builds on the one that this node has`);
-  return fits || failure !== undefined ? found : rename(found, aliasOf(wanted), named, build);
+  return fits || failure !== undefined ? found : moveTo(found, aliasOf(wanted), named, build);
 }
 
 /** Returns why it failed. The credentials name no registry, so they are sent only after a pull without them has failed. */
@@ -156,7 +156,7 @@ async function tryPull(
 }
 
 /** Moves a pulled image to `alias`, and returns its name to the `previous` image that had it. */
-async function rename(
+async function moveTo(
   { reference, facts }: Found,
   alias: string,
   previous: Found | undefined,

@@ -40,7 +40,8 @@ const secrets = new Map<string, Buffer>();
 let pending = '';
 /** The keys of `refusals` that the engine has reported. */
 const refused = new Set<string>();
-let hasMemoryLimit = false;
+/** The memory limit that the steps have got. */
+let limitBytes: number | undefined;
 const killsBefore = memoryKills();
 
 process.stdout.on('error', () => {}); // The agent is gone.
@@ -63,8 +64,18 @@ async function build(): Promise<BuildEnd> {
     if (credentials !== undefined) login = () => loginOf(credentials, secretOf);
   }
   const context = await BuildContext.open(archive);
-  const options = { ...request, engine, context, file: dockerfile.file, secrets, login, onOutput };
-  const result = await (recipe.usesBuildKit ? solve(options) : buildWithLimits(options));
+  const options = {
+    bases: [],
+    cacheScope: '',
+    ...request,
+    engine,
+    context,
+    file: dockerfile.file,
+    secrets,
+    login,
+    onOutput,
+  };
+  const result = await (recipe.needsBuildKit ? solve(options) : buildWithLimits(options));
   if ('id' in result) return result;
   const error = masked(result.error.slice(-buildLimits.lineCharsMax));
   const cause = wasKilled(result.error) ? memoryHint() : '';
@@ -75,9 +86,11 @@ async function build(): Promise<BuildEnd> {
 async function buildWithLimits(options: EngineBuild): Promise<BuildResult> {
   for (;;) {
     const known = refused.size;
-    hasMemoryLimit = !refused.has('memory limit');
-    const memoryBytes = hasMemoryLimit ? request.memoryBytes : undefined;
-    const result = await buildInEngine(options, { hasCpuWeight: !refused.has('CPU weight'), memoryBytes });
+    limitBytes = refused.has('memory limit') ? undefined : request.memoryBytes;
+    const result = await buildInEngine(options, {
+      hasCpuWeight: !refused.has('CPU weight'),
+      memoryBytes: limitBytes,
+    });
     if ('id' in result) return result;
     noteRefusals(result.error);
     if (wasKilled(result.error) || refused.size === known) return result;
@@ -86,7 +99,9 @@ async function buildWithLimits(options: EngineBuild): Promise<BuildResult> {
 }
 
 function restrain(pid: number): void {
-  if (request.recipe.usesBuildKit && limitStep(pid, request.memoryBytes)) hasMemoryLimit = true;
+  const { recipe, memoryBytes } = request;
+  if (recipe.needsBuildKit && memoryBytes !== undefined && limitStep(pid, memoryBytes))
+    limitBytes = memoryBytes;
   setPriority(pid, niceness);
 }
 
@@ -100,8 +115,8 @@ function noteRefusals(text: string): void {
 
 /** The kernel does not say whose process it has killed, and a step whose child is killed may exit with any status. */
 function memoryHint(): string {
-  if (!hasMemoryLimit) return ' (a step was killed, probably because the node ran out of memory)';
-  return ` (a step was killed, probably at its memory limit of ${request.memoryBytes / MiB}Mi: to raise it, set a higher resources.limits.memory, or mem_limit in a Compose file)`;
+  if (limitBytes === undefined) return ' (a step was killed, probably because the node ran out of memory)';
+  return ` (a step was killed, probably at its memory limit of ${limitBytes / MiB}Mi: to raise it, set a higher resources.limits.memory, or mem_limit in a Compose file)`;
 }
 
 function onOutput(text: string): void {

@@ -8,15 +8,15 @@ import { helperPath } from '../../src/platform/helper-programs.ts';
 import type { EngineBuild } from './engine-build.ts';
 import { buildLimits } from './limits.ts';
 
-export interface BuildRequest extends Pick<
-  EngineBuild,
-  'recipe' | 'bases' | 'cacheScope' | 'mark' | 'ulimits' | 'usesCache'
-> {
+export interface BuildRequest extends Pick<EngineBuild, 'recipe' | 'mark' | 'ulimits' | 'usesCache'> {
   readonly socket: string;
   /** Path of the source archive. */
   readonly archive: string;
   readonly dockerfile: Dockerfile;
-  readonly memoryBytes: number;
+  /** A released agent, which may start this build's process during an upgrade, passes none of these three. */
+  readonly bases?: EngineBuild['bases'];
+  readonly cacheScope?: string;
+  readonly memoryBytes?: number;
   /** The name of the secret for registries. */
   readonly credentials: string | undefined;
   /** Path of the request to open the secrets (secrets/opening.ts). */

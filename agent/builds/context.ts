@@ -72,9 +72,8 @@ export class BuildContext {
       if (isReserved(path) || !isKept(path, false)) continue;
       for (let at = path; at !== '.'; at = posix.dirname(at)) kept.add(at);
     }
-    return [...this.#entries.values()]
-      .filter(({ path }) => kept.has(path))
-      .map((entry) => ({ ...entry, read: () => this.#contentOf(entry) }));
+    const entries = [...this.#entries.values()].filter(({ path }) => kept.has(path));
+    return Array.from(entries, (entry) => ({ ...entry, read: () => this.#contentOf(entry) }));
   }
 
   /** A tar file with the `files` for `dockerfile`, and with `added`. */

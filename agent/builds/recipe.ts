@@ -61,7 +61,7 @@ export interface Recipe {
   readonly args: Readonly<Record<string, string>>;
   readonly bases: ReadonlyMap<string, WantedBase>;
   /** Before Docker 23, only if the classic builder cannot build it: the steps of that BuildKit cannot be marked, and so not limited. */
-  readonly usesBuildKit: boolean;
+  readonly needsBuildKit: boolean;
 }
 
 /** The state of a stage at one instruction. A stage that builds on it starts with a copy. */
@@ -111,7 +111,7 @@ export function recipeOf(content: string, input: RecipeInput): Recipe {
     text,
     args: { ...Object.fromEntries(platformArgs.filter(([name]) => text.includes(name))), ...args },
     bases: rewriter.bases,
-    usesBuildKit:
+    needsBuildKit:
       hasCurrentBuildKit(input.engine) || (input.engine.podman === undefined && instructions.some(isModern)),
   };
 }

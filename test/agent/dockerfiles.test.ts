@@ -61,11 +61,11 @@ test.each([
   [41, 'RUN true', false],
   [41, 'COPY --chmod=644 a b', true],
   [42, 'RUN true', true],
-])('Docker with the API 1.%i builds %j with BuildKit: %s', (apiMinor, line, usesBuildKit) => {
+])('Docker with the API 1.%i builds %j with BuildKit: %s', (apiMinor, line, needsBuildKit) => {
   const dockerfile = { file: 'Dockerfile', args: { BUILDKIT_SYNTAX: 'me/frontend' } };
   const input = { dockerfile, cacheScope: '', sourceDigest: '', engine: { podman: undefined, apiMinor } };
   const made = recipeOf(`FROM scratch\n${line}`, input);
-  expect([made.usesBuildKit, made.args]).toEqual([usesBuildKit, {}]);
+  expect([made.needsBuildKit, made.args]).toEqual([needsBuildKit, {}]);
 });
 
 test("the output of BuildKit's parallel steps is passed on in whole lines", () => {
