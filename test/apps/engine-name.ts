@@ -3,8 +3,6 @@
 
 import { z } from 'zod';
 
-export type EngineName = typeof engineName;
-
 export const engineName = z
   .enum(['podman', 'docker', 'docker-containerd'])
   .parse(process.env['ORION_TEST_ENGINE'] ?? 'podman');
