@@ -392,17 +392,14 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     engine.cli('build', context);
     fs.rmSync(context, { recursive: true });
     const stamps = new Set<string>();
-    onTestFinished(() => void vi.useRealTimers());
     for (const version of versions) {
-      if (version === versions.at(-1))
-        vi.useFakeTimers({
-          toFake: ['Date'],
-          now: Date.now() + buildLimits.containerdPruneMs,
-          shouldAdvanceTime: true,
-        });
       const Dockerfile = from(`RUN cat /proc/uptime > /${shared}`, `RUN touch /${version}`);
       stamps.add(run(await rig.build({ Dockerfile }), `cat /${shared}`));
     }
+    const now = Date.now() + buildLimits.containerdPruneMs;
+    vi.useFakeTimers({ toFake: ['Date'], now, shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
+    await expect(rig.build({ other: '' })).rejects.toThrow('no such file'); // Each build ends with a clean-up.
     await rig.builder.close();
     await until('the first version is gone', () => !isOnDisk(versions[0]));
     expect([stamps.size, isOnDisk(versions.at(-1)), isOnDisk(own)]).toEqual([1, true, true]);
