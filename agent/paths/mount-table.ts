@@ -11,7 +11,7 @@ export interface FileSystem {
   /** Such as `/dev/sda1` or `nas:/photos`. */
   readonly source: string;
   /** It is mounted with `noexec`. */
-  readonly isNoexec?: true;
+  readonly isNoexec: boolean;
 }
 
 const networkTypes =
@@ -41,7 +41,7 @@ export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): read
     const [type = '', source = ''] = fields.slice(fields.indexOf('-') + 1);
     return point === undefined
       ? []
-      : { id, point: unescaped(point), type, source, ...(options.includes('noexec') && { isNoexec: true }) };
+      : { id, point: unescaped(point), type, source, isNoexec: options.includes('noexec') };
   });
 
 /** The kernel and /etc/fstab escape spaces in octal. */

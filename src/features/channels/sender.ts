@@ -71,10 +71,9 @@ export async function send(
 
 /** A receiver may quote a whole secret, or only the token in a secret URL. */
 function masked(text: string, secrets: ReadonlyMap<string, string | undefined>): string {
-  const parts = [...secrets.values()].flatMap((value = '') => [
-    value.trim(),
-    ...(value.match(/[\w.-]{8,}/g) ?? []),
-  ]);
+  const parts = [...secrets.values()].flatMap((value = '') =>
+    [value.trim()].concat(value.match(/[\w.-]{8,}/g) ?? []),
+  );
   const clean = parts.filter(Boolean).reduce((rest, part) => rest.replaceAll(part, '***'), text);
   return printable(clean).slice(0, channelLimits.detailCharsMax);
 }
