@@ -202,3 +202,13 @@ test('units wait for the mounts of their data, and need none of them', () => {
     'After=v.mount v-db-data-my\\x20photos.mount\n',
   );
 });
+
+test('the unit of the replicas keeps neither the type nor the command of an earlier one', async () => {
+  const system = await fakeSystem();
+  const unit = 'orion-replicas.service';
+  put(unitPath(agentUnit, system), editedUnit);
+  put(unitPath(unit, system), '[Service]\nType=notify\nExecStart=/bin/sleep infinity\n');
+  put(`${unitPath(unit, system)}.d/own.conf`, '[Service]\nExecStart=\nExecStart=/bin/sleep 1d\n');
+  upgrade(system);
+  expect([valuesIn(system, unit, 'Type'), valuesIn(system, unit, 'ExecStart')]).toEqual([['oneshot'], []]);
+});

@@ -27,6 +27,7 @@ const obsolete = new Set(['User', 'Group', 'SupplementaryGroups', 'Delegate', 'D
 /** Directives whose old value says nothing that the new unit needs. */
 const replaced = new Set([
   'Description',
+  'Type',
   'ExecStart',
   'ExecStop',
   'StateDirectory',
@@ -81,10 +82,11 @@ function isAddition({ key, value }: Directive, wanted: readonly Directive[]): bo
 }
 
 function updateDropIn({ path, text }: UnitFile, wanted: readonly Directive[]): void {
+  const start = wanted.find((one) => one.key === 'ExecStart');
   const lines = text.split('\n').map((line) => {
     const { key = '', value = '' } = directivesIn(line)[0] ?? {};
-    if (obsolete.has(key)) return `# Disabled by \`orion upgrade\`: ${line}`;
-    const start = wanted.find((one) => one.key === 'ExecStart');
+    if (obsolete.has(key) || (key === 'ExecStart' && start === undefined))
+      return `# Disabled by \`orion upgrade\`: ${line}`;
     return key === 'ExecStart' && value !== '' ? `ExecStart=${start?.value}` : line;
   });
   if (lines.join('\n') !== text) writeConfig(path, lines.join('\n'));
