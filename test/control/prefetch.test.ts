@@ -16,7 +16,7 @@ const services = [
     env: { A: '${secrets.key}', B: 'hunter2' },
     ...mounting('files'),
   },
-  { name: 'web', image: 'web:1' },
+  { name: 'web', image: 'web:1', container: { pull: 'always' } },
   { name: 'local', image: 'local:1', container: { pull: 'never' } },
 ].map((one) => Object.assign(one, { name: `app-${one.name}` }));
 

@@ -3,6 +3,7 @@
 // F1. A holder needs the images of all services that move with a volume: those of their current revisions, and of earlier ones that
 //     still have a replica. A revision counts once it has run, because only that resolves its tag.
 // F2. Only a trusted node gets the credentials of a registry, or an image that the cluster stores. No node gets anything else of a service.
+// F3. Images are fetched by their digest. A pull of the tag would move it under the other services of the holder.
 
 import { hash128 } from '../../lib/hash.ts';
 import { agentSupports } from '../../model/capabilities.ts';
@@ -64,6 +65,7 @@ function prefetchOf(
   if (storedImage === undefined && !isPulled) return undefined;
   const credentials = isPulled ? spec.container?.credentials : undefined;
   if ((storedImage ?? credentials) !== undefined && !mayEntrust(view, node)) return undefined; // F2
+  const { pin = { id: image.id, digests: image.digests } } = pinFor(row, node); // F3
   const replica: Assigned = {
     assignmentId: `prefetch.${hash128(image.id)}`, // No real assignment has a dot in its name.
     service,
@@ -71,7 +73,7 @@ function prefetchOf(
     revision,
     desired: 'running',
     workload: bareWorkload(view, row, credentials),
-    ...(storedImage === undefined ? pinFor(row, node) : { storedImage }),
+    ...(storedImage === undefined ? { pin } : { storedImage }),
   };
   const key = JSON.stringify([
     node,
@@ -87,7 +89,7 @@ function bareWorkload(view: View, { spec, kept }: RevisionRow, credentials: stri
   const { runtime, resources, restart, stop } = spec;
   const secret =
     credentials && (keptSecret(kept, credentials) ?? view.table('secret').get(credentials)?.spec);
-  const container = { pull: spec.container?.pull, ...(secret && { credentials }) };
+  const container = secret ? { credentials } : {};
   return {
     runtime,
     image: builtImageName(spec) ?? spec.image,
