@@ -2,8 +2,9 @@
 // start a container.
 //
 // D1. The copy is replaced whenever the rules are intact. It outlasts the agent, but not the daemon, whose settings may have changed.
-// D2. Rules are only added, and only Docker's. Those of the user in DOCKER-USER return if the whole chain was lost.
+// D2. Rules are only added, and only Docker's. Those of the user in DOCKER-USER return if the chain was lost or flushed with the others.
 // D3. The rules of a container or a bridge that has gone do not return.
+// D4. If a rule of the user cannot return, neither do the ports that Docker publishes to other machines: it may have protected them.
 //
 // Why not ask Docker: it writes its rules again only for firewalld, and at its start. A restart would stop every container.
 
@@ -85,26 +86,40 @@ const chainOf = (line: string): string => /^(?::|-A )(\S+)/.exec(line)?.[1] ?? '
 const mentions = (line: string, names: readonly string[]): boolean =>
   line.split(/[ /:]/).some((word) => names.includes(word));
 
+/** In FORWARD, users have rules for bridges, too. */
+const bridgeRule =
+  /^-A (PREROUTING |POSTROUTING |FORWARD (-o \S+ -m conntrack --ctstate RELATED,ESTABLISHED|-i (\S+) (! )?-o \3) -j )/;
+
 /** Docker's chains, the jumps to them, and its rules for bridges and loopback ports in the built-in chains (D2). */
 export function rulesOfDocker(tables: Tables, bridges: readonly string[]): Tables {
   const isOfDocker = (line: string): boolean =>
     /^(:|-A |-A [A-Z]+ .*-j )DOCKER|^-A PREROUTING -d 127\.\S+ ! -i lo .*-j DROP/.test(line) ||
-    (/^-A (FORWARD|PREROUTING|POSTROUTING) /.test(line) && mentions(line, bridges));
+    (bridgeRule.test(line) && mentions(line, bridges));
   return Object.fromEntries(Object.entries(tables).map(([name, lines]) => [name, lines.filter(isOfDocker)]));
 }
 
 /** The input for `iptables-restore --noflush` that adds to `current` what it lacks of the copy. */
 export function restorationOf(copy: Omit<Copy, 'daemon'>, current: Tables, owners: Copy['owners']): string {
   const gone = Object.keys(copy.owners).filter((name) => copy.owners[name] !== owners[name]); // D3
+  const filter = copy.tables['filter'] ?? [];
+  const chains = new Set([...(current['filter'] ?? []), ...filter].map(chainOf));
+  const isUnprotected = filter.some((line) => chainOf(line) === 'DOCKER-USER' && !canReturn(line, chains));
+  const staysClosed = (line: string): boolean => isUnprotected && /^(?!.* -d 127\.).* -j DNAT /.test(line); // D4
   return Object.entries(copy.tables)
     .map(([table, lines]) => {
       const added = additionsTo(
         current[table] ?? [],
-        lines.filter((line) => !mentions(line, gone)),
+        lines.filter((line) => !mentions(line, gone) && !staysClosed(line)),
       );
       return added.length === 0 ? '' : `*${table}\n${added.join('\n')}\nCOMMIT\n`;
     })
     .join('');
+}
+
+/** A jump to a lost chain of another program, such as ufw-user-forward, would fail the whole table. */
+function canReturn(rule: string, chains: ReadonlySet<string>): boolean {
+  const target = / -[jg] (\S+)$/.exec(rule)?.[1];
+  return target === undefined || chains.has(target) || /^(ACCEPT|DROP|RETURN|MASQUERADE|LOG)$/.test(target);
 }
 
 /** Each missing rule follows the one that preceded it in `wanted`. */
@@ -112,19 +127,11 @@ function additionsTo(current: readonly string[], wanted: readonly string[]): rea
   const additions = wanted.filter((line) => line.startsWith(':') && !current.includes(line));
   const chains = new Set([...current, ...wanted].map(chainOf));
   for (const chain of new Set(wanted.map(chainOf))) {
-    if (chain === 'DOCKER-USER' && current.includes(`:${chain} -`)) continue; // D2
     const prefix = `-A ${chain} `;
     const rules = current.filter((line) => line.startsWith(prefix));
+    if (chain === 'DOCKER-USER' && (rules.length > 0 || current.includes(`-A FORWARD -j ${chain}`))) continue; // D2
     let position = 0;
-    for (const rule of wanted.filter((line) => line.startsWith(prefix))) {
-      // A jump to a lost chain of another program, such as ufw-user-forward, would fail the whole table.
-      const target = / -[jg] (\S+)$/.exec(rule)?.[1];
-      if (
-        target !== undefined &&
-        !chains.has(target) &&
-        !/^(ACCEPT|DROP|RETURN|MASQUERADE|LOG)$/.test(target)
-      )
-        continue;
+    for (const rule of wanted.filter((line) => line.startsWith(prefix) && canReturn(line, chains))) {
       if (!rules.includes(rule)) {
         rules.splice(position, 0, rule);
         additions.push(`-I ${chain} ${position + 1} ${rule.slice(prefix.length)}`);

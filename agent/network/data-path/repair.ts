@@ -54,6 +54,7 @@ export class FirewallRepair {
     }
     await sleep(agentLimits.firewallSettleMs, undefined, { ref: false });
     if (!isDeepStrictEqual({ ...(await readRuleset()), own: ruleset.own }, ruleset)) return undefined; // F2
+    await runtimes.container.protectNetworks(); // F1: a second flush may have followed.
     const failure = await loss.restore().then(() => undefined, messageOf);
     const isRepeated = this.#failure !== undefined;
     this.#failure = failure;

@@ -15,6 +15,7 @@ const saved = `# A comment
 -A INPUT -i docker0 -j ACCEPT
 -A FORWARD -j DOCKER-USER
 -A FORWARD -o docker0 -j DOCKER
+-A FORWARD -i eth1 -o docker0 -j ACCEPT
 -A FORWARD -j ufw-user-forward
 -A DOCKER -d 172.17.0.2/32 -o docker0 -j ACCEPT
 -A DOCKER -d 172.17.0.20/32 -o docker0 -j ACCEPT
@@ -45,6 +46,20 @@ test('a single rule returns to its position, unless it is one that the user has 
     '*filter\n-I DOCKER 2 -d 172.17.0.20/32 -o docker0 -j ACCEPT\nCOMMIT\n',
   );
   expect(restorationOf(copy, without(/.*eth1.*/), owners)).toBe('');
+});
+
+test("`iptables -F` leaves the chains, and the user's rules return with Docker's", () => {
+  expect(restorationOf(copy, without(/^-A .*/gm), owners)).toContain('-I DOCKER-USER 2 -i eth1 -j DROP');
+});
+
+test("a port for other machines stays closed while the user's rules are incomplete", () => {
+  const rules = ['-d 127.0.0.1/32 -p tcp', '-p tcp'].map(
+    (match) => `-A DOCKER ${match} -j DNAT --to-destination 172.17.0.2:80`,
+  );
+  const restored = (current: Tables) =>
+    restorationOf({ owners, tables: { ...copy.tables, nat: rules } }, current, owners).match(/.*DNAT/g);
+  expect(restored({})).toEqual([expect.stringContaining('127.0.0.1')]);
+  expect(restored(parseIptables(saved))).toHaveLength(2);
 });
 
 const port: BridgePort = {
