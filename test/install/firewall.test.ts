@@ -23,6 +23,7 @@ test.each([
   ['route:allow tcp 8060 0.0.0.0/0 any 0.0.0.0/0 in', [allow]],
   ['limit tcp 8060 0.0.0.0/0 any 0.0.0.0/0 in', [allow]],
   ['deny any any 0.0.0.0/0 any 192.0.2.7 in', [allow]],
+  ['deny any any 0.0.0.0/0 any 10.0.0.0/24 in', [allow]],
   [
     'deny any 8060 0.0.0.0/0 any 0.0.0.0/0 in',
     ['ufw delete allow 8060/tcp', 'ufw prepend allow 8060/tcp comment orion'],

@@ -41,7 +41,9 @@ export const readUfw =
       .filter((rule) => !(rule?.accepts ?? acceptsOthers));
     if (obstacles.length === 0) return [];
     // A new rule comes last, so that bans of addresses still hold. ufw replaces a rule that differs only in its action.
-    const mustPrecede = obstacles.some((rule) => rule !== undefined && wordsOf(rule) !== words);
+    const mustPrecede = obstacles.some(
+      (rule) => rule !== undefined && rule.from === undefined && wordsOf(rule) !== words,
+    );
     const allow = `allow ${words} comment orion`;
     // It would not prepend a rule that it has further down.
     const steps = mustPrecede ? [`delete allow ${words}`, `prepend ${allow}`] : [allow];
