@@ -111,6 +111,13 @@ test('an invitation lets in one box, which may ask again', () => {
   expect(lab.refusal(joining('i2', [machine('peer', 'pi-3')]))).toBeUndefined();
 });
 
+test('a used invitation does not admit its key under another name', () => {
+  const lab = founded(4);
+  const first = machine('peer', 'pi-2');
+  const refusals = [first, { ...first, name: 'pi-3' }, first].map((one) => lab.refusal(joining('i1', [one])));
+  expect(refusals).toEqual([undefined, 'FORBIDDEN', undefined]);
+});
+
 test('a box that asks again gets another invitation in place of the one that it did not hear of', () => {
   const lab = founded();
   const ask = (invite: string, name: string, next: string): string | undefined =>

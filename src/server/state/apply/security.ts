@@ -83,8 +83,11 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
   if (invite === undefined) return refused('FORBIDDEN', ['invitation-unknown']);
   if (Date.parse(invite.expires) <= overlay.timeMs) return refused('FORBIDDEN', ['invitation-expired']);
   const keys = machines.map(({ key }) => key);
-  if (invite.usedBy !== undefined && !keys.every((key) => invite.usedBy?.includes(key)))
-    return refused('FORBIDDEN', ['invitation-used']);
+  const isRepeated = machines.every(
+    ({ role, name, key }) =>
+      invite.usedBy?.includes(key) && (overlay.level < 4 || security.credential(role, name)?.key === key),
+  );
+  if (invite.usedBy !== undefined && !isRepeated) return refused('FORBIDDEN', ['invitation-used']);
   if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent'))
     return refused('FORBIDDEN', ['invitation-for-agent']);
   const peers = machines.filter(({ role }) => role === 'peer');
