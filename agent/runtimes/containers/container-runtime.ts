@@ -57,7 +57,7 @@ import { EngineChoice } from './engine-choice.ts';
 import { EngineNetworks } from './engine-networks.ts';
 import { attachInContainer, outputOf, runInContainer } from './exec.ts';
 import { imageCheckOf } from './image-defaults.ts';
-import { ImageDisk } from './image-disk.ts';
+import type { ImageDisk } from './image-disk.ts';
 import type { ImageCopy } from './image-files.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
@@ -85,7 +85,6 @@ export class ContainerRuntime implements Runtime {
   constructor(options: RuntimeOptions, sockets: () => readonly string[]) {
     const { directory, agentId, secrets } = options;
     const engine = new Engine(() => this.#choice.socket);
-    this.imageDisk = new ImageDisk(engine);
     this.pulledImages = new PulledImages(engine, directory);
     const images = new Images(engine, secrets, this.pulledImages, options.archives);
     const volumes = new ImageVolumes(engine, options);
@@ -94,6 +93,7 @@ export class ContainerRuntime implements Runtime {
     this.engine = engine;
     this.imageVolumes = volumes;
     this.#images = images;
+    this.imageDisk = images.disk;
     this.addresses = new Addresses(engine, options);
     this.networks = new EngineNetworks(engine, this.addresses, options);
     this.#containers = new Containers(

@@ -16,7 +16,7 @@ export interface Reserve {
   readonly bytesMax: number;
 }
 
-const pollMs = 250;
+const pollMs = 100;
 /** Docker's `data-root` does not move the image store of the system's containerd. */
 const containerdRoot = '/var/lib/containerd';
 
@@ -38,11 +38,11 @@ export class ImageDisk {
   }
 
   /** Runs a download, which returns why it failed. It is aborted, and fails, once the reserve is in use. */
-  async keepingFree(
+  async keepingFree<Failure>(
     reserve: Reserve,
     signal: AbortSignal,
-    download: (signal: AbortSignal) => Promise<string | undefined>,
-  ): Promise<string | undefined> {
+    download: (signal: AbortSignal) => Promise<Failure | undefined>,
+  ): Promise<Failure | string | undefined> {
     const full = new AbortController();
     const check = async (): Promise<void> => {
       const shortage = await this.#shortage(reserve);

@@ -24,6 +24,7 @@ import type { FetchOptions } from '../../images/fetch-image.ts';
 import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
 import type { Healthcheck, ImageFacts } from './image-defaults.ts';
+import { ImageDisk, type Reserve } from './image-disk.ts';
 import { idOf, isNative, pinOf } from './image-pins.ts';
 import { explainPull, type PullFailure } from './pull-failure.ts';
 import { followPull } from './pull-progress.ts';
@@ -59,7 +60,11 @@ interface Pull {
   readonly cancel: AbortController;
 }
 
+/** An image that is too large must not fill the disk under the running services. */
+const pullReserve: Reserve = { share: 0.25, bytesMax: 512 * 1024 ** 2 };
+
 export class Images {
+  readonly disk: ImageDisk;
   readonly #engine: Engine;
   readonly #secrets: SecretOpening;
   readonly #pulled: PulledImages;
@@ -74,6 +79,7 @@ export class Images {
     pulled: PulledImages,
     archives: FetchOptions['archives'],
   ) {
+    this.disk = new ImageDisk(engine);
     this.#archives = archives;
     this.#pulled = pulled;
     this.#engine = engine;
@@ -255,8 +261,12 @@ export class Images {
     const onProgress = (amount?: string): void => {
       for (const one of waiting) one.onProgress(amount);
     };
-    const request = { assigned, image, platform, note, onProgress, signal: cancel.signal };
-    const done = assigned.storedImage ? this.#fetch(assigned.storedImage, request) : this.#pull(request);
+    const done = this.disk
+      .keepingFree(pullReserve, cancel.signal, (signal) => {
+        const request = { assigned, image, platform, note, onProgress, signal };
+        return assigned.storedImage ? this.#fetch(assigned.storedImage, request) : this.#pull(request);
+      })
+      .then((failure) => (typeof failure === 'string' ? { message: failure, isTransient: true } : failure));
     const pull = { waiting, done, cancel };
     this.#pulls.set(key, pull);
     const forget = (): void => void (this.#pulls.get(key) === pull && this.#pulls.delete(key));

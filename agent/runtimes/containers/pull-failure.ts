@@ -8,10 +8,14 @@ export interface PullFailure {
   readonly message: string;
   /** The registry has responded that it does not serve the image. */
   readonly isNotServed?: boolean;
+  /** A rate limit, an outage or a full disk: nothing suggests that the image is private. */
+  readonly isTransient?: boolean;
 }
 
 const fullDisk = /no space left|disk quota/i;
 const rateLimit = /too ?many ?requests|(status|code|registry):? 429\b/i;
+const outage =
+  /timeout|timed out|connection (refused|reset)|no such host|unreachable|status:? (code:? )?5\d\d/i;
 const refusal =
   /unauthorized|authentication required|access to the resource is denied|access denied|denied:|forbidden|no basic auth/i;
 const absence =
@@ -23,15 +27,19 @@ export function explainPull(error: unknown, image: string, credentials: string |
   const is = (pattern: RegExp, ...statuses: readonly number[]): boolean =>
     isStatus(error, ...statuses) || pattern.test(cause);
   const logIn = 'name a secret with USER:PASSWORD in container.credentials';
-  if (error instanceof EngineGone) return { message: cause };
+  if (error instanceof EngineGone) return { message: cause, isTransient: true };
   if (is(fullDisk)) {
     return {
       message: `there is no room on this node for the image ${image}: remove what is not needed, as with \`docker image prune\` (${cause})`,
+      isTransient: true,
     };
   }
   if (is(rateLimit, 429)) {
     const hint = `wait until it resets${credentials === undefined ? `, or ${logIn}` : ''}`;
-    return { message: `the registry's rate limit refuses the pull of ${image}: ${hint} (${cause})` };
+    return {
+      message: `the registry's rate limit refuses the pull of ${image}: ${hint} (${cause})`,
+      isTransient: true,
+    };
   }
   if (is(refusal, 401, 403)) {
     if (credentials !== undefined)
@@ -44,5 +52,5 @@ export function explainPull(error: unknown, image: string, credentials: string |
       message: `there is no image ${image}: check its name and its tag (${cause})`,
       isNotServed: true,
     };
-  return { message: `the image ${image} cannot be fetched: ${cause}` };
+  return { message: `the image ${image} cannot be fetched: ${cause}`, isTransient: is(outage) };
 }
