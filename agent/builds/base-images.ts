@@ -13,6 +13,7 @@ import { fetchImage, nameImage } from '../images/fetch-image.ts';
 import type { ImageFacts } from '../runtimes/containers/image-defaults.ts';
 import { idOf, isNative } from '../runtimes/containers/image-pins.ts';
 import { Images, type Waiting } from '../runtimes/containers/images.ts';
+import type { PullFailure } from '../runtimes/containers/pull-failure.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
 import type { LayerCache } from './layer-cache.ts';
 import { podmanTriggersOf } from './podman-triggers.ts';
@@ -145,14 +146,16 @@ async function tryPull(
   build: BaseOptions,
 ): Promise<string | undefined> {
   const { assigned, signal } = build;
-  const pullWith = async (credentials?: string): Promise<string | undefined> => {
+  const pullWith = (credentials?: string): Promise<PullFailure | undefined> => {
     signal.throwIfAborted();
     const workload = { ...assigned.workload, container: { credentials } };
-    return (await images.pull(waitingAs({ ...assigned, workload }, build), image, platform))?.message;
+    return images.pull(waitingAs({ ...assigned, workload }, build), image, platform);
   };
   const { credentials } = assigned.workload.container ?? {};
   const failure = await pullWith();
-  return failure === undefined || credentials === undefined ? failure : pullWith(credentials);
+  if (failure === undefined || failure.isTransient === true || credentials === undefined)
+    return failure?.message;
+  return (await pullWith(credentials))?.message;
 }
 
 /** Moves a pulled image to `alias`, and returns its name to the `previous` image that had it. */

@@ -5,6 +5,7 @@ import { EngineError } from '../../../src/platform/engine/engine.ts';
 import { isPullable } from '../../../src/platform/engine/image-references.ts';
 import { GrpcError, type GrpcMethod, grpcStatus, serveGrpc, unary } from '../../../src/platform/grpc/grpc.ts';
 import { encode, textIn } from '../../../src/platform/grpc/protobuf.ts';
+import { explainPull } from '../../runtimes/containers/pull-failure.ts';
 import { addedFile } from '../context.ts';
 import type { EngineBuild } from '../engine-build.ts';
 import { sendFiles } from './file-sync.ts';
@@ -58,6 +59,7 @@ async function credentialsFor(host: string, { engine, bases, login }: EngineBuil
       await engine.ask({ path: `/distribution/${reference}/json` });
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
+      if (explainPull(error, reference, undefined).isTransient === true) continue;
       const { username, password } = login();
       return encode({ 1: username, 2: password });
     }
