@@ -4,13 +4,14 @@ import { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import * as fs from 'node:fs';
 import { isIP } from 'node:net';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { apiAddress, isLoopback } from '../../lib/address.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { readDiskSpaceSync } from '../../platform/fs/disk-space.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { dataDiskHint, dataDiskProblem, existing } from './data-disk.ts';
 import { type Check, type Examined, type Finding, good, runChecks, warning, wrong } from './finding.ts';
 import { openPortsHint } from './firewall/firewall.ts';
 import { agentDirectory, peerDirectory } from './machine.ts';
@@ -81,6 +82,8 @@ const disk: Check<Examined> = ({ directory }) => {
   const free = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
   const ms = syncedWriteMs(place);
   const found = `${free}, ${ms.toFixed(1)} ms for a synced write`;
+  const problem = dataDiskProblem(place);
+  if (problem !== undefined && ms < tooSlowMs) return warning(`${found}; ${problem}`, dataDiskHint);
   if (freeBytes < freeBytesMin) return warning(found, 'free up space: a full disk stops writes');
   if (ms < slowMs) return good(found);
   const remedy = 'keep the data on an SSD (--data-dir): each change of the cluster waits for such a write';
@@ -104,8 +107,6 @@ function syncedWriteMs(directory: string): number {
     fs.rmSync(path);
   }
 }
-
-const existing = (path: string): string => (fs.existsSync(path) ? path : existing(dirname(path)));
 
 const permissions: Check<Examined> = ({ machine, directory }) => {
   if (machine === undefined) return good('no keys and no data yet');

@@ -6,6 +6,7 @@ import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { agrees } from '../confirm.ts';
 import { isTerminal } from '../is-terminal.ts';
+import { dataDiskHint, dataDiskProblem } from './data-disk.ts';
 import { fixHint, offerRules, openPortsHint } from './firewall/firewall.ts';
 import { placeOfMachine } from './firewall/needs.ts';
 import { MachineCommand } from './machine-command.ts';
@@ -47,6 +48,8 @@ export abstract class InstalledCommand extends MachineCommand {
     const { mainFile } = this.context.programs;
     if (this.isAboutServices) {
       assertUsable(directory);
+      const problem = dataDiskProblem(directory);
+      if (problem !== undefined) this.say(`warning: ${problem}: ${dataDiskHint}`);
       return new Services({ directory, mainFile, system: this.system });
     }
     this.#terminal = new Terminal({ directory, mainFile, say: (text) => this.say(text) });

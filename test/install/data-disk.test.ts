@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest';
+import { readMountTable } from '../../agent/paths/mount-table.ts';
+import { dataDiskProblem } from '../../src/cli/install/data-disk.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+
+test('a data directory that does not exist yet is judged by the file system that it will be on', async () => {
+  const point = await tempDirectory();
+  const mounts = readMountTable(`2 1 8:2 / ${point} rw,nosuid,noexec - ext4 /dev/sda2 rw`);
+  expect(dataDiskProblem(`${point}/lib/orion`, mounts)).toContain(`${point} is mounted with noexec`);
+  expect(dataDiskProblem('/proc/orion', mounts)).toContain('/proc has only 0');
+});
