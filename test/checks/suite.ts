@@ -65,7 +65,7 @@ export function withSizes(sizes: Sizes, suite: Suite): Suite {
 
 /** `programs` are names for `.ci/install`, separated by spaces. */
 export function needing(programs: string, suite: Suite): Suite {
-  return { ...suite, programs: programs.split(' ') };
+  return { ...suite, programs: [...(suite.programs ?? []), ...programs.split(' ')] };
 }
 
 /** The test files of one directory, from their names separated by white space. */
