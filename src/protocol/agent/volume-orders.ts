@@ -24,6 +24,9 @@ import { agentMessage } from './declare.ts';
 
 const listMax = 4_096;
 
+/** Level 4. The named disk that has the data. Absent: the default place. */
+const foundOn = z.string().max(63).optional();
+
 /** Sent to the owner, to each holder, and to the target of an operation. */
 const groupOrderSchema = z.strictObject({
   owner: z.string(),
@@ -35,6 +38,8 @@ const groupOrderSchema = z.strictObject({
       keepBeforeRollout: z.int(),
       /** Its spec has `keepBeforeRollout`, so a rollout fails unless its data is kept. */
       isKeepRequired: z.literal(true).optional(),
+      /** Level 4. The named disk for data that the node creates. Existing data is used on whichever disk it is. */
+      disk: z.string().optional(),
       origin: originSchema.optional(),
       operation: operationSchema.optional(),
     }),
@@ -51,6 +56,8 @@ const groupOrderSchema = z.strictObject({
   copyTasks: z.array(z.string()),
   /** Level 4. Ids of requested verifications. Each is a copy before which the owner and all holders read their files. */
   verifyTasks: z.array(z.string()).optional(),
+  /** The holders that can keep a generation before a rollout. Always present at level 4, which permits its formats on the disk. */
+  keepers: z.array(z.string()).optional(),
 });
 
 /** A copy that the owner's data may not descend from (src/model/volumes/lineage.ts). */
@@ -75,6 +82,8 @@ export const volumeOrdersShape = {
     .array(z.strictObject({ name: z.string(), id: z.string(), isGivenUp: z.literal(true).optional() }))
     .optional(),
   witnesses: z.array(witnessSchema).optional(),
+  /** Level 4. The node's named disks. Absent: none. */
+  disks: z.array(z.strictObject({ name: z.string(), path: z.string() })).optional(),
   groups: z.array(groupOrderSchema),
   /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
   discard: z.array(
@@ -99,6 +108,7 @@ const volumeStateShape = {
       volumeEpochSchema.extend({
         /** No program has started on it. */
         isNew: z.literal(true).optional(),
+        disk: foundOn,
         sizeBytes: z.number().min(0).optional(),
         bytesPerDay: z.number().min(0).optional(),
         pause: pauseSchema.optional(),
@@ -112,13 +122,36 @@ const volumeStateShape = {
   faults: z.array(faultSchema).max(listMax).optional(),
   /** Absent: an agent before 0.4.0. The directories, copies and kept data of a place that is missing are not reported. */
   places: z.array(placeSchema).max(placesMax).optional(),
+  /** Level 4. Of each named disk that is there. `spareBytes`: what copies may take. It never enters the log. */
+  space: z
+    .array(
+      z.strictObject({
+        disk: z.string().max(63),
+        totalBytes: z.number().min(0),
+        freeBytes: z.number().min(0),
+        spareBytes: z.number().min(0),
+      }),
+    )
+    .max(placesMax)
+    .optional(),
   /** The node's clocks when it sent the report. */
   clock: z.strictObject({ wallMs: z.number(), uptimeMs: z.number() }).optional(),
   /** Every whole copy. `uptimeMs`: `generation.time` as an uptime of this node, if it has measured that. */
   copies: z
-    .array(volumeIdSchema.extend({ generation: generationSchema, uptimeMs: z.number().optional() }))
+    .array(
+      volumeIdSchema.extend({ generation: generationSchema, uptimeMs: z.number().optional(), disk: foundOn }),
+    )
     .max(listMax),
-  kept: z.array(keptSchema.extend(volumeIdSchema.shape)).max(listMax),
+  kept: z
+    .array(
+      keptSchema.extend({
+        ...volumeIdSchema.shape,
+        disk: foundOn,
+        /** Level 4. A new copy of the volume on this node starts from these files, and needs no space of its own. */
+        isReusable: z.literal(true).optional(),
+      }),
+    )
+    .max(listMax),
   /** The acknowledged ones. */
   fences: z.array(z.string().max(128)).max(listMax),
   progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),
