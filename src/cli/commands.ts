@@ -450,6 +450,16 @@ export const commands: readonly CommandEntry[] = [
     words: ['node'],
   },
   {
+    path: 'node disk add',
+    load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskAddCommand,
+    words: ['node'],
+  },
+  {
+    path: 'node disk rm',
+    load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskRemoveCommand,
+    words: ['node'],
+  },
+  {
     path: 'node disk accept',
     load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskAcceptCommand,
     words: ['node'],

@@ -433,6 +433,16 @@ export class OrionClient {
     );
   }
 
+  /** Gives a node a named disk, for the volumes that have this `disk`. */
+  async addDisk(node: string, disk: string, path: string, options: WriteOptions = {}): Promise<Node> {
+    return this.#act('nodes', node, 'add-disk', { disk, path }, options);
+  }
+
+  /** Throws CONFLICT while a volume, a copy or kept data uses the disk. */
+  async removeDisk(node: string, disk: string, options: WriteOptions = {}): Promise<Node> {
+    return this.#act('nodes', node, 'remove-disk', { disk }, options);
+  }
+
   /** Lets the disk that a node has take the place of its missing one, whose volumes and copies are given up. */
   async acceptDisk(node: string, disk: string, options: WriteOptions = {}): Promise<Node> {
     return this.#act('nodes', node, 'accept-disk', { disk }, options);

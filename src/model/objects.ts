@@ -56,13 +56,14 @@ import { stopCauseSchema } from './services/stop-cause.ts';
 import { imageVariantSchema, pushedImageSchema } from './services/stored-image.ts';
 import {
   deletedVolumesSchema,
+  neededDisksSchema,
   placedVolumesSchema,
   volumeClaimsSchema,
   volumeMountSchema,
 } from './services/volume-schema.ts';
 import { wasmSchema } from './services/wasm-schema.ts';
 import { rolloutKeepSchema } from './volumes/keep-schema.ts';
-import { nodePlacesSchema } from './volumes/place-schema.ts';
+import { namedDiskSchema, nodePlacesSchema } from './volumes/place-schema.ts';
 import { volumeSettingsSchema } from './volumes/spec-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
@@ -321,6 +322,7 @@ export const serviceSchema = z.strictObject({
       networkNames: networkNamesSchema,
       pushedImage: pushedImageSchema,
       volumes: placedVolumesSchema,
+      disks: neededDisksSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
       rollout: z
@@ -379,6 +381,7 @@ const nodeSchema = z.strictObject({
         .boolean()
         .optional()
         .describe('Set by `orion node trust` and `untrust`. Absent: `status.defaultTrust` decides.'),
+      disks: z.array(namedDiskSchema).optional().describe('Set by `orion node disk add`. Absent: none.'),
     })
     .describe('The desired state.'),
   status: z

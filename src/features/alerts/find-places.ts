@@ -1,7 +1,7 @@
 // Finds disks for volumes that are missing or fail, and volumes that are held back.
 
 import type { Node, Volume } from '../../model/objects.ts';
-import { placeHint, placeOf } from '../../model/volumes/places.ts';
+import { placeHint, placeText } from '../../model/volumes/places.ts';
 import { isHeldBack } from '../volumes/control/faults.ts';
 import { withLiveStatus } from '../volumes/control/live-status.ts';
 import type { Facts, Finding } from './finding.ts';
@@ -18,11 +18,16 @@ export const findPlaces = (facts: Facts): readonly Finding[] =>
 /** A node that is not ready has `node-down`. */
 function unavailableDisk(node: Node): readonly Finding[] {
   const { name } = node.metadata;
-  const problem = placeOf(node)?.problem;
-  if (problem === undefined) return [];
+  const summary = (node.status.places ?? [])
+    .flatMap(({ name: place, problem }) =>
+      problem === undefined
+        ? []
+        : `The ${placeText(place)} of node ${name} is ${problem.kind} (${problem.message}): ${placeHint(name, problem, place)}.`,
+    )
+    .join(' ');
+  if (summary === '') return [];
   const about = { alert: 'disk-unavailable', subject: name };
   if (node.status.state !== 'ready') return [{ kind: 'unknown', ...about }];
-  const summary = `The disk for volumes of node ${name} is ${problem.kind} (${problem.message}): ${placeHint(name, problem)}.`;
   return [{ kind: 'problem', ...about, severity: 'critical', summary, forMs: builtInDelayMs.brief }];
 }
 

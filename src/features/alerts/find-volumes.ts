@@ -3,8 +3,10 @@
 import type { Volume } from '../../model/objects.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
+import { holderDiskHint } from '../../model/volumes/places.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import { isCopied } from '../volumes/control/copies.ts';
+import { groupIn } from '../volumes/control/groups.ts';
 import { overdueSecondsOf } from '../volumes/control/live-status.ts';
 import { copyIn } from '../volumes/control/states.ts';
 import { type Facts, type Finding, isNodeReady, withoutOutput } from './finding.ts';
@@ -42,12 +44,15 @@ function oldCopy(facts: Facts, volume: Volume): Finding | undefined {
 }
 
 /** On a single machine the default of one copy cannot be met. That is no news, unless the volume has had a holder. */
-function unheldVolume({ view }: Facts, { metadata: { name }, spec, status }: Volume): Finding | undefined {
+function unheldVolume({ view }: Facts, volume: Volume): Finding | undefined {
+  const { spec, status } = volume;
+  const { name } = volume.metadata;
   const { node = '', holders = [], hadHolder = false } = status;
   const { copies } = policyOf(spec);
   const isExpected = view.nodes.size > 1 || hadHolder || spec.copies !== undefined;
   const count = holders.filter((holder) => view.nodes.get(holder) !== undefined).length;
   if (view.level < 4 || !isExpected || count >= copies) return undefined;
+  const hint = holderDiskHint(groupIn(view, volume).volumes, view.nodes.values());
   const about = { alert: 'volume-no-holder', subject: name };
   if (!isNodeReady(view, node)) return { kind: 'unknown', ...about };
   const state =
@@ -56,7 +61,10 @@ function unheldVolume({ view }: Facts, { metadata: { name }, spec, status }: Vol
     kind: 'problem',
     ...about,
     severity: 'warning',
-    summary: `Volume ${name} has ${state}. Add a node, free disk space on one, or lower \`copies\`.`,
+    summary:
+      hint !== undefined
+        ? `Volume ${name} has ${state}, and ${hint}.`
+        : `Volume ${name} has ${state}. Add a node, free disk space on one, or lower \`copies\`.`,
     forMs: builtInDelayMs.volume,
   };
 }

@@ -3,17 +3,23 @@
 import type { ApplyResult } from '../../model/command.ts';
 import type { Event, Node } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
-import { placeOf, recordsAfter } from '../../model/volumes/places.ts';
+import { placeOf, placeText, recordsAfter } from '../../model/volumes/places.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
+import { addDisk, removeDisk } from './apply-disks.ts';
 import type { PlaceCommand } from './schema.ts';
 
 export const placeState = {
-  appliers: { 'node.places': recordPlaces, 'node.acceptDisk': acceptDisk },
-  roles: { 'node.acceptDisk': 'admin' },
+  appliers: {
+    'node.places': recordPlaces,
+    'node.addDisk': addDisk,
+    'node.removeDisk': removeDisk,
+    'node.acceptDisk': acceptDisk,
+  },
+  roles: { 'node.addDisk': 'admin', 'node.removeDisk': 'admin', 'node.acceptDisk': 'admin' },
 } satisfies FeatureState<PlaceCommand>;
 
 function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): ApplyResult {
@@ -27,10 +33,10 @@ function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): Appl
       report(overlay, node, {
         type: 'Normal',
         reason: 'DiskReady',
-        message: 'it has a disk for volumes again',
+        message: `it has a ${placeText(name)} again`,
       });
     } else {
-      const message = `its disk for volumes is ${problem.kind}: ${problem.message}`;
+      const message = `its ${placeText(name)} is ${problem.kind}: ${problem.message}`;
       report(overlay, node, { type: 'Warning', reason: 'DiskUnavailable', message });
     }
   }
@@ -47,7 +53,7 @@ function acceptDisk(overlay: Overlay, { name, disk }: CommandOf<'node.acceptDisk
   );
   const accepted = { ...node, status: { ...node.status, places } };
   overlay.put('node', accepted);
-  const message = 'its missing disk for volumes was given up, and the one that is there takes its place';
+  const message = `its missing ${placeText(disk)} was given up, and the one that is there takes its place`;
   report(overlay, node, { type: 'Warning', reason: 'DiskAccepted', message });
   return { kind: 'done' };
 }

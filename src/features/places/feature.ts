@@ -10,6 +10,7 @@ export const placeFeature = {
   start: (host) => {
     const { peer, propose, logError } = host;
     const { states } = volumeFeedOf(host);
+    host.usage.readDisksFrom((node) => states.current.get(node)?.space);
     const controller = new PlaceController({
       view: peer.view,
       states,

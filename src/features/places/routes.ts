@@ -1,9 +1,10 @@
-// `POST /api/nodes/NAME/accept-disk` and `POST /api/volumes/NAME/accept`.
+// The routes that add, remove and accept the disks of a node, and `POST /api/volumes/NAME/accept`.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
-import type { Volume } from '../../model/objects.ts';
-import { defaultPlace } from '../../model/volumes/places.ts';
+import type { Node, Volume } from '../../model/objects.ts';
+import { isWithin } from '../../model/security/privileges.ts';
+import { defaultPlace, hasNamedDisk, placeProblem } from '../../model/volumes/places.ts';
 import { sendObject } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
@@ -17,7 +18,25 @@ import { directoryIn, type VolumeStates } from '../volumes/control/states.ts';
 
 type Acceptance = Extract<CommandBody, { kind: 'volume.accept' }>;
 
+const systemDirectories =
+  'bin boot dev etc lib lib32 lib64 proc run sbin sys usr var/run var/lib/containers var/lib/docker var/lib/orion'.split(
+    ' ',
+  );
+
 export const placeSpec = {
+  addDisk: action('Node', 'add-disk', {
+    access: 'admin',
+    summary: 'Give a node a named disk for volumes and copies',
+    body: { schema: 'AddDiskBody', required: true },
+    responses: { 200: objectResponse('Node', 'the node') },
+  }),
+  removeDisk: action('Node', 'remove-disk', {
+    access: 'admin',
+    summary: 'Remove a named disk from a node',
+    description: 'Refused while a volume, a copy or kept data uses it. No file is deleted.',
+    body: { schema: 'RemoveDiskBody', required: true },
+    responses: { 200: objectResponse('Node', 'the node') },
+  }),
   acceptDisk: action('Node', 'accept-disk', {
     access: 'admin',
     summary: 'Let the disk that a node has take the place of its missing one',
@@ -36,6 +55,24 @@ export const placeSpec = {
 } as const satisfies Spec;
 
 export const placeRoutes = (states: VolumeStates): readonly Handler[] => [
+  handle(placeSpec.addDisk, async (call) => {
+    const { name } = call.params;
+    const { disk, path } = await call.readBody();
+    if (!call.isLeader()) return call.forward();
+    await call.commit({ kind: 'node.addDisk', name, disk: { name: disk, path: parseDiskPath(path) } });
+    return sendObject(call.reply, 200, findObject(call.view, 'Node', name));
+  }),
+
+  handle(placeSpec.removeDisk, async (call) => {
+    const { name } = call.params;
+    const { disk } = await call.readBody();
+    if (!call.isLeader()) return call.forward();
+    await call.context.controlPlane.readBarrier();
+    assertUnused(findObject(call.view, 'Node', name), disk, states);
+    await call.commit({ kind: 'node.removeDisk', name, disk });
+    return sendObject(call.reply, 200, findObject(call.view, 'Node', name));
+  }),
+
   handle(placeSpec.acceptDisk, async (call) => {
     const { reply, view } = call;
     const { name } = call.params;
@@ -60,6 +97,40 @@ export const placeRoutes = (states: VolumeStates): readonly Handler[] => [
     return sendObject(reply, 200, findObject(view, 'Volume', params.name));
   }),
 ];
+
+/** Returns it without needless slashes. Throws INVALID. */
+function parseDiskPath(path: string): string {
+  const parts = path.split('/').filter((part) => part !== '' && part !== '.');
+  if (!path.startsWith('/') || parts.includes('..') || /[\p{Cc}:,]/u.test(path))
+    throw new OrionError(
+      'INVALID',
+      'The path of a disk must be absolute, without "..", ":" or ",", such as /mnt/hdd.',
+    );
+  if (systemDirectories.some((one) => isWithin(path, [one]) || isWithin(one, [path])))
+    throw new OrionError('INVALID', `${path} is a system directory: use one such as /mnt/hdd.`);
+  return `/${parts.join('/')}`;
+}
+
+/** Data may be on another disk than its spec names, so only the node knows. Throws CONFLICT. */
+function assertUnused(node: Node, disk: string, states: VolumeStates): void {
+  if (!hasNamedDisk(node, disk)) return;
+  const { name } = node.metadata;
+  const refusal = (text: string): OrionError =>
+    new OrionError('CONFLICT', `The disk ${disk} of ${name} ${text}.`);
+  const report = states.current.get(name);
+  if (report === undefined) throw refusal('may have data: start the agent of that node first');
+  const used = [...report.directories, ...report.copies].find((one) => one.disk === disk);
+  if (used !== undefined)
+    throw refusal(
+      `has data of the volume ${used.name}: delete that, or run \`orion node drain ${name}\` first`,
+    );
+  const kept = report.kept.find((one) => one.disk === disk);
+  if (kept !== undefined)
+    throw refusal(`has kept data: \`orion volume forget ${kept.name} ${kept.id}\` deletes it`);
+  const [missing] = placeProblem(node, disk) === undefined ? [] : report.missing;
+  if (missing !== undefined)
+    throw refusal(`may have a missing volume: see \`orion describe volume ${missing.name}\``);
+}
 
 /** Throws CONFLICT. */
 export function planAcceptance(

@@ -60,7 +60,10 @@ const participles = { move: 'moved', restore: 'restored', import: 'imported' } a
 function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): ApplyResult {
   const { id, name, to, operation: kind } = command;
   const sources = command.operation === 'move' ? {} : command.sources;
-  const filled = Object.keys(sources).map((one) => overlay.get('volume', one) ?? create(overlay, one));
+  const filled = Object.entries(sources).map(
+    ([one, source]) =>
+      overlay.get('volume', one) ?? onDisk(overlay, create(overlay, one), diskOfSource(overlay, source)),
+  );
   const volume = overlay.get('volume', name);
   if (volume === undefined) return notFound('Volume', name);
   if (overlay.volumes().length > volumeLimits.volumesMax)
@@ -90,8 +93,8 @@ function beginConversion(
   const blocked = (obstacle: string): ApplyResult =>
     refused('CONFLICT', ['conversion-blocked', app, ['detail', obstacle]]);
   const filled: Volume[] = [];
-  for (const { volume: name, ...original } of volumes) {
-    const volume = overlay.get('volume', name) ?? create(overlay, name);
+  for (const { volume: name, disk, ...original } of volumes) {
+    const volume = onDisk(overlay, overlay.get('volume', name) ?? create(overlay, name), disk);
     const { phase, operation: other } = volume.status;
     if (other !== undefined)
       return blocked(`the ${other.kind} of the volume ${name} has not ended: wait for it`);
@@ -123,6 +126,19 @@ function create(overlay: Overlay, name: string): Volume {
   };
   overlay.put('volume', volume);
   return volume;
+}
+
+/** A volume that a restore creates inherits the disk. */
+const diskOfSource = (overlay: Overlay, source: DataSource): string | undefined =>
+  source.kind === 'kept' || source.kind === 'copy' || source.kind === 'backup'
+    ? overlay.get('volume', source.volume)?.spec.disk
+    : undefined;
+
+function onDisk(overlay: Overlay, volume: Volume, disk: string | undefined): Volume {
+  if (disk === undefined) return volume;
+  const placed = { ...volume, spec: { ...volume.spec, disk } };
+  overlay.put('volume', placed);
+  return placed;
 }
 
 function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>): ApplyResult {

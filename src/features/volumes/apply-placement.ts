@@ -34,7 +34,7 @@ interface Site {
 }
 
 const hasVolumes = ({ spec, status }: Service | Job): boolean =>
-  (spec.volumes ?? status.volumes) !== undefined;
+  (spec.volumes ?? status.volumes ?? status.disks) !== undefined;
 
 const serviceOf = (row: Service | Job): Service => (row.kind === 'Job' ? asService(row) : row);
 
@@ -94,7 +94,9 @@ function concernsVolumes(overlay: Overlay): boolean {
 /** P4: all that this file reads of a service or job. */
 function inputsOfOwner(owner: Service | Job): unknown {
   const { spec, status } = owner;
-  return hasVolumes(owner) || spec.app !== undefined ? [spec, status.bindings, status.volumes] : undefined;
+  return hasVolumes(owner) || spec.app !== undefined
+    ? [spec, status.bindings, status.volumes, status.disks]
+    : undefined;
 }
 
 /** P4: all that this file reads of a replica. */
@@ -149,16 +151,28 @@ function moved(status: Volume['status'], node: string | undefined): Omit<Volume[
     : { ...rest, phase: 'creating', node, epoch: status.epoch + 1 };
 }
 
-/** Lists the nodes of its volumes in the status of a service or job (P2). */
+/** Lists the nodes and disks of its volumes in the status of a service or job (P2). */
 function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<string, Site>): void {
   const volumes = volumeNamesOf(owner.spec).flatMap((name) => {
     const node = overlay.get('volume', name)?.status.node;
     return node === undefined || sites.get(name)?.isFaulty === true ? [] : [{ name, node }];
   });
-  if (same(owner.status.volumes ?? [], volumes)) return;
+  const disks = volumeNamesOf(owner.spec).flatMap((name) => {
+    const { spec, status } = overlay.get('volume', name) ?? {};
+    if (spec?.disk === undefined) return [];
+    return status?.phase === 'ready' ? { name: spec.disk, exceptOn: status.node } : { name: spec.disk };
+  });
+  if (same(owner.status.volumes ?? [], volumes) && same(owner.status.disks ?? [], disks)) return;
   if (owner.kind === 'Job')
-    overlay.put('job', { ...owner, status: withField(owner.status, 'volumes', volumes) });
-  else overlay.put('service', { ...owner, status: withField(owner.status, 'volumes', volumes) });
+    overlay.put('job', {
+      ...owner,
+      status: withField(withField(owner.status, 'volumes', volumes), 'disks', disks),
+    });
+  else
+    overlay.put('service', {
+      ...owner,
+      status: withField(withField(owner.status, 'volumes', volumes), 'disks', disks),
+    });
 }
 
 /** Lists the uid and epoch of the volumes on its node in a replica (P3). */
@@ -169,7 +183,9 @@ function updateReplica(overlay: Overlay, replica: Assignment): void {
     const volume = overlay.get('volume', name);
     if (volume?.status.node !== spec.node) return [];
     const { phase, epoch } = volume.status;
-    return [{ name, uid: volume.metadata.uid, epoch, ...(phase === 'creating' && { isNew: true }) }];
+    const { disk } = volume.spec;
+    const creation = { isNew: true, ...(disk !== undefined && { disk }) } as const;
+    return [{ name, uid: volume.metadata.uid, epoch, ...(phase === 'creating' && creation) }];
   });
   if (!same(spec.volumes ?? [], claims))
     overlay.put('assignment', { ...replica, spec: withField(spec, 'volumes', claims) });

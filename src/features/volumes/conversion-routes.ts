@@ -17,6 +17,8 @@ import {
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
+import { spareBytesOn } from './control/space.ts';
+import type { VolumeStates } from './control/states.ts';
 import { operationBegun } from './operation-routes.ts';
 
 export const conversionSpec = {
@@ -47,10 +49,11 @@ export const conversionSpec = {
 
 export interface ConversionParts {
   readonly agents: Pick<Agents, 'call'>;
+  readonly states: VolumeStates;
   readonly spareBytesOf: (node: string) => number | undefined;
 }
 
-export const conversionRoutes = ({ agents, spareBytesOf }: ConversionParts): readonly Handler[] => [
+export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionParts): readonly Handler[] => [
   handle(conversionSpec.survey, async ({ reply, params: { name }, view, readBody, isLeader, forward }) => {
     if (!isLeader()) return forward(2 * surveyOriginals.timeoutMs);
     const body = await readBody();
@@ -67,7 +70,13 @@ export const conversionRoutes = ({ agents, spareBytesOf }: ConversionParts): rea
       metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),
     );
     const holder = others.length > 0 && { holderBytes: Math.max(...others) };
-    return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder });
+    const disks = states.current.get(name)?.space?.map(({ disk, spareBytes: own }) => {
+      const spare = [...states.current.keys()].flatMap((other) =>
+        other === name ? [] : (spareBytesOn(disk, other, states) ?? []),
+      );
+      return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
+    });
+    return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder, disks });
   }),
 
   handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {

@@ -30,6 +30,9 @@ const unrelatedKinds: ReadonlySet<string | undefined> = new Set(['Assignment', '
 
 const placesOf = (row: RowChange['after']): unknown => (row?.kind === 'Node' ? row.status.places : undefined);
 
+const namedDisksOf = (row: RowChange['after']): unknown =>
+  row?.kind === 'Node' ? row.spec.disks : undefined;
+
 export const volumeFeedOf = sharedPart((host) => new VolumeFeed(host));
 
 export class VolumeFeed {
@@ -90,7 +93,12 @@ export class VolumeFeed {
       )
         this.#sendDeletions(after);
       const kind = (after ?? before)?.kind;
-      if (kind === 'Volume' || placesOf(before) !== placesOf(after)) this.#schedule();
+      if (
+        kind === 'Volume' ||
+        placesOf(before) !== placesOf(after) ||
+        namedDisksOf(before) !== namedDisksOf(after)
+      )
+        this.#schedule();
       else if (!unrelatedKinds.has(kind)) this.#refresh();
     }
   }

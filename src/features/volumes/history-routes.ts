@@ -6,6 +6,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
+import { groupNameOf } from '../../model/volumes/app-volumes.ts';
 import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
@@ -17,7 +18,9 @@ import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
 import { assertOwnEntry, assertUnprotected } from './access.ts';
+import { isServed, type VolumeFacts } from './control/copies.ts';
 import { restoreOf } from './control/failover-plan.ts';
+import { groupIn } from './control/groups.ts';
 import type { VolumeStates } from './control/states.ts';
 import { historySpec } from './history-spec.ts';
 import {
@@ -85,6 +88,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     assertOwnEntry(request.raw, volume, entry);
     renewDeadline(request); // The list of backups may have used it up.
     if (as !== undefined) assertFree(view, request, as);
+    else assertWithGroup(volume, entry, { view, states: parts.states });
     const name = as ?? volume.metadata.name;
     const site = restoreOf(volume, { view, states: parts.states });
     const to = entry.kind === 'backup' ? site?.to : entry.node;
@@ -131,6 +135,21 @@ async function entryAt(parts: HistoryParts, volume: Volume, at: string | undefin
     volume.metadata.name,
     inHistoryOrder([...entriesOnNodes(parts.states, volume), ...entries]),
     at,
+  );
+}
+
+/** One volume cannot leave its group for the holder that has kept its data before a rollout. */
+function assertWithGroup(volume: Volume, entry: Restorable, facts: VolumeFacts): void {
+  const group = groupIn(facts.view, volume);
+  if (entry.kind !== 'kept' || entry.reason !== 'rollout' || entry.node === group.node) return;
+  if (group.volumes.length === 1 || !isServed(group, facts.states)) return;
+  const { name } = volume.metadata;
+  const app = groupNameOf(group, name);
+  const all =
+    app === name ? '' : ` \`orion volume restore ${app} --at ${entry.id}\` restores all its volumes.`;
+  throw new OrionError(
+    'CONFLICT',
+    `This data is on ${entry.node}, and the group of "${name}" is on ${group.node}: run \`orion volume move ${name} ${entry.node}\`, and then \`orion volume restore ${name} --at ${entry.id}\`.${all}`,
   );
 }
 

@@ -21,10 +21,12 @@ export interface Backups {
   readonly doubt?: string | undefined;
 }
 
-/** Includes the entries of disconnected nodes, as last reported. */
-export function entriesOnNodes(states: VolumeStates, { metadata }: Volume): Restorable[] {
+/** Includes the entries of disconnected nodes, as last reported. Of entries with the same time, the easiest to restore is first. */
+export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volume): Restorable[] {
   const { name: volume } = metadata;
-  return [...states.last].flatMap(([node, state]) => {
+  const rank = (node: string): number => (states.current.has(node) ? Number(node !== status.node) : 2);
+  const reports = [...states.last].sort(([a], [b]) => rank(a) - rank(b));
+  return reports.flatMap(([node, state]) => {
     // By name: after a restore of the cluster, kept data may have an earlier uid.
     const kept = state.kept
       .filter(({ name, uid }) => name === volume && !states.isDeleted(uid))

@@ -16,6 +16,10 @@ export const volumeLimits = {
   historyMs: 50_000,
   /** The wait for an agent to report that kept data is gone. */
   forgetMs: 10_000,
+  /** A larger volume is exported from a copy, so that its owner needs no space for it. */
+  ownExportBytesMax: 64 * 1024 ** 2,
+  /** How often an export looks for the result of its copy. */
+  exportPollMs: 250,
 } as const;
 
 /** The bounds of the leader's decisions about copies. */

@@ -1,6 +1,8 @@
 // The routes of volumes: those that move, verify, export and delete one, and the list of all.
 
+import type { WebSocket } from 'ws';
 import { OrionError } from '../../lib/errors.ts';
+import { noticeEnd } from '../../platform/tunnels/joining.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -17,9 +19,11 @@ import { assertUnprotected } from './access.ts';
 import { appVolumeRoutes } from './app-routes.ts';
 import { appVolumeSpec } from './app-spec.ts';
 import { type ConversionParts, conversionRoutes, conversionSpec } from './conversion-routes.ts';
+import { holderForExport } from './export-source.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
 import { type HistoryParts, historyRoutes } from './history-routes.ts';
 import { historySpec } from './history-spec.ts';
+import { volumeLimits } from './limits.ts';
 import { beginOperation, operationBegun } from './operation-routes.ts';
 
 export const volumeSpec = {
@@ -72,7 +76,7 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
     return sendJson(reply, 202, { id });
   }),
 
-  ...handleTunnel(volumeSpec.export, ({ unredactedView: view }, request, name) => {
+  ...handleTunnel(volumeSpec.export, ({ unredactedView: view, controlPlane }, request, name) => {
     queryOf(request, []);
     const volume = findObject(view, 'Volume', name);
     assertUnprotected(view, request, volume);
@@ -84,12 +88,28 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
       throw new OrionError('CONFLICT', `The node ${node} of the volume "${name}" is down: ${hint}.`);
     }
     tunnels.assertReachable(node, 'level3');
-    return (client) => {
-      const message = `${callerOf(request).name} began an export from node ${node}`;
+    const serve = async (client: WebSocket): Promise<void> => {
+      noticeEnd(client);
+      const isOpen = (): boolean => client.readyState === client.OPEN;
+      const holder = await holderForExport(name, {
+        view,
+        states: parts.states,
+        propose: (command) => controlPlane.propose(command, undefined),
+        wait: () =>
+          new Promise((resolve) => {
+            parts.clock.after(volumeLimits.exportPollMs, () =>
+              resolve(isOpen() && controlPlane.controlTerm() !== undefined),
+            );
+          }),
+      });
+      if (!isOpen()) return;
+      const source = holder ?? view.table('volume').get(name)?.status.node ?? node;
+      const message = `${callerOf(request).name} began an export from node ${source}`;
       const regarding = { kind: 'Volume', name, uid } as const;
       onEvent({ regarding, type: 'Normal', reason: 'VolumeExported', message, source: 'peer' });
-      tunnels.attach(client, node, (id) => ({ type: 'volumes.export', id, volume: { name, uid } }));
+      tunnels.attach(client, source, (id) => ({ type: 'volumes.export', id, volume: { name, uid } }));
     };
+    return (client) => void serve(client);
   }),
 
   ...historyRoutes(parts),

@@ -3,6 +3,7 @@
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { presentMs } from '../../model/volumes/ages.ts';
+import { diskDirectory } from '../../model/volumes/places.ts';
 import { followsGroup, policyOf } from '../../model/volumes/policy.ts';
 import type { CopyMethod } from '../../model/volumes/status-schema.ts';
 import { activityText } from '../../views/explain/volume-text.ts';
@@ -56,7 +57,7 @@ const successColumn = (title: string, field: 'backup' | 'test', from: number): K
 });
 
 function facts(volume: Volume, nowMs: number): readonly Fact[] {
-  const { metadata, spec, status } = volume;
+  const { spec, status } = volume;
   const { node, backup, test, warnings = [], results = [] } = status;
   const when = (time: string): string => `${timeText(time)} (${ageOf(time, nowMs)} ago)`;
   const failures = results.flatMap(({ kind, time, error }) =>
@@ -69,6 +70,7 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
     { title: 'Warnings', value: warnings.join('\n'), tone: 'warn' },
     { title: 'Failed', value: failures.join('\n'), tone: 'warn' },
     { title: 'Node', value: node ?? 'none yet: it gets that of the first replica that mounts it' },
+    { title: 'Disk', value: spec.disk ?? '' },
     { title: 'Size', value: sizeOf(volume) },
     { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
     { title: 'Group', value: status.groupedWith ? `with ${status.groupedWith.join(', ')}` : '' },
@@ -80,9 +82,16 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
       value: backup ? `${when(backup.time)}, ${formatBytes(backup.sizeBytes)}` : never,
     },
     { title: 'Last test', value: test ? when(test.time) : never },
-    { title: 'Directory', value: node ? `volumes/${metadata.name}/data in the agent's directory` : '' },
+    { title: 'Directory', value: node ? directoryText(volume) : '' },
     { title: 'Epoch', value: String(status.epoch) },
   ];
+}
+
+function directoryText({ metadata: { name }, spec, status }: Volume): string {
+  const disk = status.disk ?? (status.sizeBytes === undefined ? spec.disk : undefined);
+  return disk === undefined
+    ? `volumes/${name}/data in the agent's directory`
+    : `${diskDirectory}/${name}/data on the disk ${disk}`;
 }
 
 function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {

@@ -7,7 +7,7 @@ import { nameSchema } from '../name-schema.ts';
 import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
-import { placedVolumesSchema } from '../services/volume-schema.ts';
+import { neededDisksSchema, placedVolumesSchema } from '../services/volume-schema.ts';
 
 /** An entry of a job's `triggers`. */
 const triggerSchema = z
@@ -111,6 +111,7 @@ export const jobStatusSchema = z.strictObject({
   lastSuccess: timestamp.optional().describe('When a run last succeeded. Absent below feature level 3.'),
   bindings: bindingsSchema,
   volumes: placedVolumesSchema,
+  disks: neededDisksSchema,
   appNode: appNodeSchema,
   pushedImage: pushedImageSchema,
   level: z

@@ -88,7 +88,7 @@ export const programsIn = ({
 export const asService = ({
   metadata,
   spec,
-  status: { active, appNode, bindings, volumes, pushedImage },
+  status: { active, appNode, bindings, volumes, disks, pushedImage },
 }: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
@@ -102,6 +102,7 @@ export const asService = ({
     conditions: [],
     ...(bindings !== undefined && { bindings }),
     ...(volumes !== undefined && { volumes }),
+    ...(disks !== undefined && { disks }),
     ...(appNode !== undefined && { appNode }),
     ...(pushedImage !== undefined && { pushedImage }),
   },

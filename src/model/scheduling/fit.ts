@@ -10,7 +10,7 @@ import { boundNode } from '../services/binding.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
-import { placeProblem } from '../volumes/places.ts';
+import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
@@ -94,6 +94,28 @@ const hasPlace: FitFilter = {
   explain: (count) => `${count === 1 ? '1 node has' : `${count} nodes have`} no working disk for volumes`,
   detail: (_service, node) => (placeProblem(node) === undefined ? 'has a disk' : 'has no working disk'),
   remedy: (_service, node) => `${node.metadata.name}: ${placeProblem(node)}`,
+};
+/** The volumes of an image are created only once a replica has a node, so their disk counts before that. */
+function disksNeeded(service: Asking, node?: Node): readonly string[] {
+  const { disks = [], volumes } = service.status ?? {};
+  const names = disks
+    .filter(({ exceptOn }) => node === undefined || exceptOn !== node.metadata.name)
+    .map(({ name }) => name);
+  const ofImage = service.spec.imageVolumes?.disk;
+  if (ofImage !== undefined && volumes === undefined && (node === undefined || !livesOn(service, node)))
+    names.push(ofImage);
+  return [...new Set(names)];
+}
+const namesDisks = ({ spec, status }: Asking): boolean =>
+  (status?.disks ?? spec.imageVolumes?.disk) !== undefined;
+const hasNamedDisks: FitFilter = {
+  name: 'disks',
+  concerns: namesDisks,
+  check: (service, node) =>
+    !namesDisks(service) || obstacleInDisks(node, disksNeeded(service, node)) === undefined,
+  explain: (count, service) =>
+    `${count === 1 ? '1 node lacks' : `${count} nodes lack`} a working disk ${disksNeeded(service).join(' or ')} (see \`orion node disk add\`)`,
+  detail: (service, node) => obstacleInDisks(node, disksNeeded(service, node)) ?? 'has all',
 };
 const hasRuntime: FitFilter = {
   name: 'runtime',
@@ -320,6 +342,7 @@ const fitFilters: readonly FitFilter[] = [
   hasPaths,
   hasDiskSpace,
   hasPlace,
+  hasNamedDisks,
   isApart,
   hasCpu,
   hasMemory,
@@ -381,7 +404,7 @@ export const fitKey = ({ metadata, spec, status }: Asking): string =>
     requiredPaths(spec),
     status?.pushedImage,
     isJob({ metadata, spec }),
-    (spec.volumes ?? spec.app) && metadata.name,
+    (spec.volumes ?? spec.app ?? spec.imageVolumes?.disk) && metadata.name,
     demandingFields(spec),
   ]);
 

@@ -34,6 +34,16 @@ export const placedVolumesSchema = z
   .optional()
   .describe('Those of its volumes that have a node. It runs only there. Absent: none.');
 
+export const neededDisksSchema = z
+  .array(
+    z.strictObject({
+      name: z.string().describe('Name of the disk.'),
+      exceptOn: z.string().optional().describe('The node that has the volume already, on whichever disk.'),
+    }),
+  )
+  .optional()
+  .describe('The named disks that a node needs for its volumes. Absent: none.');
+
 /** Agents build paths from both fields. */
 export const volumeIdSchema = z.strictObject({
   name: nameSchema.describe('Name of the volume.'),
@@ -52,6 +62,7 @@ export const volumeClaimsSchema = z
         .literal(true)
         .optional()
         .describe('Its agent creates it, and starts nothing on it until the cluster has recorded that.'),
+      disk: z.string().optional().describe('With `isNew`: the named disk on which its agent creates it.'),
     }),
   )
   .optional()

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
+import { diskNameSchema } from './place-schema.ts';
 import { conversionShape, originalSourceSchema } from './status-schema.ts';
 
 export const conversionLimits = {
@@ -14,6 +15,7 @@ export const conversionLimits = {
 const convertedSchema = z.strictObject({
   volume: nameSchema.describe('The new volume.'),
   source: originalSourceSchema.describe('The data that it starts with.'),
+  disk: diskNameSchema.optional().describe('The named disk of the new volume.'),
   ...conversionShape,
 });
 
@@ -37,6 +39,7 @@ export const surveyBodySchema = z.strictObject({
           .max(conversionLimits.originalsMax)
           .optional()
           .describe('Paths below it that the app also mounts. None may be a link.'),
+        disk: diskNameSchema.optional().describe('The named disk of its volume, for `canMove`.'),
         measures: z.boolean().optional().describe('Also finds its size.'),
         editedSince: z.iso
           .datetime()
@@ -87,6 +90,16 @@ export const nodeSurveyShape = {
 export const surveySchema = z.strictObject({
   ...nodeSurveyShape,
   holderBytes: z.number().optional().describe('The most space for copies on another node. Absent: unknown.'),
+  disks: z
+    .array(
+      z.strictObject({
+        disk: z.string().describe('Its name.'),
+        spareBytes: z.number().describe('The space for volumes on it.'),
+        holderBytes: z.number().optional().describe('The most space on such a disk of another node.'),
+      }),
+    )
+    .optional()
+    .describe('The named disks of this node. Absent: none.'),
 });
 
 export type Converted = z.infer<typeof convertedSchema>;

@@ -26,7 +26,7 @@ import { shownNodeState } from '../scheduling/node.ts';
 import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
-import { placeProblem } from './places.ts';
+import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
 import type { VolumeOperation } from './status-schema.ts';
 
 interface Tables {
@@ -143,19 +143,21 @@ export function usersAsApp(volumes: readonly Volume[], rows: OperationRows): App
 export function obstacleToOperation(intent: Intent, rows: OperationRows): string | undefined {
   const app = usersAsApp(intent.volumes, rows);
   const isInPlace = intent.volumes.every(({ status }) => status.node === intent.to);
-  const obstacle = obstacleInUsers(intent, app);
+  const obstacle =
+    obstacleInUsers(intent, app) ?? obstacleInDisks(rows.get('node', intent.to), disksOf(intent.volumes));
   if (obstacle !== undefined || isInPlace) return obstacle;
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
   if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
   // A user should not follow a hint only to learn that the target is too small.
-  return (
-    misfitOfUsers(app, intent.to, rows) ??
-    cordonOf(intent.to, rows) ??
-    obstacleOnNode(intent.to, rows) ??
-    directoryLeftBehind(app, intent.to) ??
-    obstacleInTies(intent, app, rows)
-  );
+  return obstacleAtTarget(app, intent.to, rows) ?? obstacleInTies(intent, app, rows);
 }
+
+/** Why the members of `app` cannot follow their volumes to another node. */
+export const obstacleAtTarget = (app: App, to: string, rows: OperationRows): string | undefined =>
+  misfitOfUsers(app, to, rows) ??
+  cordonOf(to, rows) ??
+  obstacleOnNode(to, rows) ??
+  directoryLeftBehind(app, to);
 
 /** The app stays where it is, so its data must be there, too. */
 function obstacleToConversion(intent: Intent, app: App, rows: OperationRows): string | undefined {
@@ -275,7 +277,7 @@ export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows
   if (unready !== undefined) return `the volume ${unready.metadata.name} has not been created yet`;
   const node = volumes[0]?.status.node ?? '';
   const name = volumes[0]?.metadata.name;
-  if (placeProblem(rows.get('node', node)) !== undefined)
+  if (hasFailedPlace(rows.get('node', node), volumes))
     return `its disk on ${node} does not work: see \`orion describe volume ${name}\` for a failover or restore`;
   if (isAlive(node, rows)) return obstacleOnNode(node, rows);
   // Only the leader knows whether there is a copy.

@@ -1,11 +1,35 @@
 // A place is a directory of a node that has volumes and copies. It gets an identity when it is first used, and is missing without it.
 
 import { z } from 'zod';
+import { nameSchema } from '../name-schema.ts';
 
 export const placesMax = 64;
 
+export const diskNameSchema = nameSchema.refine(
+  (name) => name !== 'default',
+  "is reserved for the agent's directory",
+);
+
+export const namedDiskSchema = z.strictObject({
+  name: diskNameSchema.describe('The name that volumes give as `disk`.'),
+  path: z
+    .string()
+    .max(1_024)
+    .describe('A directory of the node. The data is in its subdirectory `orion-volumes`.'),
+});
+
+export const diskSpaceSchema = z.strictObject({
+  disk: z.string().max(63).describe('Its name.'),
+  totalBytes: z.number().min(0).describe('The size of its file system.'),
+  freeBytes: z.number().min(0).describe('Its free space.'),
+  spareBytes: z.number().describe('What copies may still take. Negative: the node refuses them.'),
+});
+
 export const placeSchema = z.strictObject({
-  name: z.string().max(63).describe('`default`: the directory `volumes` of the agent.'),
+  name: z
+    .string()
+    .max(63)
+    .describe('`default`: the directory `volumes` of the agent. Otherwise a named disk.'),
   id: z.string().max(64).optional().describe('Its identity. Absent: it has not been used.'),
   problem: z
     .strictObject({
@@ -31,5 +55,6 @@ export const nodePlacesSchema = z
   .optional()
   .describe('The disks for its volumes and copies. Absent: it has used none.');
 
+export type NamedDisk = z.infer<typeof namedDiskSchema>;
 export type Place = z.infer<typeof placeSchema>;
 export type RecordedPlace = NonNullable<z.infer<typeof nodePlacesSchema>>[number];

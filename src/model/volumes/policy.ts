@@ -3,7 +3,7 @@
 import type { VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
-  [Field in Exclude<keyof VolumeSpec, 'backup' | 'manyWriters'>]-?: NonNullable<VolumeSpec[Field]>;
+  [Field in Exclude<keyof VolumeSpec, 'backup' | 'disk' | 'manyWriters'>]-?: NonNullable<VolumeSpec[Field]>;
 };
 
 /** What `failover: auto` in a manifest stands for. */

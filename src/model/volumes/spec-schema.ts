@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
+import { diskNameSchema } from './place-schema.ts';
 
 const kept = (what: string): z.ZodOptional<z.ZodInt> =>
   z.int().min(0).max(1_000).optional().describe(`Keeps the last backup of this many ${what}.`);
@@ -69,6 +70,11 @@ export const volumeSpecSchema = z.strictObject({
     .optional()
     .describe(
       'Number of rollouts whose previous data is kept on the node. A rollout fails if that is not possible. Absent: 1, with only a warning.',
+    ),
+  disk: diskNameSchema
+    .optional()
+    .describe(
+      "A named disk of each node that owns or holds it. A change moves no data. Absent: the agent's directory.",
     ),
   manyWriters: z
     .boolean()

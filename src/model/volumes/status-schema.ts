@@ -293,6 +293,7 @@ export const liveStatusShape = {
     .array(generationSchema.extend({ node: z.string().describe('The node that has it.') }))
     .optional()
     .describe('The whole copies on other nodes, newest first.'),
+  disk: z.string().optional().describe('The named disk on which its node has the data.'),
   sizeBytes: z.number().min(0).optional().describe('The size of its files.'),
   bytesPerDay: z.number().min(0).optional().describe('What its copies write to each holder.'),
   pause: pauseSchema.optional().describe('The last changed copy.'),

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { gpuSchema, gpuUsageSchema } from '../../model/scheduling/machine-facts.ts';
 import { resourceLimitsSchema } from '../../model/services/resource-limits.ts';
+import { diskSpaceSchema } from '../../model/volumes/place-schema.ts';
 import { agentCall, agentMessage } from './declare.ts';
 
 const cpu = z.number().min(0).describe('cores in use');
@@ -40,6 +41,11 @@ const nodeUsageSchema = z.strictObject({
   cpu,
   memory,
   disk: disk.exactOptional(),
+  namedDisks: z
+    .array(diskSpaceSchema)
+    .readonly()
+    .exactOptional()
+    .describe('the space of its named disks; absent: none'),
   volumeDisks: z
     .array(z.strictObject({ used: z.int().min(0), size: z.int().min(0) }))
     .readonly()

@@ -9,7 +9,7 @@
 import { z } from 'zod';
 import { imageVolumeLimits } from '../../model/services/image-volumes.ts';
 import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
-import { placeSchema, placesMax } from '../../model/volumes/place-schema.ts';
+import { diskSpaceSchema, placeSchema, placesMax } from '../../model/volumes/place-schema.ts';
 import {
   generationSchema,
   keptSchema,
@@ -122,18 +122,8 @@ const volumeStateShape = {
   faults: z.array(faultSchema).max(listMax).optional(),
   /** Absent: an agent before 0.4.0. The directories, copies and kept data of a place that is missing are not reported. */
   places: z.array(placeSchema).max(placesMax).optional(),
-  /** Level 4. Of each named disk that is there. `spareBytes`: what copies may take. It never enters the log. */
-  space: z
-    .array(
-      z.strictObject({
-        disk: z.string().max(63),
-        totalBytes: z.number().min(0),
-        freeBytes: z.number().min(0),
-        spareBytes: z.number().min(0),
-      }),
-    )
-    .max(placesMax)
-    .optional(),
+  /** Level 4. Of each named disk that is there. It never enters the log. */
+  space: z.array(diskSpaceSchema).max(placesMax).optional(),
   /** The node's clocks when it sent the report. */
   clock: z.strictObject({ wallMs: z.number(), uptimeMs: z.number() }).optional(),
   /** Every whole copy. `uptimeMs`: `generation.time` as an uptime of this node, if it has measured that. */

@@ -43,6 +43,7 @@ export class FleetUsage implements UsageSource {
       readonly replicas: ReadonlyMap<string, MeasuredReplica>;
     }
   >();
+  #disksOf: (node: string) => NodeUsage['namedDisks'] = () => undefined;
 
   constructor(options: FleetUsageOptions) {
     this.#options = options;
@@ -56,6 +57,11 @@ export class FleetUsage implements UsageSource {
       gpus,
       replicas: new Map(replicas.map((one) => [one.assignmentId, one])),
     });
+  }
+
+  /** Agents report the space of named disks with their volumes. */
+  readDisksFrom(source: (node: string) => NodeUsage['namedDisks']): void {
+    this.#disksOf = source;
   }
 
   forget(node: string): void {
@@ -141,6 +147,7 @@ export class FleetUsage implements UsageSource {
     const row = this.#options.view.nodes.get(node);
     if (row === undefined) return [];
     const { disk, volumeDisks, gpus } = this.#reports.get(node) ?? {};
+    const namedDisks = this.#disksOf(node) ?? [];
     const { cpu, memory, gpus: all } = row.status.capacity;
     return [
       {
@@ -150,6 +157,7 @@ export class FleetUsage implements UsageSource {
         ...(volumeDisks !== undefined && {
           volumeDisks: volumeDisks.map(({ used, size }) => ({ used, size })),
         }),
+        ...(namedDisks.length > 0 && { namedDisks }),
         ...(gpus !== undefined && { gpus }),
         capacity: {
           cpu,

@@ -3,6 +3,7 @@
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { Assignment } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
+import type { Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Endpoints } from '../apps/endpoints.ts';
 import type { ServiceOf } from '../explain/route-state.ts';
@@ -28,6 +29,8 @@ export interface KindContext extends Lookups {
   readonly nowMs: number;
   /** Undefined unless the renderer has read the cluster status, as it has for a peer. */
   readonly cluster?: ClusterView | undefined;
+  /** Undefined unless the renderer has read it, as it has for a node with named disks. */
+  readonly usage?: Usage | undefined;
 }
 
 /** Available only to the UIs, which watch the whole cluster. */

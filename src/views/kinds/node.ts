@@ -4,7 +4,7 @@ import type { Assignment, Node } from '../../model/objects.ts';
 import { blockedPorts, diskProblem, shownNodeState } from '../../model/scheduling/node.ts';
 import { shownState, isReserving } from '../../model/services/replica.ts';
 import { runtimesText } from '../../model/services/runtime-versions.ts';
-import { placeHint, placeOf, placeProblem } from '../../model/volumes/places.ts';
+import { placeHint, placeNamesOf, placeOf, placeProblem } from '../../model/volumes/places.ts';
 import { gpuModels, gpuLoads } from '../gpu-text.ts';
 import { span, type Line } from '../model/cells.ts';
 import { drainText } from '../model/drain-text.ts';
@@ -128,7 +128,11 @@ export const nodeView: KindView<Node> = {
 };
 
 const faultOf = (node: Node): string | undefined =>
-  placeProblem(node) ?? diskProblem(node) ?? blockedPorts(node)?.message;
+  placeNamesOf(node)
+    .map((name) => placeProblem(node, name))
+    .find(Boolean) ??
+  diskProblem(node) ??
+  blockedPorts(node)?.message;
 
 function isDraining({ world }: ViewContext): boolean {
   return [...world.nodes.values()].some(({ spec }) => spec.drain !== undefined);
@@ -224,6 +228,22 @@ function placeFact(node: Node): Fact {
   return { title, value, tone: 'bad' };
 }
 
+function namedDiskFacts(node: Node, usage: KindContext['usage']): readonly Fact[] {
+  const { metadata, spec } = node;
+  const spaces = usage?.nodes.find((one) => one.node === metadata.name)?.namedDisks;
+  return (spec.disks ?? []).map(({ name, path }): Fact => {
+    const title = `Disk ${name}`;
+    const problem = placeOf(node, name)?.problem;
+    if (problem !== undefined) {
+      const hint = placeHint(metadata.name, problem, name);
+      return { title, value: `${path}, ${problem.kind} (${problem.message}): ${hint}`, tone: 'bad' };
+    }
+    const space = spaces?.find(({ disk }) => disk === name);
+    const free = space ? `, ${formatBytes(space.freeBytes)} free of ${formatBytes(space.totalBytes)}` : '';
+    return { title, value: path + free };
+  });
+}
+
 function trustText({ spec, status }: Node): string {
   if (spec.trusted !== undefined) return `${spec.trusted ? 'yes' : 'no'}, set by an admin`;
   const texts = {
@@ -234,7 +254,7 @@ function trustText({ spec, status }: Node): string {
   return status.defaultTrust === undefined ? '' : texts[status.defaultTrust];
 }
 
-function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
+function nodeFacts(node: Node, { nowMs, usage }: KindContext): readonly Fact[] {
   const { spec, status } = node;
   const { capacity, allocated } = status;
   const state = nodeSpan(node);
@@ -256,6 +276,7 @@ function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
     { title: 'GPUs', value: gpuModels(capacity.gpus) },
     { title: 'Disks', value: disksText(status.disks) },
     placeFact(node),
+    ...namedDiskFacts(node, usage),
     { title: 'CPU', value: `${allocated.cpu} of ${capacity.cpu} reserved` },
     {
       title: 'Memory',

@@ -6,6 +6,7 @@ import type { Fact, LiveContext } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
 import { type Ref, refText } from '../model/refs.ts';
+import { valueOf } from '../model/response.ts';
 import type { View } from '../model/view.ts';
 import { age } from '../model/wording.ts';
 import { itemOf, objectOf } from '../model/world.ts';
@@ -38,7 +39,9 @@ export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
   const alias = view.alias?.(item);
   const live = view.liveFacts?.(item, context) ?? [];
   const liveTitles = new Set(live.map(([title]) => title?.text.trim()));
-  const facts = view.facts(item, kindContext(context)).filter(({ title }) => !liveTitles.has(title));
+  const facts = view
+    .facts(item, { ...kindContext(context), usage: valueOf(context.world.usage.now) })
+    .filter(({ title }) => !liveTitles.has(title));
   return [
     field(
       alias?.title ?? ref.kind,

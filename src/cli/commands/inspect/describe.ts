@@ -6,9 +6,8 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { AppMembers } from '../../../model/apps.ts';
 import { type Collection, collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { OrionObject, Service } from '../../../model/objects.ts';
-import type { Endpoints } from '../../../views/apps/endpoints.ts';
 import { peerAlertText } from '../../../views/explain/alert-text.ts';
-import type { Related } from '../../../views/kinds/kind-view.ts';
+import type { KindContext, Related } from '../../../views/kinds/kind-view.ts';
 import { kindView } from '../../../views/kinds/list.ts';
 import { printable } from '../../../views/text.ts';
 import { appNameOfTarget, findApp, orApp, readApp } from '../../apps.ts';
@@ -82,8 +81,15 @@ export class DescribeCommand extends OutputCommand {
     const description = await describe(this.client(), kind, name);
     const endpoints =
       this.showsTable && needs(kind, 'endpoints') ? await readEndpoints(this.client()) : undefined;
+    const { object } = description;
+    const hasDisks = this.showsTable && object.kind === 'Node' && object.spec.disks !== undefined;
+    const usage = hasDisks
+      ? await this.client()
+          .usage()
+          .catch(() => undefined)
+      : undefined;
     await this.show(description, {
-      table: (value, style) => renderDescription(value, style, endpoints),
+      table: (value, style) => renderDescription(value, style, { endpoints, usage }),
       names: () => [objectName(kind.toLowerCase(), name)],
     });
   }
@@ -136,13 +142,17 @@ function relatedTo(object: OrionObject): readonly Related[] {
     : [...(kindView(kind).related?.(object) ?? []), { kind: 'Event', fieldSelector }];
 }
 
-function renderDescription(description: Description, style: TableStyle, endpoints?: Endpoints): string {
+function renderDescription(
+  description: Description,
+  style: TableStyle,
+  read: Pick<KindContext, 'endpoints' | 'usage'>,
+): string {
   const { object, services = [] } = description;
   const serviceOf = (name: string): Service | undefined =>
     services.find(({ metadata }) => metadata.name === name);
   const conditions = 'conditions' in object.status ? object.status.conditions : [];
   const sections = [
-    renderFacts(factsOf(object.kind, object, { nowMs: Date.now(), serviceOf, endpoints }), style),
+    renderFacts(factsOf(object.kind, object, { nowMs: Date.now(), serviceOf, ...read }), style),
     section('Conditions', conditions, (items) =>
       renderTable(
         [

@@ -219,7 +219,9 @@ export class ComposeStart {
     const { cluster, localNode } = this.#state;
     const facts = cluster.data ?? { keepsQuorum: false, services: [], volumes: [] };
     const { draft: project } = this;
-    const candidates = candidatesOf(project, facts);
+    const candidates = candidatesOf(project, facts).map((one) =>
+      Object.assign(one, { disk: project.data.diskOf(one.volume) }),
+    );
     const own = facts.services.find(({ app, node }) => app === project.name && node !== undefined)?.node;
     const { node, survey } = await this.#survey(candidates, own ?? localNode);
     const isElsewhere = cluster.localNodes.kind !== 'all' && (node === undefined || node !== localNode);

@@ -7,6 +7,7 @@ import { mountsVolume } from '../../../model/services/volumes.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { obstacleOnNode } from '../../../model/volumes/operations.ts';
+import { holderDiskHint } from '../../../model/volumes/places.ts';
 import { automaticFailoverOf, decidingVolumes, isCache } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
@@ -161,7 +162,11 @@ function forecastLater(unit: Unit, group: VolumeGroup, holders: HolderPass, fact
   return { to, obstacles: [...first, ...misfits.map((one) => Object.assign({}, one, { hint }))] };
 }
 
-function noCopy({ node }: VolumeGroup, copied: readonly Volume[], { view }: SurvivalFacts): Obstacle {
+function noCopy(
+  { node, volumes }: VolumeGroup,
+  copied: readonly Volume[],
+  { view }: SurvivalFacts,
+): Obstacle {
   const kind = 'no-copy';
   if (isDown(node, view)) {
     const hint = `bring ${node} back, or see \`orion describe volume ${copied[0]?.metadata.name}\` for a restore`;
@@ -171,7 +176,9 @@ function noCopy({ node }: VolumeGroup, copied: readonly Volume[], { view }: Surv
       hint,
     };
   }
-  const hint = view.nodes.size > 1 ? 'bring another node back, or free space on its disk' : addMachineHint;
+  const hint =
+    holderDiskHint(volumes, view.nodes.values()) ??
+    (view.nodes.size > 1 ? 'bring another node back, or free space on its disk' : addMachineHint);
   return { kind, message: `no other node can keep a copy of ${volumesText(copied)}`, hint };
 }
 

@@ -1,6 +1,7 @@
 // Where the volumes of a draining node can go, or why they stay. Pure.
 //
-// E1. A holder comes first, because it needs only the latest changes; then a node of the same architecture; then the least used one.
+// E1. A holder comes first, because it needs only the latest changes; then a node with files to reuse; then one of the same
+//     architecture; then the least used one. A node whose named disk lacks space comes last.
 // E2. Like the drain itself, a move waits for attempts of jobs to end.
 // E3. Only a move of running users checks that the target can run them. After that check has failed, the volumes do not leave
 //     without it, such as when the deadline has stopped the users.
@@ -10,13 +11,15 @@ import { runsOnce } from '../../../model/scheduling/app.ts';
 import { holdsSlot, isEnded } from '../../../model/services/replica.ts';
 import { holdersOf } from '../../../model/volumes/groups.ts';
 import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
+import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
 import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
 import type { Moving } from '../../../server/control/drains.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
-import { canCopy, copiesWanted } from './copies.ts';
+import { canCopy, copiesWanted, type VolumeFacts } from './copies.ts';
 import { groupsIn } from './groups.ts';
 import { notPrepared } from './operation-steps.ts';
+import { lacksSpace, reusesFiles } from './space.ts';
 
 type Outlook =
   /** The best first. */
@@ -38,7 +41,10 @@ export function copiesToHandOver({ metadata }: Node, view: View): readonly strin
     .filter((group) => {
       if (!holdersOf(group).includes(metadata.name)) return false;
       const others = ready.filter((node) => node.metadata.name !== group.node);
-      const successors = others.filter(({ spec }) => spec.drain === undefined);
+      const successors = others.filter(
+        (node) =>
+          node.spec.drain === undefined && obstacleInDisks(node, disksOf(group.volumes)) === undefined,
+      );
       return others.length < ready.length && successors.length >= copiesWanted(group);
     })
     .flatMap(({ volumes }) => volumes.map((volume) => volume.metadata.name));
@@ -81,6 +87,20 @@ function byPreference({ status: { holders = [] } }: Volume, source: Node): (a: N
   const rank = ({ metadata, status }: Node): number =>
     (holders.includes(metadata.name) ? 0 : 2) + (status.arch === source.status.arch ? 0 : 1);
   return (a, b) => rank(a) - rank(b) || useOf(a) - useOf(b);
+}
+
+/** The part of E1 that needs the reports of agents. */
+export function rankedBySpace(
+  targets: readonly string[],
+  volumes: Moving,
+  facts: VolumeFacts,
+): readonly string[] {
+  const rank = (node: string): number => {
+    if (lacksSpace(volumes, node, facts)) return 3;
+    if (holdersOf({ volumes }).includes(node)) return 0;
+    return reusesFiles(volumes, node, facts) ? 1 : 2;
+  };
+  return targets.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** The last move of the volumes, if it failed during the drain of `source`. */

@@ -6,7 +6,7 @@ import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { Intent } from '../../../model/volumes/operations.ts';
-import { placeProblem } from '../../../model/volumes/places.ts';
+import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { type Candidate, candidatesOf, isOwnerOutdated, newerFirst } from './candidates.ts';
@@ -53,7 +53,8 @@ function scopeOf(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): 
     !isCopied(one) &&
     laterData(one, facts) === undefined;
   const broken = isOwnerGone ? volumes : brokenOf(group, facts);
-  if (broken.length > 0 && broken.length < volumes.length && broken.every(isUncopied))
+  const hasDisks = !hasFailedPlace(facts.view.nodes.get(group.node), broken);
+  if (hasDisks && broken.length > 0 && broken.length < volumes.length && broken.every(isUncopied))
     return { copied: [], emptied: broken, broken, isInPlace: true };
   return {
     copied: volumes.filter((one) => !isUncopied(one)),
@@ -181,7 +182,7 @@ function siteOf(
     {
       group,
       preferred: options.flatMap(({ candidate }) => candidate?.to ?? []),
-      isOwnerUsable: isUp && hasDisk(group, facts),
+      isOwnerUsable: isUp && !hasFailedPlace(facts.view.nodes.get(group.node), group.volumes),
       // An owner that is only assumed to be gone would hand no volume over either.
       isOwnerOutdated: isOwnerGone ? !isDown(group.node, facts.view) : isOwnerOutdated(group, facts),
     },

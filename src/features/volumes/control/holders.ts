@@ -7,6 +7,7 @@
 import type { Node } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { defaultPlace, disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { same } from '../../../server/state/same.ts';
 import { copyLimits } from '../limits.ts';
 import {
@@ -19,17 +20,21 @@ import {
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
-import { copyIn, directoryIn } from './states.ts';
+import { bytesToSend, reusesFiles, spareBytesOn, volumesOn } from './space.ts';
 
 /** What copies may still take on a node; negative if it refuses them. Undefined if it has not reported that. */
 export type SpareBytesOf = (node: string) => number | undefined;
+
+const placesOf = ({ volumes }: VolumeGroup): readonly string[] => [
+  ...new Set(volumes.map(({ spec }) => spec.disk ?? defaultPlace)),
+];
 
 /** One pass over all groups. It counts its own choices, so that they spread. */
 export class HolderPass {
   readonly #facts: VolumeFacts;
   readonly #spareBytesOf: SpareBytesOf;
-  /** By node: the groups that it holds, and the size of those whose copy has yet to arrive. */
-  readonly #loads = new Map<string, { groups: number; comingBytes: number }>();
+  /** By node: the groups that it holds, and by place the size of those whose copy has yet to arrive. */
+  readonly #loads = new Map<string, { groups: number; comingBytes: Map<string, number> }>();
 
   constructor(groups: readonly VolumeGroup[], facts: VolumeFacts, spareBytesOf: SpareBytesOf) {
     this.#facts = facts;
@@ -91,11 +96,24 @@ export class HolderPass {
     const node = view.nodes.get(name);
     if (node === undefined || !canCopy(node) || node.spec.drain !== undefined) return false;
     if (node.status.state === 'down' && states.downMs(name) > copyLimits.holderDownMs) return false;
-    const sentBytes = (states.current.get(group.node)?.progress ?? [])
-      .filter(({ uid }) => group.volumes.some(({ metadata }) => metadata.uid === uid))
-      .reduce((sum, { doneBytes = 0 }) => sum + doneBytes, 0);
-    const dueBytes = Math.max(0, this.#bytesToSend(group, name) - sentBytes);
-    return (this.#spareBytesOf(name) ?? Infinity) >= dueBytes;
+    const sentBytes = (place: string): number =>
+      (states.current.get(group.node)?.progress ?? [])
+        .filter(({ uid }) => volumesOn(place, group.volumes).some(({ metadata }) => metadata.uid === uid))
+        .reduce((sum, { doneBytes = 0 }) => sum + doneBytes, 0);
+    return this.#hasSpace(group, name, (place) => -sentBytes(place));
+  }
+
+  /** Whether the node has each disk of the group, with space for the volumes on it and for `extraBytes`. */
+  #hasSpace(group: VolumeGroup, name: string, extraBytes: (place: string) => number): boolean {
+    const { view, states } = this.#facts;
+    const node = view.nodes.get(name);
+    if ((placeProblem(node) ?? obstacleInDisks(node, disksOf(group.volumes))) !== undefined) return false;
+    return placesOf(group).every((place) => {
+      const spareBytes =
+        place === defaultPlace ? this.#spareBytesOf(name) : spareBytesOn(place, name, states);
+      const dueBytes = bytesToSend(volumesOn(place, group.volumes), name, this.#facts) + extraBytes(place);
+      return (spareBytes ?? Infinity) >= Math.max(0, dueBytes);
+    });
   }
 
   /** The nodes that may become holders, the best first. */
@@ -107,13 +125,13 @@ export class HolderPass {
       )
       .filter((node) => node !== owner && canCopy(node) && !holders.includes(node.metadata.name))
       .flatMap(({ metadata: { name }, status }) => {
-        const { groups = 0, comingBytes = 0 } = this.#loads.get(name) ?? {};
-        const spareBytes = (this.#spareBytesOf(name) ?? Infinity) - comingBytes;
-        if (spareBytes < this.#bytesToSend(group, name)) return [];
+        const { groups = 0, comingBytes } = this.#loads.get(name) ?? {};
+        if (!this.#hasSpace(group, name, (place) => comingBytes?.get(place) ?? 0)) return [];
         const merits = [
           canRun(group, name, view),
           status.arch === owner.status.arch,
           hasCurrentCopy(group, name, states),
+          reusesFiles(group.volumes, name, this.#facts),
         ];
         return { name, groups, merit: merits.reduce((sum, one) => sum * 2 + Number(one), 0) };
       })
@@ -122,15 +140,11 @@ export class HolderPass {
   }
 
   #count(group: VolumeGroup, node: string): void {
-    const { groups = 0, comingBytes = 0 } = this.#loads.get(node) ?? {};
-    this.#loads.set(node, { groups: groups + 1, comingBytes: comingBytes + this.#bytesToSend(group, node) });
-  }
-
-  /** The size of the volumes of which `node` has no copy. */
-  #bytesToSend({ node: owner, volumes }: VolumeGroup, node: string): number {
-    const { last } = this.#facts.states;
-    return volumes
-      .filter(({ metadata }) => copyIn(last.get(node), metadata) === undefined)
-      .reduce((sum, { metadata }) => sum + (directoryIn(last.get(owner), metadata)?.sizeBytes ?? 0), 0);
+    const { groups = 0, comingBytes = new Map<string, number>() } = this.#loads.get(node) ?? {};
+    for (const place of placesOf(group)) {
+      const bytes = bytesToSend(volumesOn(place, group.volumes), node, this.#facts);
+      comingBytes.set(place, (comingBytes.get(place) ?? 0) + bytes);
+    }
+    this.#loads.set(node, { groups: groups + 1, comingBytes });
   }
 }

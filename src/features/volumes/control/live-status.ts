@@ -6,7 +6,7 @@ import { backupWarnings } from '../../../model/volumes/backups.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
-import { placeProblem } from '../../../model/volumes/places.ts';
+import { disksOf, holderDiskHint, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
 import { targetWarnings } from '../../../model/volumes/targets.ts';
@@ -39,7 +39,8 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const group = groupIn(facts.view, volume);
   const outage = outageOf(volume, group, facts);
   const groupedWith = group.volumes.map((one) => one.metadata.name).filter((name) => name !== metadata.name);
-  const { sizeBytes, bytesPerDay, pause } = directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
+  const { sizeBytes, bytesPerDay, pause, disk } =
+    directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
   const warnings = [
     ...warningsOf(volume, copies, facts),
     ...writersWarningsOf(volume, rowsOf(facts.view)),
@@ -59,6 +60,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
         (copies[0] ?? status.backup) !== undefined && { asOf: new Date(states.wallMs()).toISOString() }),
       ...(sizeBytes !== undefined && { sizeBytes }),
       ...(bytesPerDay !== undefined && { bytesPerDay }),
+      ...(disk !== undefined && { disk }),
       ...(pause !== undefined && { pause }),
       ...(running.length > 0 && { progress }),
       ...(groupedWith.length > 0 && { groupedWith }),
@@ -105,12 +107,32 @@ function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonl
     .filter(({ uid, isNew }) => uid !== volume.metadata.uid && !isNew && !facts.states.isDeleted(uid));
   return [
     ...(isCopied(volume) ? copyWarnings(volume, group, copies, facts) : []),
+    ...diskWarnings(volume, facts),
     ...failoverWarnings(volume, group, copies, facts),
     ...others.map(
       ({ node, kind }) =>
         `${node} has a ${kind} of an earlier volume of this name, which is neither used nor removed`,
     ),
   ];
+}
+
+const diskText = (disk: string | undefined): string =>
+  disk === undefined ? "in the agent's directory" : `on the disk ${disk}`;
+
+/** A change of `disk` moves no data. */
+function diskWarnings({ metadata, spec, status }: Volume, { states }: VolumeFacts): readonly string[] {
+  const { name, uid } = metadata;
+  const { node: owner = '', holders = [] } = status;
+  return [owner, ...holders].flatMap((node) => {
+    const state = states.current.get(node);
+    const found =
+      node === owner ? directoryIn(state, metadata) : state?.copies.find((one) => one.uid === uid);
+    if (found === undefined || found.disk === spec.disk) return [];
+    const where = `on ${node} is ${diskText(found.disk)}, not ${diskText(spec.disk)}`;
+    return node === owner
+      ? `its data ${where}: move it to a node without a copy, or stop its services, run \`orion volume copy ${name}\` or a backup, and restore that`
+      : `its copy ${where}: only a new copy goes there, such as after a drain of ${node}`;
+  });
 }
 
 function outageOf(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string | undefined {
@@ -187,13 +209,17 @@ function copyWarnings(
     if (isDown(node, view)) return `its holder ${node} is down`;
     if (placeProblem(view.nodes.get(node)) !== undefined)
       return `its holder ${node} has no working disk: see \`orion describe node ${node}\``;
+    const obstacle = obstacleInDisks(view.nodes.get(node), disksOf(group.volumes));
+    if (obstacle !== undefined) return obstacle;
     const time = copies.find((one) => one.node === node)?.time;
     if (time === undefined)
       return states.current.has(node) && copies.length === 0 ? `${node} has no whole copy yet` : [];
     const age = secondsSince(time, states.wallMs());
     return age > overdueSeconds ? `the copy on ${node} is ${secondsText(age)} old` : [];
   });
-  return holders.length < wanted ? [shortage, ...late] : late;
+  if (holders.length >= wanted) return late;
+  const hint = holderDiskHint(group.volumes, view.nodes.values());
+  return [...new Set([shortage, ...(hint === undefined ? [] : [hint]), ...late])];
 }
 
 /** The age from which a copy is late. */

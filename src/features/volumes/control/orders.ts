@@ -6,6 +6,7 @@
 // D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
 // D5. So is that of a former owner while the new one misses the volume. It may be the last version, and a restore needs it in the history.
 
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { copyIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
@@ -24,10 +25,11 @@ import {
 } from './copies.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
+import { keepersOf } from './keepers.ts';
 import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard' | 'endangered'>;
+export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard' | 'endangered' | 'disks'>;
 
 /** By node. Nodes without orders are absent. */
 export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders> {
@@ -37,11 +39,18 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     orders.set(node, own);
     return own;
   };
+  const hasLevel4 = (node: string): boolean =>
+    facts.view.level >= 4 && agentSupports(facts.view.nodes.get(node), 'level4');
+  for (const { metadata, spec } of facts.view.nodes.values())
+    if (spec.disks !== undefined && hasLevel4(metadata.name)) of(metadata.name).disks = [...spec.disks];
   for (const group of [...groupsIn(facts.view), ...beingFilled(facts)]) {
     const order = orderOf(group, facts);
     const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
-    for (const node of concerned) of(node).groups.push(order);
+    for (const node of concerned)
+      of(node).groups.push(
+        hasLevel4(node) ? { ...order, keepers: keepersOf(group, facts) } : withoutDisks(order),
+      );
     const withData = group.volumes.flatMap(({ metadata }) => facts.states.named(metadata.name));
     for (const node of new Set(withData.map((one) => one.node))) {
       if (targets.includes(node)) continue;
@@ -129,6 +138,11 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
   };
 }
 
+const withoutDisks = (order: GroupOrder): GroupOrder => ({
+  ...order,
+  volumes: order.volumes.map(({ disk: _disk, ...volume }) => volume),
+});
+
 function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
   const { exclude, keepBeforeRollout } = policyOf(volume.spec);
   const { operation } = volume.status;
@@ -138,6 +152,7 @@ function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
     exclude,
     keepBeforeRollout,
     ...((volume.spec.keepBeforeRollout ?? 0) > 0 && { isKeepRequired: true }),
+    ...(volume.spec.disk !== undefined && { disk: volume.spec.disk }),
     ...(operation !== undefined && { operation }),
   };
 }

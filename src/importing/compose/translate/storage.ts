@@ -67,6 +67,7 @@ export interface DataReport {
   readonly engineVolumes: ReadonlyMap<string, string>;
   /** The read-only files and directories that travel with it. */
   readonly sent: readonly string[];
+  readonly diskOf: (volume: string) => string | undefined;
   readonly hasCopies: (volume: string) => boolean;
 }
 

@@ -23,6 +23,8 @@ export interface Project {
 export interface Candidate {
   readonly title: string;
   readonly volume: string;
+  /** The named disk of the volume. */
+  readonly disk?: string | undefined;
   readonly source: OriginalSource;
   /** Absent for a volume of the engine. */
   readonly path?: HostPath;
@@ -103,7 +105,12 @@ type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly conversion
 /** Throws CONFLICT. */
 export function planProtection(candidates: readonly Candidate[], situation: Situation): ProtectionPlan {
   const { survey, node, project } = situation;
-  const space = { own: survey.spareBytes, holder: survey.holderBytes ?? Infinity };
+  const spaces = [{ ...survey, disk: undefined }, ...(survey.disks ?? [])].map(
+    ({ disk, spareBytes: own, holderBytes: holder = Infinity }) => ({ disk, own, holder }),
+  );
+  // The leader refuses a conversion onto a disk that the node lacks, with a hint.
+  const spaceFor = ({ disk }: Candidate): Record<'own' | 'holder', number> =>
+    spaces.find((one) => one.disk === disk) ?? { own: Infinity, holder: Infinity };
   const found = candidates.map((candidate, at) => ({ candidate, finding: survey.findings[at] ?? missing }));
   // Engine volumes cannot stay, so they get space first. Paths follow by size, so that one large library does not crowd out the rest.
   const weightOf = ({ candidate, finding }: (typeof found)[number]): number =>
@@ -112,7 +119,7 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   for (const { candidate, finding } of found.toSorted((a, b) => weightOf(a) - weightOf(b)))
     decisions.set(
       candidate,
-      keep(candidate, finding, situation) ?? convert(candidate, finding, space, situation),
+      keep(candidate, finding, situation) ?? convert(candidate, finding, spaceFor(candidate), situation),
     );
   assertDistinct(found.filter(({ candidate }) => decisions.get(candidate)?.conversion !== undefined));
   const decided = candidates.map((candidate) => ({ ...candidate, result: '', ...decisions.get(candidate) }));
@@ -236,7 +243,7 @@ function otherUserOf(
 
 /** Subtracts the converted bytes from `space`. A path that does not fit stays. */
 function convert(
-  { volume, source, path }: Candidate,
+  { volume, disk, source, path }: Candidate,
   { kind, bytes = 0, canMove }: Finding,
   space: Record<'own' | 'holder', number>,
   situation: Situation,
@@ -261,6 +268,6 @@ function convert(
     bytes,
     result: `${isMove ? 'moved' : 'copied'} into the volume ${volume}${cannotMove}`,
     fate: { kind: 'volume', ...isFile },
-    conversion: { volume, source, ...isFile, ...(isMove && { isMove }) },
+    conversion: { volume, source, ...(disk !== undefined && { disk }), ...isFile, ...(isMove && { isMove }) },
   };
 }

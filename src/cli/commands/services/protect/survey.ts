@@ -21,6 +21,7 @@ export async function surveyOn(
   const originals = candidates.map((one) => ({
     source: one.source,
     inner: [...(one.path?.inner ?? [])],
+    disk: one.disk,
     measures: mayBeCopied(one),
   }));
   for (;;) {
