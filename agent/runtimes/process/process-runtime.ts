@@ -199,8 +199,9 @@ export class ProcessRuntime implements Runtime {
     const run = this.#runOf(assignmentId);
     const end = endOfRun(run, workload, this.#argvOf(workload));
     const limit = this.#limitsOf(workload)?.memory;
-    // Without a limit, it may have outlived the kill of a child long ago.
-    if (end?.kind !== 'exited' || (limit === undefined && end.signal !== 'SIGKILL')) return end;
+    if (end?.kind !== 'exited') return end;
+    // Without a limit, it may have outlived the kill of a child long ago. A shell that ends because of one exits with 137.
+    if (limit === undefined && end.signal !== 'SIGKILL' && end.code !== 137) return end;
     const isInLog = (): boolean =>
       end.signal === 'SIGKILL' && run?.boot === bootId && wasKilledByMachine({ pid: run.process?.pid });
     const outOfMemory =
