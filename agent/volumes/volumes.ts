@@ -33,6 +33,7 @@ import { type Failure, failureIf, type Launch, type ReplicaStep } from '../repli
 import { Turns } from '../turns.ts';
 import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
+import type { Pausing } from './pausing/pausing.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
 /** How often a waiting replica looks at its assignment. */
@@ -40,6 +41,7 @@ const pollMs = 50;
 
 interface VolumesOptions extends ModuleHost {
   readonly orders: VolumeReconciler;
+  readonly pausing: Pausing;
 }
 
 export class Volumes implements Lifecycle {
@@ -224,8 +226,14 @@ export class Volumes implements Lifecycle {
   async #provide(launch: Launch, mount: VolumeMount): Promise<string | undefined> {
     const { volume: name } = mount;
     const { assigned } = launch.replica;
-    const { runtimes, user } = this.#options;
-    const seeder: Seeder = { assigned, mount, runtime: runtimes[assigned.workload.runtime], user };
+    const { runtimes, user, pausing } = this.#options;
+    const seeder: Seeder = {
+      assigned,
+      mount,
+      runtime: runtimes[assigned.workload.runtime],
+      user,
+      writers: pausing.writersOf([name]),
+    };
     const claimNow = (): VolumeClaim | undefined => launch.latest().volumes?.find((one) => one.name === name);
     const waitWhile = async (holds: () => boolean): Promise<void> => {
       while (launch.isWanted() && holds()) await sleep(pollMs);
