@@ -173,6 +173,7 @@ const spawners = new Set([
   'agent/runtimes/static/host.ts',
   'agent/runtimes/wasm/http/wasmtime.ts',
   'agent/upgrades/switch-main.ts',
+  'agent/volumes/copier/tracking/inotify.ts',
   'agent/volumes/orders/copier-process.ts',
   'src/cli/commands/inspect/ui.ts',
   'src/cli/dev/child.ts',

@@ -5,7 +5,7 @@
 // A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
 
 import { present } from '../../src/lib/assert.ts';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
 import type {
@@ -231,6 +231,9 @@ export class Backups implements VolumeExtension {
     try {
       await this.#options.host.withGenerations(volumes, this.#workOf(runs.map(({ task }) => task)), write);
     } catch (cause) {
+      // A rollout has interrupted it. restic does not send again what the repository has.
+      const unfinished = runs.filter(({ task }) => task.result === undefined);
+      if (isOrionError(cause, 'STALE') && unfinished.length > 0) return this.#writeSnapshots(unfinished);
       for (const { task } of runs) if (task.result === undefined) this.#end(task, { cause });
     }
   }

@@ -5,7 +5,8 @@
 //   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
 //   .filling/UID/          the unfinished copy of a conversion (copier/mirror.ts)
-//   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside
+//   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside.
+//                          Large data is thin, and has no data/ (thin.ts)
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
 //
 // Y1. Staged and kept data appears and disappears with one rename, so what is there is whole.
@@ -19,8 +20,8 @@ import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/s
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
-import { entriesIn, removeAll } from './directories.ts';
-import { dataName, volumesDirectoryOf } from './paths.ts';
+import { entriesIn, markerName, removeAll } from './directories.ts';
+import { changedName, dataName, volumesDirectoryOf } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 
 export type Area = 'copies' | 'sending' | 'staged' | 'filling' | 'kept' | 'scratch';
@@ -44,7 +45,12 @@ const keptRecordSchema = z.object({
 
 export type KeptRecord = z.infer<typeof keptRecordSchema>;
 
-export type KeptEntry = Kept & KeptRecord;
+export type KeptEntry = Kept &
+  KeptRecord & {
+    readonly isThin: boolean;
+    /** It was the directory of the volume, and can become its copy (copier/reuse.ts). */
+    readonly isReusable: boolean;
+  };
 
 /** A cause goes with the reason `failover`, which release 0.3.0 can show, and never removes. */
 export const keptRecordOf = (
@@ -66,8 +72,8 @@ export function writeKeptRecord(directory: string, record: KeptRecord): void {
   fs.chmodSync(directory, 0o700);
 }
 
-/** Y1, for the copier, which knows only directories. `from` has a durable `data` and record, and `to` is in the area `kept`. */
-export function moveToKept(from: string, to: string): void {
+/** Y1, for the copier, which knows only directories. Creates the parent of `to`. */
+export function moveDurably(from: string, to: string): void {
   if (fs.mkdirSync(dirname(to), { recursive: true, mode: 0o700 }) !== undefined)
     fsyncDirectorySync(dirname(dirname(to)));
   fs.renameSync(from, to);
@@ -145,18 +151,26 @@ export class VolumeLayout {
 
   /** Newest first. `path` has the files; its parent is the entry to discard. An entry without a valid record is left out. */
   kept(): KeptEntry[] {
-    return this.entriesOf('kept')
-      .flatMap((entry) => keptIn(this.pathOf('kept', entry)))
-      .toSorted((a, b) => b.time.localeCompare(a.time));
+    return this.#place?.obstacle() === undefined ? keptIn(this.pathOf('kept')) : [];
   }
 }
 
-function keptIn(directory: string): KeptEntry[] {
+/** See {@link VolumeLayout.kept}. */
+export const keptIn = (area: string): KeptEntry[] =>
+  entriesIn(area)
+    .flatMap((id) => entryIn(join(area, id)))
+    .toSorted((a, b) => b.time.localeCompare(a.time));
+
+function entryIn(directory: string): KeptEntry[] {
   try {
     const record = readWhole(join(directory, keptName), keptRecordSchema);
-    return record === undefined
-      ? []
-      : [{ ...record, id: basename(directory), path: join(directory, dataName) }];
+    if (record === undefined) return [];
+    const has = (name: string): boolean => fs.existsSync(join(directory, name));
+    const isThin = !has(dataName) && has('saved');
+    const path = join(directory, isThin ? changedName : dataName);
+    return [
+      { ...record, id: basename(directory), path, isThin, isReusable: has(dataName) && has(markerName) },
+    ];
   } catch {
     return [];
   }

@@ -16,6 +16,9 @@ export const isDiskMissing = (volumes: string): boolean =>
 /** The part of a volume's directory that services see. */
 export const dataName = 'data';
 
+/** The part of thin kept data that users see (thin.ts). */
+export const changedName = 'changed';
+
 const sourceOf = (agentDirectory: string, { volume, subPath = '' }: VolumeMount): string =>
   join(volumesDirectoryOf(agentDirectory), volume, dataName, subPath);
 

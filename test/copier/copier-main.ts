@@ -15,9 +15,11 @@ export interface Side {
   /** The position of the call. */
   readonly killAt?: number;
   readonly uid?: number;
+  /** The holder pins these copies during the push. */
+  readonly pinned?: readonly string[];
 }
 
-const { directory, volumes, killAt, uid } = JSON.parse(process.argv[2] ?? '') as Side;
+const { directory, volumes, killAt, uid, pinned = [] } = JSON.parse(process.argv[2] ?? '') as Side;
 const { writeSync } = fs;
 let steps = 0;
 
@@ -42,6 +44,7 @@ async function push(sent: readonly SentVolume[]): Promise<void> {
     holders: [{ node: 'holder', connect: async () => stream }],
     writers: {
       mappedInodes: async () => mapped,
+      openInodes: async () => mapped,
       pause: async () => ({ resume: async () => ({ isWhole: true, milliseconds: 0 }) }),
     },
     pauseMs: 600_000,
@@ -50,9 +53,11 @@ async function push(sent: readonly SentVolume[]): Promise<void> {
 }
 
 try {
-  if (volumes === undefined)
-    await (await Copies.open({ directory, reserveBytes: 0 })).receive(stream, () => {});
-  else await push(volumes);
+  if (volumes === undefined) {
+    const copies = await Copies.open({ directory, reserveBytes: 0 });
+    const { release } = await copies.pin(pinned);
+    await copies.receive(stream, () => {}).finally(release);
+  } else await push(volumes);
 } catch (error) {
   writeSync(2, messageOf(error));
 }

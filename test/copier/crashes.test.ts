@@ -13,7 +13,7 @@ import { KiB } from '../../src/lib/limits.ts';
 import { freshSeed } from '../seed.ts';
 import { canMount, mountDisk } from './disks.ts';
 import { type Ended, startSide } from './processes.ts';
-import { differences, duplicate, overwrite, Rig, type TestHolder } from './rig.ts';
+import { differences, duplicate, keeping, overwrite, Rig, type TestHolder } from './rig.ts';
 
 const stride = Number(process.env['CRASH_STRIDE'] ?? 20);
 const timeoutMs = 3_600_000;
@@ -44,7 +44,9 @@ class Group {
     for (const { data } of group.volumes) {
       await createDataDirectory(data);
       fs.writeFileSync(join(data, 'db'), randomBytes(200 * KiB));
-      fs.mkdirSync(join(data, 'logs-0'));
+      for (const name of ['logs-0', 'album-0']) fs.mkdirSync(join(data, name));
+      for (const name of ['album-0/photo', 'left', 'right'])
+        fs.writeFileSync(join(data, name), randomBytes(70 * KiB));
     }
     rig.writers.onPause = () => group.#write(64 * KiB);
     rig.writers.mapped.add(fs.statSync(join(group.volumes[0]?.data ?? '', 'db'), { bigint: true }).ino);
@@ -62,6 +64,15 @@ class Group {
     const logs = `logs-${++this.#round}`;
     fs.rmSync(at(`logs-${this.#round - 1}`), { recursive: true });
     fs.mkdirSync(at(logs));
+    fs.renameSync(at(`album-${this.#round - 1}`), at(`album-${this.#round}`));
+    overwrite(at(`album-${this.#round}/photo`), 65 * KiB, logs);
+    for (const [from, to] of [
+      ['left', 'aside'],
+      ['right', 'left'],
+      ['aside', 'right'],
+    ] as const)
+      fs.renameSync(at(from), at(to));
+    fs.copyFileSync(at('left'), at(`${logs}/twin`));
     fs.writeFileSync(at(`${logs}/log`), logs);
     fs.linkSync(at('db'), at(`${logs}/name`));
     fs.symlinkSync('../db', at(`${logs}/link`));
@@ -109,6 +120,7 @@ for (const [crash, copy, type] of [
   ['kill -9', 'the first copy', 'xfs'],
   ['a power cut', 'an update', 'xfs'],
   ['a power cut', 'the first copy', 'ext4'],
+  ['a power cut', 'an update of a pinned copy', 'ext4'],
 ] as const) {
   test.skipIf(!canMount(type))(
     `a holder on ${type} survives ${crash} during ${copy}`,
@@ -119,9 +131,11 @@ for (const [crash, copy, type] of [
       const states = new Set<string>();
       await crashAtSteps(async (killAt) => {
         if (copy === 'the first copy') for (const { uid } of volumes) await holder.copies.discard(uid);
+        else await rig.push(volumes, [holder], keeping(0));
         await group.change();
         const { stream, ended } = startSide({
           directory: holder.directory,
+          ...(copy.includes('pinned') && { pinned: ['one'] }),
           ...(killAt !== undefined && { killAt }),
         });
         const holders = [{ node: 'holder', connect: async () => stream }];
@@ -140,9 +154,10 @@ for (const [crash, copy, type] of [
         disk.cutPower();
         await holder.restart();
         expect([group.state(), await holder.copies.verify('one')]).toEqual(['new', undefined]);
+        for (const entry of holder.kept()) expect(await holder.restore(entry, rig.place())).toBeUndefined();
         return end;
       });
-      expect(states).toEqual(new Set([copy === 'an update' ? 'old' : 'none', 'new']));
+      expect(states).toEqual(new Set([copy === 'the first copy' ? 'none' : 'old', 'new']));
     },
     timeoutMs,
   );

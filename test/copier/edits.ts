@@ -23,6 +23,7 @@ const edit = fc.oneof(
   },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('truncate'), pick, size: position }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('link', 'rename'), pick, path }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('copy', 'rename'), pick, path }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('mkdir', 'symlink', 'fifo'), path }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('remove'), pick }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('swap'), pick, isForLink: fc.boolean() }) },
@@ -87,7 +88,7 @@ export interface Places {
 export function applyEdit(places: Places, change: Edit): (() => void) | undefined {
   const candidates = entriesBelow(places.root).filter((entry) => {
     const stats = fs.lstatSync(bytes(entry));
-    if (['write', 'truncate', 'link'].includes(change.kind)) return stats.isFile();
+    if (['write', 'truncate', 'link', 'copy'].includes(change.kind)) return stats.isFile();
     return ['chmod', 'run', 'swap'].includes(change.kind) ? stats.isFile() || stats.isDirectory() : true;
   });
   const picked = 'pick' in change ? candidates[change.pick % candidates.length] : places.root;
@@ -128,6 +129,10 @@ function perform(
       return fs.linkSync(picked, clear(root, change.path));
     case 'rename':
       return fs.renameSync(picked, clear(root, change.path));
+    case 'copy': {
+      const content = fs.readFileSync(picked);
+      return fs.writeFileSync(clear(root, change.path), content);
+    }
     case 'mkdir':
       return fs.mkdirSync(clear(root, change.path));
     case 'symlink':

@@ -1,12 +1,13 @@
 // The property of the copier: after any edits, also during the copy, each holder has what the volumes had at one moment. No link
-// is followed: nothing outside the volumes is sent or changed.
+// is followed: nothing outside the volumes is sent or changed. A pinned copy stays as it is, and kept generations can be restored.
 
 import fc from 'fast-check';
 import * as fs from 'node:fs';
 import { expect } from 'vitest';
 import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
-import type { SentVolume } from '../../agent/volumes/copier/sender.ts';
+import type { Push, SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { createDataDirectory } from '../../agent/volumes/copier/subvolumes.ts';
+import { present } from '../../src/lib/assert.ts';
 import { applyEdit, type Edit, edits, names } from './edits.ts';
 import {
   ageStamps,
@@ -14,6 +15,7 @@ import {
   bytes,
   differences,
   duplicate,
+  keeping,
   Rig,
   stampsOf,
   type TestHolder,
@@ -29,30 +31,48 @@ const round = fc.record({
   gaps: fc.array(fc.nat(12), { minLength: 1, maxLength: 4 }),
   afterPause: edits(3),
   isSecondHolderUp: fc.boolean(),
-  restarts: fc.boolean(),
+  restarts: fc.nat(3).map((value) => value === 3),
+  isMoving: fc.boolean(),
+  /** Of the first holder. */
+  use: fc.constantFrom('none', 'keep', 'keep', 'pin', 'pin'),
   isLocal: fc.nat(4).map((value) => value === 4),
 });
 
 type Round = typeof round extends fc.Arbitrary<infer Value> ? Value : never;
 
 const scenario = fc.record({
-  rounds: fc.array(round, { minLength: 2, maxLength: 4 }),
+  rounds: fc.array(round, { minLength: 3, maxLength: 6 }),
+  isTracked: fc.boolean(),
   /** Otherwise all stamps are too young to be trusted. */
   isAged: fc.nat(3).map((value) => value > 0),
   /** A plain directory cannot be snapshotted. */
   isPlain: fc.nat(3).map((value) => value === 3),
 });
 
+/** inotify does not tell which file a name belonged to that came and went between two copies. */
+function withLastingLinks(next: Round): Round {
+  const others = (some: Edit[]): Edit[] => some.filter(({ kind }) => kind !== 'link');
+  const link = next.isLocal ? undefined : next.before.find(({ kind }) => kind === 'link');
+  return {
+    ...next,
+    before: others(next.before).concat(link ?? []),
+    meanwhile:
+      link === undefined ? others(next.meanwhile) : next.meanwhile.filter(({ kind }) => kind === 'write'),
+    afterPause: others(next.afterPause),
+  };
+}
+
 /** Returns the methods that were used. */
 export async function expectFaithfulCopies(numRuns: number, parent: string): Promise<Set<string>> {
   const methods = new Set<string>();
-  const property = fc.asyncProperty(scenario, async ({ rounds, isAged, isPlain }) => {
-    const rig = new Rig(parent);
+  const property = fc.asyncProperty(scenario, async ({ rounds, isAged, isPlain, isTracked }) => {
+    const rig = new Rig(parent, { isTracked });
     const restoreClock = isAged ? ageStamps() : undefined;
     try {
       const story = new Story(rig, [await rig.holder('first'), await rig.holder('second')]);
       for (const { data } of story.volumes) await (isPlain ? fs.promises.mkdir : createDataDirectory)(data);
-      for (const next of rounds) methods.add(await story.play(next));
+      for (const next of rounds) methods.add(await story.play(isTracked ? withLastingLinks(next) : next));
+      await story.end();
     } finally {
       restoreClock?.();
       await rig.remove();
@@ -69,6 +89,10 @@ class Story {
   readonly #outside: string;
   readonly #outsideStamps: string;
   #edits = 0;
+  /** What each rollout has kept, and what the last push has sent. */
+  readonly #kept: string[][] = [];
+  #sent: string[] | undefined;
+  #pin: { release: () => void; directories: string[] } | undefined;
   #undo: (() => void) | undefined;
   /** The data at the pause, or else at the start of the last pass. */
   #moment = { edits: -1, directories: [] as string[], isFixed: false };
@@ -100,13 +124,20 @@ class Story {
     isSecondHolderUp,
     restarts,
     isLocal,
+    isMoving,
+    use,
   }: Round): Promise<string> {
     const rig = this.#rig;
     for (const change of before) this.#edit(change);
+    // A restart ends a pin without a release.
+    if (restarts) this.#pin = undefined;
+    if (use !== 'pin') await this.#unpin();
     if (restarts) {
       rig.sender = rig.newSender();
       for (const holder of this.#holders) await holder.restart();
     }
+    if (use === 'pin' && this.#sent !== undefined)
+      this.#pin ??= { ...(await this.#first.copies.pin(['one', 'two'])), directories: this.#sent };
     this.#moment.isFixed = false;
     rig.writers.whileRunning = () => this.#noteMoment(false);
     rig.writers.onPause = () => this.#noteMoment(true);
@@ -119,9 +150,48 @@ class Story {
       gap = gaps[waiting.length % gaps.length] ?? 0;
     });
     const holders = this.#holders.slice(0, isSecondHolderUp ? 2 : 1);
-    const method = await (isLocal ? this.#copyLocally() : this.#push(holders)).finally(endWatch);
+    const method = await (
+      isLocal
+        ? this.#copyLocally()
+        : this.#push(holders, { isMoving, ...(use === 'keep' && keeping(this.#kept.length)) })
+    ).finally(endWatch);
     expect(stampsOf(this.#outside)).toBe(this.#outsideStamps);
     return method;
+  }
+
+  async end(): Promise<void> {
+    await this.#unpin();
+    expect(this.#first.kept()).toHaveLength(2 * this.#kept.length);
+    for (const holder of this.#holders) {
+      for (const entry of holder.kept()) {
+        const to = this.#rig.place();
+        expect(await holder.restore(entry, to)).toBeUndefined();
+        expect(
+          differences(this.#kept[Date.parse(entry.time) / 1_000]?.[entry.uid === 'one' ? 0 : 1] ?? '', to),
+        ).toEqual([]);
+      }
+    }
+    const oldest = this.#first.kept().find(({ uid }) => uid === 'one');
+    if (oldest === undefined) return;
+    await this.#first.copies.revert('one', oldest.home, async ({ data }) =>
+      expect(differences(this.#kept[0]?.[0] ?? '', data)).toEqual([]),
+    );
+  }
+
+  get #first(): TestHolder {
+    return present(this.#holders[0], 'there are holders');
+  }
+
+  async #unpin(): Promise<void> {
+    this.#pin?.release();
+    if (this.#pin === undefined) return;
+    this.#pin = undefined;
+    const { copies, release } = await this.#first.copies.pin(['one', 'two']);
+    this.#expectMoment(
+      copies.map(({ data }) => data),
+      this.#sent,
+    );
+    release();
   }
 
   async #copyLocally(): Promise<string> {
@@ -132,7 +202,7 @@ class Story {
     return method;
   }
 
-  async #push(holders: readonly TestHolder[]): Promise<string> {
+  async #push(holders: readonly TestHolder[], terms: Partial<Push>): Promise<string> {
     const faults = new Set<string>();
     for (const holder of holders) {
       holder.tap = (chunk) => {
@@ -142,20 +212,25 @@ class Story {
         return chunk;
       };
     }
-    const pushed = await this.#rig.push(this.volumes, holders);
+    const pushed = await this.#rig.push(this.volumes, holders, terms);
+    this.#sent = this.#moment.directories;
+    if (terms.keepOf !== undefined) this.#kept.push(this.#sent);
     expect([...faults, ...pushed.warnings]).toEqual([]);
     expect(pushed.holders).toEqual(holders.map(({ node }) => ({ node })));
     for (const holder of holders) {
       expect(holder.copies.list().map(({ generation }) => generation)).toEqual(pushed.generations);
-      this.#expectMoment(this.volumes.map((volume) => holder.dataOf(volume)));
+      this.#expectMoment(
+        this.volumes.map((volume) => holder.dataOf(volume)),
+        holder === this.#first ? this.#pin?.directories : undefined,
+      );
       expect(await holder.copies.verify('one')).toBeUndefined();
       expect(fs.readdirSync(holder.directory)).toEqual(['one', 'two']);
     }
     return pushed.method;
   }
 
-  #expectMoment(copies: readonly string[]): void {
-    expect(copies.flatMap((copy, at) => differences(this.#moment.directories[at] ?? '', copy))).toEqual([]);
+  #expectMoment(copies: readonly string[], directories = this.#moment.directories): void {
+    expect(copies.flatMap((copy, at) => differences(directories[at] ?? '', copy))).toEqual([]);
   }
 
   #noteMoment(isFixed: boolean): void {

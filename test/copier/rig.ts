@@ -76,6 +76,10 @@ class FakeWriters implements Writers {
     return Promise.resolve(new Set(this.mapped));
   }
 
+  openInodes(): Promise<ReadonlySet<bigint>> {
+    return Promise.resolve(new Set(this.mapped));
+  }
+
   pause(): Promise<Pause> {
     this.isPaused = true;
     this.pauses++;
@@ -157,6 +161,16 @@ export class TestHolder implements Holder {
       .toSorted((a, b) => a.time.localeCompare(b.time));
   }
 
+  /** Restores thin kept data into `to`, and describes its damage. */
+  async restore(
+    { uid, home }: { uid: string; home: string },
+    to: string,
+    live?: string,
+  ): Promise<string | undefined> {
+    const bases = live === undefined ? [] : [{ data: live, index: undefined }];
+    return (await this.copies.stageThin({ uid, entry: home, to, mayRevert: false }, bases, {})).damage;
+  }
+
   dataOf({ uid }: SentVolume): string {
     return join(this.directory, uid, 'data');
   }
@@ -172,13 +186,24 @@ export class Rig {
   sender: Sender;
   #names = 0;
 
-  constructor(parent = tmpdir()) {
+  readonly #senders: Sender[] = [];
+  readonly #isTracked: boolean;
+
+  /** `isTracked`: even the smallest volume. */
+  constructor(parent = tmpdir(), { isTracked = false } = {}) {
+    this.#isTracked = isTracked;
     this.root = fs.mkdtempSync(join(parent, 'orion-copier-'));
     this.sender = this.newSender();
   }
 
   newSender(reserveBytes = 0): Sender {
-    return new Sender({ directory: join(this.root, 'sending'), reserveBytes });
+    const sender = new Sender({
+      directory: join(this.root, 'sending'),
+      reserveBytes,
+      trackedEntriesMin: this.#isTracked ? 0 : undefined,
+    });
+    this.#senders.push(sender);
+    return sender;
   }
 
   /** A path that does not exist yet. */
@@ -214,8 +239,15 @@ export class Rig {
   }
 
   remove(): Promise<void> {
+    for (const sender of this.#senders) sender.close();
     return removeAll(this.root);
   }
+}
+
+/** Has the holders keep the generation for the rollout with this number. */
+export function keeping(number: number, count = 100): Pick<Push, 'keepOf'> {
+  const time = new Date(number * 1_000).toISOString();
+  return { keepOf: () => ({ rollout: time, since: time, time, count }) };
 }
 
 export function overwrite(path: fs.PathLike, position: number, content: string | Buffer): void {
@@ -246,8 +278,8 @@ export function rot(data: string, name: string, ledger?: string): void {
 export const stampsOf = (directory: string): string =>
   execFileSync('find', [directory, '-printf', String.raw`%p %i %s %C@\n`], { encoding: 'utf8' });
 
-export function newRig(parent?: string): Rig {
-  const rig = new Rig(parent);
+export function newRig(...options: ConstructorParameters<typeof Rig>): Rig {
+  const rig = new Rig(...options);
   onTestFinished(() => rig.remove());
   return rig;
 }

@@ -7,7 +7,11 @@ interface Writer {
 
 export class Access {
   readonly #writers = new Map<string, Writer>();
-  readonly #pins = new Set<{ readonly uids: readonly string[]; readonly released: Promise<void> }>();
+  readonly #pins = new Set<{
+    readonly uids: readonly string[];
+    readonly isExclusive: boolean;
+    readonly released: Promise<void>;
+  }>();
 
   /** Runs `task` as the only writer of `uids`. With `isUrgent`, it aborts the writers before it that have an `abort`. */
   async write<T>(
@@ -28,10 +32,10 @@ export class Access {
     return done;
   }
 
-  /** Returns the function that releases the pin. */
-  pin(uids: readonly string[]): () => void {
+  /** Returns the function that releases the pin. An exclusive one allows no backlog, so the index stays, too. */
+  pin(uids: readonly string[], isExclusive = false): () => void {
     let resolve: () => void;
-    const pin = { uids, released: new Promise<void>((settle) => (resolve = settle)) };
+    const pin = { uids, isExclusive, released: new Promise<void>((settle) => (resolve = settle)) };
     this.#pins.add(pin);
     return () => {
       this.#pins.delete(pin);
@@ -41,6 +45,10 @@ export class Access {
 
   isPinned(uid: string): boolean {
     return [...this.#pins].some(({ uids }) => uids.includes(uid));
+  }
+
+  isPinnedExclusively(uid: string): boolean {
+    return [...this.#pins].some(({ uids, isExclusive }) => isExclusive && uids.includes(uid));
   }
 
   /** Waits for the present pins of `uid`. */

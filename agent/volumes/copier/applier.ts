@@ -12,6 +12,7 @@ import { type Change, spaceOf } from './changes.ts';
 import { type Entry, isBelow, parentOf, separator, shown } from './entry.ts';
 import { syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
+import { pagesOf } from './pages.ts';
 import { batchTool, requireTool, syncFileSystem, toolHandlePath } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
@@ -78,7 +79,7 @@ class Applier {
         await this.#moveTo(change.entry.path);
         return this.#put(change.entry, change.isNew && change.entry.path !== '');
       case 'block':
-        return this.#write(change.block, change.data);
+        return this.#write(change);
       case 'remove':
         await this.#moveTo(change.path);
         return this.#remove(change.path);
@@ -170,11 +171,13 @@ class Applier {
     }
   }
 
-  #write(block: number, data: Buffer): void {
+  #write({ block, data, pages }: Change & { kind: 'block' }): void {
     const position = block * blockBytes;
     const length = Math.min(blockBytes, (this.#unfinished.at(-1)?.size ?? 0) - position);
     if (this.#file === undefined || length <= 0) throw new Damage('a block is outside of its file');
-    writeAll(this.#file, data.length === 0 ? zeroBlock.subarray(0, length) : data, position);
+    if (pages !== undefined)
+      for (const { offset, page } of pagesOf({ pages, data })) writeAll(this.#file, page, position + offset);
+    else writeAll(this.#file, data.length === 0 ? zeroBlock.subarray(0, length) : data, position);
   }
 
   async #remove(path: string): Promise<void> {
@@ -211,7 +214,7 @@ class Applier {
 
 const fifoName = '.orion-fifo-5c1e7a90';
 
-function requireKind(name: Buffer, path: string, kind: Entry['kind']): fs.Stats {
+export function requireKind(name: Buffer, path: string, kind: Entry['kind']): fs.Stats {
   const stats = fs.lstatSync(name, { throwIfNoEntry: false });
   const isRight = kind === 'file' ? stats?.isFile() : kind === 'directory' && stats?.isDirectory();
   if (stats === undefined || isRight !== true) throw new Damage(`the copy lacks the ${kind} ${shown(path)}`);

@@ -5,16 +5,19 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { assert } from '../../../src/lib/assert.ts';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
-import { decodeChange, encodeChange } from './changes.ts';
-import { decodeEntry, encodeEntry, type Entry, isUnread, shown } from './entry.ts';
-import { readFrames, writeFrames } from './frames.ts';
-import type { Summary } from './index-file.ts';
+import { Hasher } from './blocks.ts';
+import { encodeEntry, type Entry, isUnread, shown } from './entry.ts';
+import { writeFrames } from './frames.ts';
+import { batchesIn, type Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, type PassOptions, runPass } from './pass.ts';
-import { countChangedFiles, type Scan, scanEntries } from './scan.ts';
+import { allEntries, countChangedFiles, type Scan, scanEntries } from './scan.ts';
+import { spoolFile, SpoolReader } from './spool.ts';
 import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
+import type { Batches } from './tracking/selection.ts';
 import { handlePath, Tree } from './tree.ts';
 
 export type CaptureMethod = Exclude<CopyMethod, 'quiet'>;
@@ -43,7 +46,7 @@ export type PauseLengths = Partial<Record<CaptureMethod, number>>;
 
 /** The cheapest method that the file system of `volumes` and `scratch` has, and whether its pause is short without a draft. */
 export async function chooseCaptureMethod(
-  volumes: readonly Pick<MethodOptions, 'data' | 'scan'>[],
+  volumes: readonly { readonly data: string; readonly scan: () => Promise<MethodOptions['scan']> }[],
   scratch: string,
   lastMs: PauseLengths,
 ): Promise<{ readonly method: CaptureMethod; readonly isShort: boolean }> {
@@ -52,7 +55,7 @@ export async function chooseCaptureMethod(
   let changedFiles = 0;
   for (const { data, scan } of volumes) {
     await Tree.with(data, async (tree) => {
-      changedFiles += await countChangedFiles({ ...scan, tree });
+      changedFiles += await countChangedFiles({ ...(await scan()), tree });
       // A snapshot would show mounts and nested subvolumes as empty directories.
       canSnapshot &&= isSubvolume(data) && !tree.hasMounts;
     });
@@ -90,28 +93,36 @@ async function takeSnapshot(options: MethodOptions): Promise<Delivery> {
   };
 }
 
-async function cloneChangedFiles(options: MethodOptions): Promise<Delivery> {
-  const { data, place, scan, work } = options;
-  const listing = join(place, 'entries');
-  let [cloned, opened] = [0, 0];
-  fs.mkdirSync(place);
+/** Lists the visited entries, and calls `preserve` for each changed file, which it must close. Returns all entries of the volume. */
+async function listEntries(
+  { data, place, scan, work }: MethodOptions,
+  preserve: (entry: Entry, file: number) => Promise<void> | void,
+): Promise<Batches> {
+  const listing = `${place}.entries`;
   await Tree.with(data, (tree) =>
     writeFrames(listing, work, async (add) => {
       for await (const batch of scanEntries({ ...scan, tree })) {
         for (const entry of batch) {
-          if (isUnread(entry)) cloneFile(openPaused(tree, entry), join(place, String(cloned++)));
+          if (isUnread(entry)) await preserve(entry, openPaused(tree, entry));
           add(encodeEntry(entry));
           if (work.isDue) await work.yield();
         }
       }
     }),
   );
-  function* batches(): Generator<Entry[]> {
-    for (const body of readFrames(listing)) yield [decodeEntry(body)];
-  }
-  // The pass opens exactly the unread files, in order.
-  const open = (): number => fs.openSync(join(place, String(opened++)), 'r');
-  return (targets) => runPass({ batches: batches(), open }, { ...options, targets });
+  return allEntries(batchesIn(listing), scan);
+}
+
+async function cloneChangedFiles(options: MethodOptions): Promise<Delivery> {
+  const { place } = options;
+  let [cloned, opened] = [0, 0];
+  fs.mkdirSync(place);
+  const batches = await listEntries(options, (_, file) => cloneFile(file, join(place, String(cloned++))));
+  const open = (entry: Entry): number => {
+    assert(isUnread(entry), 'the pass opens exactly the unread files, in order');
+    return fs.openSync(join(place, String(opened++)), 'r');
+  };
+  return (targets) => runPass({ batches, open }, { ...options, targets });
 }
 
 /** Gives `to` the content of `file` without copying it, and closes `file`. */
@@ -126,24 +137,15 @@ export function cloneFile(file: number, to: string): void {
 }
 
 async function spoolChangedBlocks(options: MethodOptions): Promise<Delivery> {
-  const { data, place, scan, work } = options;
-  const summary = await Tree.with(data, (tree) =>
-    writeFrames(place, work, (add) =>
-      runPass(
-        { batches: scanEntries({ ...scan, tree }), open: (entry) => openPaused(tree, entry) },
-        {
-          ...options,
-          targets: [{ base: scan.previous?.file, send: (change) => add(...encodeChange(change)) }],
-        },
-      ),
-    ),
+  const { key, place, work } = options;
+  const hasher = new Hasher(key);
+  const batches = await writeFrames(place, work, (add) =>
+    listEntries(options, (entry, file) => spoolFile(entry, file, { hasher, add, work })),
   );
-  return async (targets) => {
-    for (const body of readFrames(place)) {
-      for (const target of targets) await target.send(decodeChange(body));
-      await work.yield();
-    }
-    return summary;
+  return (targets) => {
+    const spool = new SpoolReader(place);
+    const read = (entry: Entry, block: number): Buffer => spool.read(entry, block);
+    return runPass({ batches, read }, { ...options, targets }).finally(() => spool.close());
   };
 }
 

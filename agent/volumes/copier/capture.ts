@@ -6,6 +6,7 @@
 //     read or preserved during one whole pause.
 // G2. No destination is called during a pause, and a pause that exceeds `pauseMs` fails the capture.
 // G3. If nothing has changed and all destinations are current, nothing is written.
+// G4. A pause neither walks a tracked volume nor reads its index. Drafts take the walks that its changes need.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -22,12 +23,15 @@ import {
   captureMethods,
 } from './capture-methods.ts';
 import { type Change, spaceOf } from './changes.ts';
+import type { Target } from './differ.ts';
 import { pathFrom } from './entry.ts';
 import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { inputOf, type RotPolicy, runPass, type Target } from './pass.ts';
+import type { PageSums } from './pages.ts';
+import { inputOf, type RotPolicy, runPass } from './pass.ts';
 import { compareStamps, type Index, type Outset, type Scan } from './scan.ts';
 import { syncFileSystem } from './tools.ts';
+import type { Tracker } from './tracking/tracker.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 import type { Pause, Writers } from './writers.ts';
@@ -39,6 +43,9 @@ export interface Destination {
   /** Runs `pass`, and takes its changes. */
   take(pass: (send: (change: Change) => Promise<void>) => Promise<Summary>): Promise<Summary>;
   readonly refuse?: Target['refuse'];
+  readonly takesMoves?: boolean | undefined;
+  /** In its first pass. */
+  readonly takesPatches?: boolean | undefined;
 }
 
 export interface Source {
@@ -48,6 +55,8 @@ export interface Source {
   readonly index: Index | undefined;
   readonly destinations: readonly Destination[];
   readonly rot?: RotPolicy;
+  readonly tracker?: Tracker;
+  readonly pageSums?: PageSums | undefined;
 }
 
 export interface CaptureOptions {
@@ -58,6 +67,8 @@ export interface CaptureOptions {
   readonly work: Work;
   /** From earlier captures of these volumes. It is updated, also by a pause that is given up. */
   readonly pauseLengths?: PauseLengths;
+  /** The services have ended, so equal stamps count even if they are young. */
+  readonly isAtRest?: boolean | undefined;
 }
 
 export interface Captured {
@@ -69,7 +80,7 @@ export interface Captured {
   readonly pauseMs: number;
   /** Of each volume. */
   readonly sizeBytes: readonly number[];
-  /** The CPU time of this process during the longest check for changes. */
+  /** The CPU time of this process during the longest check for changes, without tracked volumes. */
   readonly checkCpuMs: number;
   readonly warnings: readonly string[];
 }
@@ -78,7 +89,15 @@ interface Volume extends Source {
   index: Index | undefined;
   /** Whether all destinations have `index`. */
   isSent: boolean;
+  hasPasses: boolean;
+  /** G4. If it is tracked: how many entries its next scan would visit. */
+  visits: number;
 }
+
+type Scope = Omit<Scan, 'tree'>;
+
+const scanning = <T>({ data }: Volume, scope: Scope, use: (scan: Scan) => Promise<T>): Promise<T> =>
+  Tree.with(data, (tree) => use({ ...scope, tree }));
 
 type Moment = Pick<Captured, 'method' | 'pauseMs'> & { readonly timeMs: number };
 
@@ -120,6 +139,8 @@ class Capture {
     this.#work = options.work;
     this.volumes = sources.map((source) => ({
       ...source,
+      hasPasses: false,
+      visits: 0,
       isSent:
         source.index !== undefined &&
         source.destinations.every(({ base }) => base?.digest === source.index?.digest),
@@ -127,14 +148,19 @@ class Capture {
   }
 
   async reachMoment(): Promise<Moment> {
+    for (const { tracker, index } of this.volumes) tracker?.begin(index);
     const { outset, changed } = await this.#check();
     if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
     const { pausing, scratch, pauseLengths = {} } = this.#options;
     fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
-    const scans = this.volumes.map((volume) => ({ data: volume.data, scan: this.#scanOf(volume, outset) }));
+    const scans = this.volumes.map((volume) => ({
+      data: volume.data,
+      scan: () => this.#scopeOf(volume, outset),
+    }));
     const { method, isShort } = await chooseCaptureMethod(scans, scratch, pauseLengths);
-    const needsDraft = !isShort || this.volumes.some(({ isSent }) => !isSent);
+    const needsDraft =
+      !isShort || this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
     try {
       const quiet = needsDraft ? await this.#draftUntilQuiet(changed) : undefined;
       return quiet ?? (await this.#pause(method, pausing));
@@ -147,7 +173,7 @@ class Capture {
   /** Undefined if the volumes keep changing, and a further draft would not shorten the pause. */
   async #draftUntilQuiet(first: readonly Volume[]): Promise<Moment | undefined> {
     let volumes = first;
-    let previousBytes = Infinity;
+    let [previousBytes, previousVisits] = [Infinity, Infinity];
     for (let drafts = 0; drafts < copierLimits.draftsMax; drafts++) {
       this.#sentBytes = 0;
       for (const volume of volumes) await this.#draft(volume);
@@ -156,42 +182,53 @@ class Capture {
       if (changed.length === 0)
         return isMapped ? undefined : { timeMs: outset.timeMs, method: 'quiet', pauseMs: 0 };
       const isShrinking =
-        this.#sentBytes > copierLimits.draftBytesMin && this.#sentBytes < previousBytes * 0.75;
+        (this.#sentBytes > copierLimits.draftBytesMin && this.#sentBytes < previousBytes * 0.75) ||
+        (this.#visits > copierLimits.trackedEntriesMin && this.#visits < previousVisits * 0.75);
       if (!isShrinking && this.#options.pausing !== undefined) break;
-      [volumes, previousBytes] = [changed, this.#sentBytes];
+      [volumes, previousBytes, previousVisits] = [changed, this.#sentBytes, this.#visits];
     }
     return undefined;
   }
 
   /** Finds the volumes whose destinations do not have their data of `outset`. */
   async #check(): Promise<{ outset: Outset; changed: Volume[]; isMapped: boolean }> {
-    const before = process.cpuUsage();
     const outset = await this.#outset();
     const changed: Volume[] = [];
-    let isMapped = false;
+    let [isMapped, cpuMs] = [false, 0];
     for (const volume of this.volumes) {
-      const stamps = volume.isSent ? await this.#scanning(volume, outset, compareStamps) : 'changed';
+      const before = process.cpuUsage();
+      const scope = await this.#scopeOf(volume, outset);
+      const stamps = volume.isSent ? await scanning(volume, scope, compareStamps) : 'changed';
       isMapped ||= stamps === 'mapped';
-      if (stamps === 'same') continue;
-      const { index, key } = volume;
-      const reread = (scan: Scan): Promise<Summary> =>
-        runPass(inputOf(scan), { key, targets: [], file: undefined, work: this.#work });
-      const isSame =
-        stamps !== 'changed' && (await this.#scanning(volume, outset, reread)).digest === index?.digest;
-      if (isSame && index !== undefined) volume.index = { ...index, outset };
-      else changed.push(volume);
+      const isSame = stamps !== 'changed' && (await this.#confirm(volume, scope, stamps));
+      if (!isSame) changed.push(volume);
+      const isTracked = scope.mark !== undefined;
+      volume.visits = isSame || !isTracked ? 0 : (scope.selection?.size ?? volume.index?.entries ?? 0);
+      const { user, system } = process.cpuUsage(before);
+      if (!isTracked) cpuMs += (user + system) / 1_000;
     }
-    const { user, system } = process.cpuUsage(before);
-    this.checkCpuMs = Math.max(this.checkCpuMs, (user + system) / 1_000);
+    this.checkCpuMs = Math.max(this.checkCpuMs, cpuMs);
     return { outset, changed, isMapped };
   }
 
+  /** Reads the files whose equal stamps prove nothing. If they are unchanged, too, the index holds for this scan. */
+  async #confirm(volume: Volume, scope: Scope, stamps: 'same' | 'young' | 'mapped'): Promise<boolean> {
+    const index = present(volume.index, 'a volume that was sent has an index');
+    if (stamps === 'young' && volume.hasPasses && this.#options.isAtRest === true) return true;
+    const reread = (scan: Scan): Promise<Summary> =>
+      runPass(inputOf(scan), { key: volume.key, targets: [], file: undefined, work: this.#work });
+    if (stamps !== 'same' && (await scanning(volume, scope, reread)).digest !== index.digest) return false;
+    volume.index = { ...index, mark: scope.mark, outset: stamps === 'same' ? index.outset : scope.outset };
+    return true;
+  }
+
   async #draft(volume: Volume): Promise<void> {
-    const outset = await this.#outset();
+    const { key, rot, pageSums } = volume;
+    const scope = await this.#scopeOf(volume, await this.#outset());
     const file = this.#place();
-    await this.#deliver(volume, { file, outset }, (targets) =>
-      this.#scanning(volume, outset, (scan) =>
-        runPass(inputOf(scan), { key: volume.key, targets, file, work: this.#work, rot: volume.rot }),
+    await this.#deliver(volume, { file, outset: scope.outset, mark: scope.mark }, (targets) =>
+      scanning(volume, scope, (scan) =>
+        runPass(inputOf(scan), { key, targets, file, work: this.#work, rot, pageSums }),
       ),
     );
   }
@@ -205,7 +242,7 @@ class Capture {
       'TIMEOUT',
       `the pause was interrupted or took more than ${pausing.pauseMs / 1_000} s; if this repeats, raise pauseSeconds or exclude busy paths`,
     );
-    const preserved: { volume: Volume; file: string; delivery: Delivery }[] = [];
+    const preserved: { volume: Volume; file: string; scan: Scope; delivery: Delivery }[] = [];
     const pause = await pausing.writers.pause(pausing.pauseMs);
     const timeMs = Date.now();
     const resume: Pause['resume'] = async () => {
@@ -218,13 +255,12 @@ class Capture {
       await work.within(pausing.pauseMs, givenUp, async () => {
         for (const volume of this.volumes) {
           const [file, place] = [this.#place(), this.#place()];
-          const { data, key } = volume;
-          const scan = this.#scanOf(volume, outset);
-          preserved.push({
-            volume,
-            file,
-            delivery: await captureMethods[method]({ data, key, scan, file, place, work }),
-          });
+          const { data, key, pageSums } = volume;
+          const scan = await this.#scopeOf(volume, outset);
+          if (scan.selection !== undefined && (await scanning(volume, scan, compareStamps)) === 'same')
+            continue;
+          const delivery = await captureMethods[method]({ data, key, scan, file, place, work, pageSums });
+          preserved.push({ volume, file, scan, delivery });
         }
       });
     } catch (error) {
@@ -233,13 +269,17 @@ class Capture {
     }
     const { isWhole, milliseconds } = await resume();
     if (!isWhole) throw givenUp;
-    for (const { volume, file, delivery } of preserved)
-      await this.#deliver(volume, { file, outset }, delivery);
+    for (const { volume, file, scan, delivery } of preserved)
+      await this.#deliver(volume, { file, outset, mark: scan.mark }, delivery);
     return { timeMs, method, pauseMs: milliseconds };
   }
 
   /** Runs `delivery` with all destinations of `volume` as its targets. */
-  async #deliver(volume: Volume, next: Pick<Index, 'file' | 'outset'>, delivery: Delivery): Promise<void> {
+  async #deliver(
+    volume: Volume,
+    next: Pick<Index, 'file' | 'outset' | 'mark'>,
+    delivery: Delivery,
+  ): Promise<void> {
     const gather = (targets: readonly Target[]): Promise<Summary> => {
       const destination = volume.destinations[targets.length];
       if (destination === undefined) return delivery(targets);
@@ -249,23 +289,35 @@ class Capture {
           this.#sentBytes += spaceOf(change);
           return send(change);
         };
-        return gather([...targets, { base, send: counting, refuse: destination.refuse }]);
+        const { refuse, takesMoves, takesPatches } = destination;
+        const pageSums = takesPatches === true && !volume.hasPasses ? volume.pageSums : undefined;
+        return gather([...targets, { base, send: counting, refuse, takesMoves, pageSums }]);
       });
     };
     volume.index = { ...(await gather([])), ...next };
     volume.isSent = true;
+    volume.hasPasses = true;
   }
 
   #outset(): Promise<Outset> {
     return outsetOf(this.#options.pausing?.writers);
   }
 
-  #scanOf({ exclude, index }: Volume, outset: Outset): Omit<Scan, 'tree'> {
-    return { excluded: new Set(exclude.map(pathFrom)), previous: index, outset, work: this.#work };
+  get #visits(): number {
+    return this.volumes.reduce((sum, { visits }) => sum + visits, 0);
   }
 
-  #scanning<T>(volume: Volume, outset: Outset, use: (scan: Scan) => Promise<T>): Promise<T> {
-    return Tree.with(volume.data, (tree) => use({ ...this.#scanOf(volume, outset), tree }));
+  async #scopeOf({ data, exclude, index, destinations, tracker }: Volume, outset: Outset): Promise<Scope> {
+    const followsMoves = destinations.every(({ takesMoves }) => takesMoves === true);
+    const scope = {
+      excluded: new Set(exclude.map(pathFrom)),
+      previous: index,
+      outset,
+      followsMoves,
+      work: this.#work,
+    };
+    const { writers } = this.#options.pausing ?? {};
+    return (writers && (await tracker?.narrow(scope, data, () => writers.openInodes()))) ?? scope;
   }
 
   #place(): string {

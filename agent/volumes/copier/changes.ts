@@ -10,25 +10,32 @@ import { copierLimits } from './limits.ts';
 
 export type Change =
   /** Sets the metadata, and the size of a file. With `isNew`, it first replaces whatever has that path. */
-  | { readonly kind: 'put'; readonly entry: Entry; readonly isNew: boolean }
-  /** Of the file that was put last. Empty `data` stands for zeros. */
-  | { readonly kind: 'block'; readonly block: number; readonly data: Buffer }
+  | {
+      readonly kind: 'put';
+      readonly entry: Entry;
+      readonly isNew: boolean;
+      /** A *move*: the new file starts with the content that this path had before the pass. */
+      readonly from?: string;
+    }
+  /** Of the file that was put last. Empty `data` stands for zeros. With `pages`, it is a patch (pages.ts). */
+  | { readonly kind: 'block'; readonly block: number; readonly data: Buffer; readonly pages?: number }
   | { readonly kind: 'remove'; readonly path: string };
 
-const tags = { put: 1, putNew: 2, block: 3, remove: 4 } as const;
+const tags = { put: 1, putNew: 2, block: 3, remove: 4, move: 5, patch: 6 } as const;
 
 /** The parts of its body, which share the data of a block. */
 export function encodeChange(change: Change): Buffer[] {
   switch (change.kind) {
     case 'put': {
-      const entry = encodeEntry({ ...change.entry, hashes: noBytes });
-      return [Buffer.of(change.isNew ? tags.putNew : tags.put), entry];
+      const { entry, isNew, from } = change;
+      const tag = from === undefined ? (isNew ? tags.putNew : tags.put) : tags.move;
+      return [Buffer.of(tag), encodeEntry({ ...entry, target: from ?? entry.target, hashes: noBytes })];
     }
     case 'block': {
       const head = Buffer.allocUnsafe(5);
-      head.writeUInt8(tags.block, 0);
+      head.writeUInt8(change.pages === undefined ? tags.block : tags.patch, 0);
       head.writeUInt32LE(change.block, 1);
-      return [head, change.data];
+      return change.pages === undefined ? [head, change.data] : [head, Buffer.of(change.pages), change.data];
     }
     case 'remove':
       return [Buffer.of(tags.remove), Buffer.from(change.path, 'latin1')];
@@ -41,15 +48,20 @@ export function encodeChange(change: Change): Buffer[] {
 export function decodeChange(body: Buffer): Change {
   switch (body[0]) {
     case tags.put:
+    case tags.move:
     case tags.putNew: {
       const entry = decodeEntry(body.subarray(1));
       if (entry.path !== '' || entry.kind !== 'directory') validate(entry.path);
       if (entry.kind === 'link') validate(entry.target);
       if (!isCopyable(entry.size)) throw new OrionError('MALFORMED', `invalid size of ${shown(entry.path)}`);
-      return { kind: 'put', entry, isNew: body[0] === tags.putNew };
+      if (body[0] !== tags.move) return { kind: 'put', entry, isNew: body[0] === tags.putNew };
+      if (entry.kind !== 'file') throw new OrionError('MALFORMED', `invalid move to ${shown(entry.path)}`);
+      return { kind: 'put', entry: { ...entry, target: '' }, isNew: true, from: validate(entry.target) };
     }
     case tags.block:
       return { kind: 'block', block: body.readUInt32LE(1), data: body.subarray(5) };
+    case tags.patch:
+      return { kind: 'block', block: body.readUInt32LE(1), pages: body.readUInt8(5), data: body.subarray(6) };
     case tags.remove:
       return { kind: 'remove', path: validate(body.toString('latin1', 1)) };
     default:
@@ -57,7 +69,11 @@ export function decodeChange(body: Buffer): Change {
   }
 }
 
-export const isCopyable = (size: number): boolean =>
+export function assertCopyable({ path, size }: Entry): void {
+  if (!isCopyable(size)) throw new OrionError('TOO_LARGE', `${shown(path)} is larger than 1 TiB; exclude it`);
+}
+
+const isCopyable = (size: number): boolean =>
   Number.isInteger(size) && size >= 0 && size <= copierLimits.fileBytesMax;
 
 const isName = (name: string): boolean => !['', '.', '..'].includes(name) && !name.includes('/');
@@ -68,6 +84,12 @@ function validate(path: string): string {
   throw new OrionError('MALFORMED', `invalid path ${shown(path)}`);
 }
 
-/** The disk space that `change` may take. */
-export const spaceOf = (change: Change): number =>
-  change.kind === 'block' ? change.data.length || copierLimits.blockBytes : 4_096;
+/** The disk space that `change` may take. That of a file is mostly in its blocks. */
+export function spaceOf(change: Change): number {
+  if (change.kind === 'block') return change.data.length || copierLimits.blockBytes;
+  const isOnlyName =
+    change.kind === 'put' &&
+    change.entry.kind === 'file' &&
+    (change.from !== undefined || change.entry.size === 0);
+  return isOnlyName ? 256 : 4_096;
+}

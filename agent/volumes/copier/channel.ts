@@ -31,6 +31,14 @@ export const doubtSchema = z.object({ epoch: z.int(), number: z.int(), cause: z.
 /** `verify`: the holder first reads its copies. `last`: the owner shuts down. Release 0.3.0 ignores this, as all optional fields. */
 const purposeSchema = z.enum(['verify', 'last']);
 
+/** Asks the holder to keep the generation. The fields are those of history/retention.ts, and `time` is by the leader's clock. */
+const keepSchema = z.object({
+  rollout: z.iso.datetime(),
+  since: z.string(),
+  count: z.int().min(1),
+  time: z.iso.datetime(),
+});
+
 const messageSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('hello'),
@@ -42,6 +50,8 @@ const messageSchema = z.discriminatedUnion('kind', [
     digest: z.string(),
     generation: generationSchema.optional(),
     verified: z.object({ damage: z.string().optional() }).optional(),
+    takesMoves: z.boolean().optional(),
+    takesPatches: z.boolean().optional(),
   }),
   z.object({ kind: z.literal('pass'), uid: z.string() }),
   z.object({ kind: z.literal('end'), digest: z.string() }),
@@ -53,6 +63,7 @@ const messageSchema = z.discriminatedUnion('kind', [
         generation: generationSchema,
         doubt: doubtSchema.optional(),
         replacedEpoch: z.int().optional(),
+        keep: keepSchema.optional(),
       }),
     ),
     /** How long ago the owner captured them. Absent from an owner of 0.3.0. */
@@ -63,6 +74,7 @@ const messageSchema = z.discriminatedUnion('kind', [
 ]);
 
 export type Offer = z.infer<typeof offerSchema>;
+export type Keep = z.infer<typeof keepSchema>;
 export type Purpose = z.infer<typeof purposeSchema>;
 type Message = z.infer<typeof messageSchema>;
 export type MessageOf<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;

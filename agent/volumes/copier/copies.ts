@@ -2,7 +2,7 @@
 //
 // H1. A listed copy is one whole generation, and all copies of a transfer change together. Its directory is handed out only after
 //     its journal is applied.
-// H2. The files of a pinned copy do not change.
+// H2. The files of a pinned copy do not change. Its transfers go to a backlog (backlog.ts).
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -12,19 +12,28 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { keptRecordOf } from '../layout.ts';
+import { dependentsOf } from '../thin.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
+import { beingRead } from './keeper.ts';
+import { copierLimits } from './limits.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
-import { filesOf, type OpenCopy, type WholeCopy } from './records.ts';
+import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.ts';
+import type { Base } from './remains.ts';
+import { revert, tryRevert } from './revert.ts';
 import type { Sender } from './sender.ts';
+import { isIndexWithin } from './sizes.ts';
 import type { Predecessor } from './succession.ts';
+import { copyThin, detach, withThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 
 export type StoredCopy = VolumeId & { readonly epoch: number };
+
+export type ThinSource = Readonly<Record<'uid' | 'entry' | 'to', string>> & { readonly mayRevert: boolean };
 
 export interface CopiesOptions {
   /** Private, and on the file system of the volumes. */
@@ -40,6 +49,8 @@ export class Copies {
   readonly #access = new Access();
   /** The copies that are being taken or removed. */
   readonly #leaving = new Set<string>();
+  /** By uid: the thin entries that were detached for a move to this node. */
+  readonly #detached = new Map<string, readonly string[]>();
   readonly #verifications = new Set<{ readonly uid: string; readonly left: AbortController }>();
 
   private constructor(options: CopiesOptions) {
@@ -84,7 +95,7 @@ export class Copies {
   async receive(
     stream: Duplex,
     admit: (volumes: StoredCopy[], purpose: Purpose | undefined) => void,
-    host: Host & Pick<CopyOptions, 'onProgress'> = {},
+    host: Host & Pick<CopyOptions, 'onProgress'> & { readonly isArriving?: (uid: string) => boolean } = {},
   ): Promise<{ warnings: string[] }> {
     const { directory, reserveBytes } = this.#options;
     const channel = new Channel(stream);
@@ -107,8 +118,17 @@ export class Copies {
         );
       };
       check();
-      await this.#access.write(uids, { isUrgent: true, abort }, () => {
+      await this.#access.write(uids, { isUrgent: true, abort }, async () => {
         check();
+        for (const uid of uids) {
+          if (host.isArriving?.(uid) !== true) this.#detached.delete(uid);
+          else if (purpose === 'verify') {
+            await this.#store.settle([uid]);
+            await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
+            check();
+            this.#detached.set(uid, dependentsOf(this.#store.keptDirectory, uid));
+          }
+        }
         const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
         return receiveGroup(volumes, {
           ...host,
@@ -130,20 +150,69 @@ export class Copies {
     return { warnings: work.warnings };
   }
 
-  /** H2. Pushes that would change these copies are refused until `release`. Throws NOT_FOUND. */
-  async pin(uids: readonly string[]): Promise<{ copies: OpenCopy[]; release: () => void }> {
-    while (!this.#store.isSettled(uids)) await this.#store.settle(uids);
-    if (uids.some((uid) => this.#leaving.has(uid)))
-      throw new OrionError('NOT_FOUND', 'the copy is being removed');
-    return { copies: uids.map((uid) => this.#whole(uid)), release: this.#access.pin(uids) };
+  /** H2. With `isExclusive`, pushes that would change these copies are refused until `release`. Throws NOT_FOUND or BUSY. */
+  async pin(
+    uids: readonly string[],
+    { isExclusive = false } = {},
+  ): Promise<{ copies: OpenCopy[]; release: () => void }> {
+    const release = await this.#freeze(uids, isExclusive);
+    try {
+      const copies = uids.map((uid) => this.#whole(uid));
+      for (const { name, uid } of copies) if (this.#store.isBehind(uid)) throw beingRead(name);
+      return { copies, release };
+    } catch (error) {
+      release();
+      throw error;
+    }
+  }
+
+  /**
+   * Prepares the restore of the thin kept data in the directory `entry`. With `mayRevert`, it only checks that {@link revert} will work,
+   * if it can. Otherwise it creates `to`. `live`: the volume on this node.
+   */
+  async stageThin(
+    { uid, entry, to, mayRevert }: ThinSource,
+    live: readonly Base[],
+    options: CopyOptions,
+  ): Promise<{ readonly damage: string | undefined; readonly reverts: boolean }> {
+    const release = await this.#freeze([uid], false);
+    const copy = this.#store.baseOf(uid);
+    const { whole, reused } = this.#store.records.get(uid) ?? {};
+    const work = new Work(dirname(to), { reserveBytes: this.#options.reserveBytes, ...options });
+    return withThin(entry, [copy, ...live], work, async (remains) => {
+      const reverts =
+        mayRevert &&
+        (whole ?? reused)?.key === remains.options.generation.key &&
+        !(await isIndexWithin('small', copy.index, work));
+      return { reverts, damage: await (reverts ? tryRevert(remains, copy.index) : copyThin(remains, to)) };
+    }).finally(release);
+  }
+
+  /** Gives a copy the files of thin kept data, and then works like {@link take}. */
+  revert(
+    uid: string,
+    entry: string,
+    use: (copy: { data: string; index: Sealed }) => Promise<void>,
+  ): Promise<void> {
+    return this.#leave(uid, async () => {
+      await this.#store.catchUp(uid);
+      const copy = this.#store.baseOf(uid);
+      const work = new Work(this.#options.directory, { reserveBytes: 0 });
+      const index = await withThin(entry, [copy], work, (remains) => revert(uid, remains, this.#store));
+      await this.#store.keeper.forget(uid);
+      await this.#detach(uid, { sparesIdle: true });
+      await use({ data: copy.data, index });
+      await this.#store.remove(uid);
+    });
   }
 
   /** Waits for the pins, lets `use` move `data` or its parent away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
   take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
     return this.#leave(uid, async () => {
-      await this.#store.settle([uid]);
+      await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       await this.#store.keeper.forget(uid);
+      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
       await use(copy);
       await this.#store.remove(uid);
     });
@@ -165,7 +234,7 @@ export class Copies {
     await syncFileSystem(data);
     let isAdopted = false;
     await this.#leave(uid, async () => {
-      await this.#store.settle([uid]);
+      await this.#store.catchUp(uid);
       // The new owner may have been quicker.
       if ((this.#store.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
       await this.#store.remove(uid);
@@ -193,14 +262,14 @@ export class Copies {
       const generation = this.#store.generationOf(uid);
       cause = stored?.wasWhole === true ? causeOf({ epoch: stored.epoch, generation }) : undefined;
       if (stored === undefined || cause === undefined) return this.#remove(uid);
-      await this.#store.settle([uid]);
+      await this.#store.catchUp(uid);
       return this.#store.setAside(keptRecordOf(stored, cause, generation?.time ?? new Date().toISOString()));
     });
     return cause;
   }
 
   discard(uid: string): Promise<void> {
-    return this.#leave(uid, () => this.#remove(uid));
+    return this.#leave(uid, () => this.#remove(uid, true));
   }
 
   /**
@@ -225,10 +294,43 @@ export class Copies {
     }
   }
 
-  async #remove(uid: string): Promise<void> {
+  /** X1 of thin-data.ts, once for each entry. A failure keeps no service down. */
+  async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<void> {
+    const { directory, reserveBytes } = this.#options;
+    const entries = dependentsOf(this.#store.keptDirectory, uid).filter(
+      (entry) => !this.#detached.get(uid)?.includes(entry),
+    );
+    const work = new Work(directory, { ...options, reserveBytes });
+    this.#detached.delete(uid);
+    await detach(entries, this.#store.baseOf(uid), { ...options, work }).catch(() => {});
+  }
+
+  /** Waits until the files of `uids` are current, or stay behind for another reader. Returns the function that releases them. */
+  async #freeze(uids: readonly string[], isExclusive: boolean): Promise<() => void> {
+    const isDue = (uid: string): boolean => this.#store.isBehind(uid) && !this.#access.isPinned(uid);
+    const catchUp = async (): Promise<void> => {
+      for (const uid of uids.filter(isDue))
+        await this.#access.write([uid], { isUrgent: false }, async () =>
+          isDue(uid) ? this.#store.catchUp(uid) : undefined,
+        );
+    };
+    while (!this.#store.isSettled(uids) || uids.some(isDue)) {
+      await this.#store.settle(uids);
+      await catchUp();
+    }
+    if (uids.some((uid) => this.#leaving.has(uid)))
+      throw new OrionError('NOT_FOUND', 'the copy is being removed');
+    const release = this.#access.pin(uids, isExclusive);
+    return () => {
+      release();
+      catchUp().catch(() => {}); // Its next use tries again, and reports it.
+    };
+  }
+
+  async #remove(uid: string, isDeleted = false): Promise<void> {
     // On a full disk, its journal can be finished only once the copy is gone.
-    await this.#store.settle([uid]).catch(() => {});
-    await this.#store.remove(uid);
+    await (isDeleted ? this.#store.settle([uid]) : this.#store.catchUp(uid)).catch(() => {});
+    await this.#store.remove(uid, { isDeleted });
     await this.#store.keeper.forget(uid);
     await this.#store.settle([uid]).catch(() => {});
   }

@@ -7,11 +7,14 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { isDirectory, removeAll } from '../directories.ts';
-import { keptIdOf, type KeptRecord, moveToKept, writeKeptRecord } from '../layout.ts';
+import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
+import { dependentsOf, passOn, setHeirs } from '../thin.ts';
+import { applyBacklog, type Backlog } from './backlog.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
 import { sealName, writeSeal } from './seals.ts';
+import { isDamage, Work } from './work.ts';
 
 interface Unapplied {
   readonly journal: Journal;
@@ -26,7 +29,9 @@ export class CopyStore {
   /** By uid: the moment of a copy as an uptime of this node, if this process has measured it. */
   readonly uptimes = new Map<string, number | undefined>();
   readonly keeper: Keeper;
-  readonly #keptDirectory: string;
+  readonly keptDirectory: string;
+  /** By uid. */
+  readonly backlogs = new Map<string, Backlog>();
   /** By uid: what a copy was when this process found it damaged. */
   readonly #beforeDamage = new Map<string, Generation>();
   readonly #unapplied = new Set<Unapplied>();
@@ -35,7 +40,7 @@ export class CopyStore {
 
   constructor(directory: string, keptDirectory: string) {
     this.directory = directory;
-    this.#keptDirectory = keptDirectory;
+    this.keptDirectory = keptDirectory;
     this.keeper = new Keeper({ directory, keptDirectory });
   }
 
@@ -50,13 +55,14 @@ export class CopyStore {
       else this.#loadRecord(name);
     }
     for (const name of journals)
-      await this.#loadJournal(new Journal(join(this.directory, name), this.#keptDirectory));
+      await this.#loadJournal(new Journal(join(this.directory, name), this.keptDirectory));
     // On a full disk, the next use tries again and reports it.
     for (const unapplied of this.#unapplied) await this.#apply(unapplied, () => {}).catch(() => {});
+    for (const uid of this.records.keys()) await this.catchUp(uid).catch(() => {});
   }
 
   newJournal(): Journal {
-    return new Journal(join(this.directory, journalPrefix + randomHex(8)), this.#keptDirectory);
+    return new Journal(join(this.directory, journalPrefix + randomHex(8)), this.keptDirectory);
   }
 
   /** Creates the directory of a copy. `fill` adds what must be durable before the copy counts. */
@@ -71,8 +77,8 @@ export class CopyStore {
   /** The next transfer repairs it. */
   markDamaged(uid: string): void {
     const record = this.records.get(uid);
-    if (record?.whole === undefined) return;
-    this.#beforeDamage.set(uid, record.whole.generation);
+    if (record === undefined || (record.whole ?? record.reused) === undefined) return;
+    if (record.whole !== undefined) this.#beforeDamage.set(uid, record.whole.generation);
     const damaged = asDamaged(record);
     this.records.set(uid, damaged);
     writeRecord(this.directory, damaged);
@@ -92,8 +98,9 @@ export class CopyStore {
     await this.keeper.forget(uid);
     if (whole !== undefined) writeSeal(home, { ...whole, file: filesOf(this.directory, uid).index });
     else fs.rmSync(join(home, sealName), { force: true });
+    setHeirs(home, dependentsOf(this.keptDirectory, uid));
     writeKeptRecord(home, record);
-    moveToKept(home, join(this.#keptDirectory, keptIdOf(record)));
+    moveDurably(home, join(this.keptDirectory, keptIdOf(record)));
     await this.remove(uid);
   }
 
@@ -132,8 +139,41 @@ export class CopyStore {
     }
   }
 
-  async remove(uid: string): Promise<void> {
-    const { home } = filesOf(this.directory, uid);
+  /** Whether its files lack passes of a backlog. */
+  isBehind(uid: string): boolean {
+    return fs.existsSync(filesOf(this.directory, uid).backlog);
+  }
+
+  /** Its files, with their index. */
+  baseOf(uid: string): Readonly<Record<'data' | 'index', string>> {
+    const { data, index } = filesOf(this.directory, uid);
+    return { data, index: this.backlogs.get(uid)?.base.file ?? index };
+  }
+
+  /** Applies its journal and its backlog. The caller is its writer, and it has no pin. */
+  async catchUp(uid: string): Promise<void> {
+    await this.settle([uid]);
+    if (!this.isBehind(uid)) return;
+    const { home, backlog } = filesOf(this.directory, uid);
+    this.backlogs.delete(uid);
+    await applyBacklog(backlog, new Work(this.directory, {})).catch((error: unknown) => {
+      if (!isDamage(error)) throw error;
+      this.markDamaged(uid);
+    });
+    const removed = join(this.directory, `.removed.${randomHex(8)}`);
+    fs.renameSync(backlog, removed);
+    fsyncDirectorySync(home);
+    await removeAll(removed);
+  }
+
+  /** Thin kept data inherits its files, unless the volume is deleted. */
+  async remove(uid: string, { isDeleted = false } = {}): Promise<void> {
+    const { home, data, index } = filesOf(this.directory, uid);
+    if (!isDeleted && isDirectory(data) && fs.existsSync(index)) {
+      setHeirs(home, dependentsOf(this.keptDirectory, uid));
+      passOn(home, this.keptDirectory);
+    }
+    this.backlogs.delete(uid);
     const removed = join(this.directory, `.removed.${randomHex(8)}`);
     this.records.delete(uid);
     this.uptimes.delete(uid);

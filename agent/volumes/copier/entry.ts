@@ -30,9 +30,26 @@ export interface Entry {
   attributes: string;
   /** Of each block. Empty while a file is not read yet. */
   hashes: Buffer;
+  /** Of an unread file of a scan: its hashes in the last index. */
+  formerHashes?: Buffer | undefined;
 }
 
 export const noBytes: Buffer = Buffer.alloc(0);
+
+export const blankEntry: Entry = {
+  path: '',
+  kind: 'file',
+  mode: 0,
+  uid: 0,
+  gid: 0,
+  mtimeUs: 0,
+  size: 0,
+  target: '',
+  inode: 0n,
+  ctimeNs: 0n,
+  attributes: '',
+  hashes: noBytes,
+};
 
 export const isUnread = (entry: Entry): boolean => entry.size > 0 && entry.hashes.length === 0;
 
@@ -74,12 +91,24 @@ const hasSameStatus = (a: Entry, b: Entry): boolean =>
 export const hasSameMetadata = (a: Entry, b: Entry): boolean =>
   hasSameStatus(a, b) && a.attributes === b.attributes;
 
+export const hasSameContent = (a: Entry | undefined, b: Entry): boolean =>
+  a?.kind === b.kind && a.size === b.size && a.hashes.equals(b.hashes);
+
 export const hasSameStamp = (a: Entry, b: Entry): boolean =>
   a.inode === b.inode && a.ctimeNs === b.ctimeNs && hasSameStatus(a, b);
 
 /** The inode and ctime, with which the binary form begins. */
 export const stampBytes = 16;
-const fixedBytes = 55;
+export const fixedBytes = 55;
+
+/** Parts of the binary form. */
+export const partsOfEntry: Record<'inode' | 'size' | 'path' | 'hashes', (bytes: Buffer) => Buffer> = {
+  inode: (bytes) => bytes.subarray(0, 8),
+  size: (bytes) => bytes.subarray(35, 43),
+  path: (bytes) => bytes.subarray(fixedBytes, fixedBytes + bytes.readUInt32LE(43)),
+  hashes: (bytes) =>
+    bytes.subarray(fixedBytes + bytes.readUInt32LE(43) + bytes.readUInt32LE(47) + bytes.readUInt32LE(51)),
+};
 
 export function encodeEntry(entry: Entry): Buffer {
   const text = entry.path + entry.target + entry.attributes;

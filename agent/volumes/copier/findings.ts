@@ -122,8 +122,7 @@ export class Findings {
     try {
       for (const { path, guarded } of this.#record.files) {
         if (guarded === undefined) continue;
-        while (reader.takeBefore(path) !== undefined) if (work.isDue) await work.yield();
-        const entry = reader.take(path);
+        const entry = await reader.seek(path, work);
         if (entry === undefined || contentOf(entry) !== guarded) changed.add(path);
       }
     } finally {

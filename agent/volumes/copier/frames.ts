@@ -8,7 +8,7 @@ import { noBytes } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import { Damage, type Work } from './work.ts';
 
-const headerBytes = 8;
+export const headerBytes = 8;
 const chunkBytes = 4 * copierLimits.blockBytes;
 
 const fsync = promisify(fs.fsync);
@@ -136,6 +136,19 @@ export function* readFrames(path: string): Generator<Buffer, void> {
   } finally {
     if (file !== undefined) fs.closeSync(file);
   }
+}
+
+/** The body of the frame at `offset` of an open file. Throws {@link Damage}. */
+export function readFrameAt(file: number, offset: number): Buffer {
+  const read = (length: number): Buffer => {
+    const bytes = Buffer.allocUnsafe(Math.min(length, copierLimits.frameBytesMax));
+    return bytes.subarray(0, fs.readSync(file, bytes, 0, bytes.length, offset));
+  };
+  const start = read(512);
+  const end = headerBytes + start.readUInt32LE(0);
+  const body = (end <= start.length ? start : read(end)).subarray(headerBytes, end);
+  if (crc32(body) !== start.readUInt32LE(4)) throw new Damage('an index has a wrong checksum');
+  return body;
 }
 
 export async function syncFile(path: fs.PathLike): Promise<void> {

@@ -19,7 +19,7 @@ export interface Holder {
 }
 
 /** What a holder has of one volume. */
-interface Holding {
+interface Holding extends Pick<Destination, 'takesMoves' | 'takesPatches'> {
   readonly base: NonNullable<Destination['base']>;
   readonly generation: Generation | undefined;
   /** Present if it has read its copy. */
@@ -68,13 +68,20 @@ export class HolderLink {
         purpose: this.#options.purpose,
       });
       for (const { offer, own, theirs } of volumes) {
-        const { digest, generation, verified } = await channel.receive('base');
+        const { digest, generation, verified, takesMoves, takesPatches } = await channel.receive('base');
         const file = digest === offer.digest ? own : theirs;
         if (file === theirs) {
           fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
           await writeFrames(file, this.#options.work, (add) => channel.receiveData(add));
         }
-        this.holdings.set(offer.uid, { base: { file, digest }, generation, verified, sentBytes: 0 });
+        this.holdings.set(offer.uid, {
+          base: { file, digest },
+          generation,
+          verified,
+          takesMoves,
+          takesPatches,
+          sentBytes: 0,
+        });
       }
     });
     // Waiting from now on, it notices a refusal or a silent holder at once.
@@ -89,6 +96,8 @@ export class HolderLink {
     if (holding === undefined || this.error !== undefined) return undefined;
     return {
       base: holding.base,
+      takesMoves: holding.takesMoves,
+      takesPatches: holding.takesPatches,
       refuse: ({ path }) =>
         this.#fail(
           `it needs ${shown(path)}, which is damaged on the volume's node; replace or delete that file`,

@@ -8,26 +8,29 @@ import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { isEmpty } from '../directories.ts';
 import { applyPass, claiming } from './applier.ts';
-import { blockCountOf, hashBytes, Hasher } from './blocks.ts';
-import { type Change, decodeChange, spaceOf } from './changes.ts';
-import type { Channel, MessageOf, Offer } from './channel.ts';
-import { type Entry, isBelow } from './entry.ts';
-import { readFrames, writeFrames } from './frames.ts';
-import { IndexReader, writeIndex } from './index-file.ts';
+import type { Backlog } from './backlog.ts';
+import { type Change, encodeChange, spaceOf } from './changes.ts';
+import type { Offer } from './channel.ts';
+import { writeFrames } from './frames.ts';
+import { writeIndex } from './index-file.ts';
 import type { Journal } from './journal.ts';
-import { copierLimits } from './limits.ts';
+import { Merger } from './merger.ts';
 import { inputOf, runPass } from './pass.ts';
+import { PathFilter } from './path-filter.ts';
 import { type CopyRecord, filesOf, type Sealed } from './records.ts';
+import { stashOf } from './stored-pass.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
 export interface Transfer {
   readonly directory: string;
-  readonly channel: Channel;
   readonly journal: Journal;
   readonly work: Work;
 }
+
+/** Passes on the changes of a pass, and returns the digest that they must lead to. */
+type Feed = (take: (change: Change) => Promise<void>) => Promise<string>;
 
 export class Incoming {
   readonly offer: Offer;
@@ -40,18 +43,32 @@ export class Incoming {
   passes = 0;
   spaceBytes = 0;
   newFiles = 0;
+  /** The paths of the copy whose files are written to or moved. */
+  readonly touched: PathFilter;
+  readonly backlog: Backlog | undefined;
+  /** Its passes start from the files, and replace the backlog (B2 of backlog.ts). */
+  readonly isReplacing: boolean;
   readonly #transfer: Transfer;
   readonly #data: string;
   readonly #isDamaged: boolean;
   #index: string;
 
-  constructor(offer: Offer, { whole, isDamaged = false }: Partial<CopyRecord>, transfer: Transfer) {
+  constructor(
+    offer: Offer,
+    { whole, reused, isDamaged = false }: Partial<CopyRecord>,
+    transfer: Transfer,
+    backlog?: Backlog,
+  ) {
     const { data, index } = filesOf(transfer.directory, offer.uid);
     this.offer = offer;
     this.whole = whole;
-    this.before = whole && { file: index, key: whole.key, digest: whole.digest };
+    const known = whole ?? reused;
+    this.before = known && { file: index, key: known.key, digest: known.digest };
+    this.backlog = backlog;
+    this.isReplacing = backlog?.isOvergrown === true;
+    this.touched = backlog?.touched ?? new PathFilter();
     this.#isDamaged = isDamaged;
-    this.digest = whole?.digest ?? '';
+    this.digest = known?.digest ?? '';
     this.#transfer = transfer;
     this.#data = data;
     this.#index = index;
@@ -66,30 +83,44 @@ export class Incoming {
     return { file: this.#index, key: this.offer.key, digest: this.digest };
   }
 
-  async sendBase(facts: Pick<MessageOf<'base'>, 'generation' | 'verified'>): Promise<void> {
-    const { channel } = this.#transfer;
-    if (this.whole?.key !== this.offer.key) await this.#indexFiles();
+  /** Afterwards, {@link after} is the base of the first pass. */
+  async prepare(): Promise<void> {
+    if (this.before?.key !== this.offer.key) await this.#indexFiles();
+    else if (this.isReplacing && this.backlog !== undefined) {
+      const { journal } = this.#transfer;
+      journal.create();
+      [this.#index, this.digest] = [journal.indexFile(this.offer.uid), this.backlog.base.digest];
+      fs.linkSync(this.backlog.base.file, this.#index);
+    }
     if (this.#isDamaged) {
       this.before = { ...this.after, file: `${this.#index}.before` };
       fs.linkSync(this.#index, this.before.file);
     }
-    await channel.send({ kind: 'base', digest: this.digest, ...facts });
-    if (this.digest === this.offer.digest) return;
-    for (const body of readFrames(this.#index)) await channel.sendData(body);
-    await channel.send({ kind: 'end', digest: this.digest });
   }
 
   /** Writes a pass to the journal, or directly into a first copy (I1). */
-  async receivePass(): Promise<void> {
+  async receivePass(feed: Feed): Promise<void> {
     const { journal, work } = this.#transfer;
     journal.create();
-    if (this.before === undefined)
-      return applyPass(this.#data, work, (apply) => this.#receive(claiming(apply, work)));
-    return writeFrames(journal.passFile(this.offer.uid, this.passes++), work, (add) =>
-      this.#receive((change, body) => {
+    if (this.before === undefined) {
+      return applyPass(this.#data, work, (apply) =>
+        this.#receive(feed, (change) => {
+          if ('from' in change) throw new OrionError('MALFORMED', 'a first copy takes no moves');
+          return claiming(apply, work)(change);
+        }),
+      );
+    }
+    const file = journal.passFile(this.offer.uid, this.passes++);
+    let moves = 0;
+    return writeFrames(file, work, (add) =>
+      this.#receive(feed, (change) => {
+        add(...encodeChange(change));
         this.spaceBytes += spaceOf(change);
-        if (change.kind === 'put' && change.isNew) this.newFiles++;
-        add(body);
+        if (change.kind !== 'put') return;
+        const { entry, isNew, from } = change;
+        if (isNew && from === undefined) this.newFiles++;
+        else this.touched.add(from ?? entry.path);
+        if (from !== undefined && moves++ === 0) fs.mkdirSync(stashOf(file), 0o700);
       }),
     );
   }
@@ -115,80 +146,35 @@ export class Incoming {
   }
 
   /** Derives the new index from the arriving changes. Its digest must equal the owner's (I2). */
-  async #receive(store: (change: Change, body: Buffer) => Promise<void> | void): Promise<void> {
-    const { channel, journal, work } = this.#transfer;
+  async #receive(feed: Feed, store: (change: Change) => Promise<void> | void): Promise<void> {
+    const { journal, work } = this.#transfer;
     const file = journal.indexFile(this.offer.uid);
-    const base = new IndexReader(this.#index);
+    const isOnDisk = this.passes === 1 && this.backlog === undefined;
     let expected = '';
-    const { digest } = await writeIndex(`${file}.next`, work, async (add) => {
-      const merger = new Merger(base, new Hasher(this.offer.key), add, work);
-      expected = await channel.receiveData(async (body) => {
-        const change = decodeChange(body);
-        await merger.merge(change);
-        await store(change, body);
-      });
-      await merger.copyBefore(undefined);
-    }).finally(() => base.close());
+    const { digest } = await Tree.with(this.#data, (tree) =>
+      writeIndex(`${file}.next`, work, async (add) => {
+        const merger = new Merger({
+          base: this.#index,
+          key: this.offer.key,
+          add,
+          tree: isOnDisk ? tree : undefined,
+          work,
+        });
+        try {
+          expected = await feed(async (change) => {
+            await merger.merge(change);
+            await store(change);
+          });
+          await merger.copyBefore(undefined);
+          this.spaceBytes += merger.copiedBytes;
+        } finally {
+          merger.close();
+        }
+      }),
+    );
     if (digest !== expected)
       throw new OrionError('CONFLICT', `the changes of ${this.offer.name} do not add up`);
     fs.renameSync(`${file}.next`, file);
     [this.#index, this.digest] = [file, digest];
-  }
-}
-
-/** Applies changes to an index. */
-class Merger {
-  readonly #base: IndexReader;
-  readonly #hasher: Hasher;
-  readonly #add: (entry: Entry) => void;
-  readonly #work: Work;
-  /** The last `put`, which blocks may follow. */
-  #open: Entry | undefined;
-  #lastPath: string | undefined;
-
-  constructor(base: IndexReader, hasher: Hasher, add: (entry: Entry) => void, work: Work) {
-    this.#base = base;
-    this.#hasher = hasher;
-    this.#add = add;
-    this.#work = work;
-  }
-
-  async merge(change: Change): Promise<void> {
-    if (change.kind === 'block') {
-      const { blockBytes } = copierLimits;
-      const length = Math.min(blockBytes, (this.#open?.size ?? 0) - change.block * blockBytes);
-      if (this.#open === undefined || length <= 0 || ![0, length].includes(change.data.length))
-        throw new OrionError('MALFORMED', 'a block does not fit its file');
-      this.#hasher.hash(change.data).copy(this.#open.hashes, change.block * hashBytes);
-      return;
-    }
-    const path = change.kind === 'put' ? change.entry.path : change.path;
-    if (this.#lastPath !== undefined && this.#lastPath >= path)
-      throw new OrionError('MALFORMED', 'changes are out of order');
-    this.#lastPath = path;
-    await this.copyBefore(path);
-    const known = this.#base.take(path);
-    const isKept = change.kind === 'put' && !change.isNew;
-    if (!isKept) await this.#dropBelow(path);
-    if (change.kind === 'remove') return;
-    const hashes = Buffer.alloc(blockCountOf(change.entry.size) * hashBytes);
-    if (isKept) known?.hashes.copy(hashes);
-    this.#open = { ...change.entry, hashes };
-  }
-
-  async copyBefore(path: string | undefined): Promise<void> {
-    if (this.#open !== undefined) this.#add(this.#open);
-    this.#open = undefined;
-    for (let entry = this.#base.takeBefore(path); entry !== undefined; entry = this.#base.takeBefore(path)) {
-      this.#add(entry);
-      if (this.#work.isDue) await this.#work.yield();
-    }
-  }
-
-  async #dropBelow(path: string): Promise<void> {
-    while (isBelow(this.#base.peek()?.path ?? '', path)) {
-      this.#base.takeBefore(undefined);
-      if (this.#work.isDue) await this.#work.yield();
-    }
   }
 }

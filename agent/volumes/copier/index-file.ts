@@ -1,15 +1,16 @@
-// An index: the entries of a tree in the order of their paths, in a file. It is only ever streamed, so memory does not grow with the tree.
+// An index: the entries of a tree in the order of their paths, in a file. It is streamed, or searched through catalog.ts, but never loaded.
 // Its digest covers all that a copy must reproduce. Trees with equal digests under one key are equal.
 
 import { createHash } from 'node:crypto';
 import { decodeEntry, encodeEntry, type Entry, stampBytes } from './entry.ts';
-import { readFrames, writeFrames } from './frames.ts';
+import { headerBytes, readFrames, writeFrames } from './frames.ts';
 import type { Work } from './work.ts';
 
 export interface Summary {
   readonly digest: string;
   /** Of its files. */
   readonly sizeBytes: number;
+  readonly entries: number;
 }
 
 /** Without `path`, it only computes the summary. */
@@ -19,16 +20,17 @@ export async function writeIndex(
   fill: (add: (entry: Entry) => void) => Promise<void>,
 ): Promise<Summary> {
   const hash = createHash('sha256');
-  let sizeBytes = 0;
+  let [sizeBytes, entries] = [0, 0];
   const write = (addFrame?: (body: Buffer) => void): Promise<void> =>
     fill((entry) => {
       const body = encodeEntry(entry);
       hash.update(body.subarray(stampBytes));
       sizeBytes += entry.size;
+      entries += 1;
       addFrame?.(body);
     });
   await (path === undefined ? write() : writeFrames(path, work, write));
-  return { digest: hash.digest('hex'), sizeBytes };
+  return { digest: hash.digest('hex'), sizeBytes, entries };
 }
 
 export const summarize = (path: string, work: Work): Promise<Summary> =>
@@ -39,8 +41,16 @@ export const summarize = (path: string, work: Work): Promise<Summary> =>
     }
   });
 
+/** The entries of an index, as the input of a pass. */
+export function* batchesIn(path: string): Generator<readonly Entry[], void> {
+  for (const body of readFrames(path)) yield [decodeEntry(body)];
+}
+
 /** Reads an index once, in order. Must be closed. */
 export class IndexReader {
+  /** In the file, of the entry that was read last. */
+  offset = 0;
+  #end = 0;
   readonly #frames: Generator<Buffer, void> | undefined;
   #next: Entry | undefined;
 
@@ -63,6 +73,12 @@ export class IndexReader {
     return this.peek()?.path === path ? this.takeBefore(undefined) : undefined;
   }
 
+  /** Like {@link take}, for a path that may be far ahead. */
+  async seek(path: string, work: Work): Promise<Entry | undefined> {
+    while (this.takeBefore(path) !== undefined) if (work.isDue) await work.yield();
+    return this.take(path);
+  }
+
   close(): void {
     this.#frames?.return();
   }
@@ -70,7 +86,9 @@ export class IndexReader {
   peek(): Entry | undefined {
     if (this.#next !== undefined) return this.#next;
     const frame = this.#frames?.next();
-    if (frame?.done === false) this.#next = decodeEntry(frame.value);
-    return this.#next;
+    if (frame?.done !== false) return undefined;
+    this.offset = this.#end;
+    this.#end += headerBytes + frame.value.length;
+    return (this.#next = decodeEntry(frame.value));
   }
 }

@@ -1,6 +1,6 @@
 // The journal that updates the copies of a group atomically.
 //
-//   .journal.ID/UID.N        the changes of pass N
+//   .journal.ID/UID.N        the changes of pass N (stored-pass.ts)
 //   .journal.ID/UID.index    the index after all passes
 //   .journal.ID/UID.kept/    generations that become kept data (keeper.ts)
 //   .journal.ID/commit.json  the new records
@@ -16,15 +16,17 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, removeAll } from '../directories.ts';
-import { moveToKept } from '../layout.ts';
-import { applyPass } from './applier.ts';
-import { decodeChange } from './changes.ts';
-import { readFrames, syncFile } from './frames.ts';
+import { moveDurably } from '../layout.ts';
+import { defer, deferralSchema } from './backlog.ts';
+import { syncFile } from './frames.ts';
 import { peaksName } from './peaks.ts';
 import { asDamaged, type CopyRecord, filesOf, recordSchema, writeRecord } from './records.ts';
+import { applyStoredPass } from './stored-pass.ts';
 import { isDamage, Work } from './work.ts';
 
-const commitSchema = z.array(z.object({ record: recordSchema, passes: z.int() }));
+const commitSchema = z.array(
+  z.object({ record: recordSchema, passes: z.int(), deferral: deferralSchema.optional() }),
+);
 
 export type Commit = z.infer<typeof commitSchema>;
 
@@ -65,7 +67,7 @@ export class Journal {
         fs.renameSync(join(home, peaksName), join(this.path, `${uid}.${peaksName}`));
         fsyncDirectorySync(home);
       }
-      moveToKept(join(this.keptDirectory(uid), id), join(this.#keptDirectory, id));
+      moveDurably(join(this.keptDirectory(uid), id), join(this.#keptDirectory, id));
     }
   }
 
@@ -95,13 +97,15 @@ export class Journal {
     const directory = dirname(this.path);
     const work = new Work(directory, {});
     const records: CopyRecord[] = [];
-    for (const { record, passes } of commit) {
-      const { data, index } = filesOf(directory, record.uid);
+    for (const { record, passes, deferral } of commit) {
+      const { data, index, backlog } = filesOf(directory, record.uid);
       // It was discarded meanwhile.
       if (!fs.existsSync(data)) continue;
       let applied = record;
       try {
-        for (let pass = 0; pass < passes; pass++) await this.#applyPass(record.uid, pass, work);
+        const files = Array.from({ length: passes }, (_, pass) => this.passFile(record.uid, pass));
+        if (deferral !== undefined) defer(files, backlog, deferral);
+        else for (const file of files) await applyStoredPass(file, data, work);
         if (fs.existsSync(this.indexFile(record.uid))) fs.renameSync(this.indexFile(record.uid), index);
       } catch (error) {
         if (!isDamage(error)) throw error;
@@ -118,15 +122,5 @@ export class Journal {
     await removeAll(this.path);
     work.warnings.forEach(warn);
     return records;
-  }
-
-  async #applyPass(uid: string, pass: number, work: Work): Promise<void> {
-    const file = this.passFile(uid, pass);
-    if (!fs.existsSync(file)) return;
-    await applyPass(filesOf(dirname(this.path), uid).data, work, async (apply) => {
-      for (const body of readFrames(file)) await apply(decodeChange(body));
-    });
-    fs.unlinkSync(file);
-    await syncFile(this.path);
   }
 }

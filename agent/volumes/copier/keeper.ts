@@ -3,34 +3,50 @@
 // K1. Such a generation is rebuilt in the journal before the commit, and becomes kept data when the journal is applied. So a crash
 //     leaves both the old copy and no entry, or both the new copy and the entry.
 // K2. Without the space for it, the transfer is refused, and no peak expires until one succeeds.
+// K3. A large generation that is not the start of a collapse becomes thin data (../thin.ts). Each transfer saves what it destroys of that.
+// K4. Thin data cannot be compared with an index under another key. It then inherits a whole generation.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { removeAll } from '../directories.ts';
 import { keptIdOf, type KeptRecord, keptRecordOf, writeKeptRecord } from '../layout.ts';
 import { dataName } from '../paths.ts';
+import { dependentsOf, setHeirs } from '../thin.ts';
 import { type Extent, hasExpired, judgeStep } from './collapse.ts';
 import { decodeEntry, isBelow, pathFrom } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { IndexReader } from './index-file.ts';
 import type { Journal } from './journal.ts';
 import { copierLimits } from './limits.ts';
+import { lossesBetween } from './losses.ts';
+import type { PathFilter } from './path-filter.ts';
 import { Peaks, type StoredPeak } from './peaks.ts';
+import { rebuild } from './rebuild.ts';
 import { filesOf, type Sealed } from './records.ts';
-import { Salvage } from './salvage.ts';
-import { writeSeal } from './seals.ts';
+import { Remains } from './remains.ts';
+import { Salvage, type Salvaged } from './salvage.ts';
+import { readSeal, writeSeal } from './seals.ts';
+import { isIndexWithin } from './sizes.ts';
 import type { causeToKeep } from './succession.ts';
+import { makeThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
-import type { Work } from './work.ts';
+import { Damage, type Work } from './work.ts';
 
 /** What a transfer does to one copy. */
 export interface Step extends VolumeId {
+  /** What its files show. */
   readonly current: Sealed & { readonly time: string };
   readonly next: Sealed;
-  readonly passFiles: readonly string[];
+  readonly touched: PathFilter;
+  /** Present if its passes go to a backlog: the last generation. Nothing can be kept then. */
+  readonly deferredFrom?: Sealed | undefined;
+  /** `current` is kept already, as thin data. */
+  readonly isOnlyBase?: boolean;
+  /** The cluster may still return to a release without thin data. */
+  readonly isLegacy?: boolean;
   /** What applying the transfer takes. */
   readonly spaceBytes: number;
   /** Why `current` is kept in any case. */
@@ -39,7 +55,15 @@ export interface Step extends VolumeId {
   readonly exclude: readonly string[];
 }
 
-type Keep = { readonly peak: StoredPeak; readonly record: KeptRecord };
+type Keep = {
+  readonly peak: StoredPeak;
+  readonly record: KeptRecord;
+  readonly isThin?: boolean;
+  readonly heirs?: readonly string[];
+};
+
+export const beingRead = (name: string): Error =>
+  new OrionError('BUSY', `its copy of ${name} is being read, such as for a backup`);
 
 export class Keeper {
   readonly #directory: string;
@@ -69,16 +93,71 @@ export class Keeper {
 
   /** K1. Returns the function to call once the journal is applied. Throws DISK_FULL (K2). */
   async prepare(step: Step, journal: Journal, work: Work): Promise<() => Promise<void>> {
-    const { uid, cause } = step;
+    const { uid } = step;
     const peaks = this.#peaksOf(uid);
+    const eras = peaks.eras();
+    const thin = dependentsOf(this.#keptDirectory, uid).flatMap((era): Salvaged[] => {
+      const generation = readSeal(era);
+      return generation === undefined ? [] : [{ generation, era, role: 'thin' }];
+    });
+    const orphans = thin.filter(
+      ({ generation }) => generation.key !== step.next.key || generation.key !== step.current.key,
+    ); // K4
+    const { keeps, staying, opened } = await this.#plan(
+      step,
+      orphans.map(({ era }) => era),
+      work,
+    );
+    if (keeps.length > 0) this.#refused.add(uid);
+    try {
+      const needed = await this.#withoutRedundant(uid, keeps, work);
+      const last = await this.#build(
+        step,
+        { keeps: needed, thin: thin.filter((one) => !orphans.includes(one)) },
+        journal,
+        work,
+      );
+      return () => {
+        this.#refused.delete(uid);
+        if (last !== undefined) this.#lastKept.set(uid, { ...last, atMs: performance.now() });
+        return peaks.retain(keeps.length > 0 ? [] : staying.filter(({ key }) => key === step.next.key));
+      };
+    } catch (error) {
+      if (opened !== undefined && !eras.includes(opened.era)) await removeAll(opened.era);
+      if (!isOrionError(error, 'DISK_FULL')) throw error;
+      const what = keeps.some(({ record }) => record.collapse !== undefined)
+        ? `${step.name} has lost most of its data`
+        : `the new data of ${step.name} would destroy data that has to be kept`;
+      const hint = thin.length > 0 ? `, or remove an entry of \`orion volume history ${step.name}\`` : '';
+      throw new OrionError(
+        'DISK_FULL',
+        `${what}, so its copy stays as it is until both fit: ${error.message}${hint}`,
+      );
+    }
+  }
+
+  /** Opens a peak for the current generation if it is kept, or may yet have to be. */
+  async #plan(
+    step: Step,
+    heirs: readonly string[],
+    work: Work,
+  ): Promise<{ keeps: Keep[]; staying: readonly StoredPeak[]; opened: StoredPeak | undefined }> {
+    const peaks = this.#peaksOf(step.uid);
+    const cause =
+      (step.isOnlyBase === true ? undefined : step.cause) ?? (heirs.length > 0 ? 'spare' : undefined);
+    const latest = step.deferredFrom && (await this.#extentOf(step.deferredFrom, step, work));
     const current = await this.#extentOf(step.current, step, work);
     const next = await this.#extentOf(step.next, step, work);
     // Other data is no loss of this data.
-    const isOther = cause === 'superseded' || cause === 'replaced';
+    const isOther = cause === 'superseded' || cause === 'replaced' || step.isOnlyBase === true;
     const verdict = judgeStep(isOther ? [] : peaks.list(), { current, next: isOther ? current : next });
-    const eras = peaks.eras();
     const keepsCurrent = cause !== undefined || verdict.isSudden;
-    const rising = eras.length < copierLimits.erasMax ? verdict.rising : undefined;
+    if (
+      latest &&
+      (keepsCurrent || verdict.collapsed.length > 0 || judgeStep([], { current: latest, next }).isSudden)
+    )
+      throw beingRead(step.name);
+    const rising = peaks.eras().length < copierLimits.erasMax ? verdict.rising : undefined;
     const opened =
       keepsCurrent || rising !== undefined
         ? peaks.open(step.current, rising ?? { bytes: 0, files: 0 })
@@ -93,58 +172,66 @@ export class Keeper {
       keeps.push(keepOf(peak, undefined, await measure(peak.file, step.exclude, work)));
     if (keepsCurrent && opened !== undefined) {
       const why = cause === 'spare' && verdict.isSudden ? undefined : cause;
-      keeps.push(keepOf(opened, why, verdict.isSudden ? current : undefined));
+      const mustBeWhole =
+        verdict.isSudden || heirs.length > 0 || step.isLegacy === true || opened.key !== step.next.key;
+      const isThin = !mustBeWhole && !(await isIndexWithin('small', opened.file, work)); // K3
+      keeps.push({ ...keepOf(opened, why, verdict.isSudden ? current : undefined), isThin, heirs });
     }
-    if (keeps.length > 0) this.#refused.add(uid);
-    try {
-      const last = await this.#build(step, await this.#withoutRedundant(uid, keeps, work), journal, work);
-      return () => {
-        this.#refused.delete(uid);
-        if (last !== undefined) this.#lastKept.set(uid, { ...last, atMs: performance.now() });
-        return peaks.retain(keeps.length > 0 ? [] : [...verdict.staying, ...(opened ? [opened] : [])]);
-      };
-    } catch (error) {
-      if (opened !== undefined && !eras.includes(opened.era)) await removeAll(opened.era);
-      if (!isOrionError(error, 'DISK_FULL')) throw error;
-      const what = keeps.some(({ record }) => record.collapse !== undefined)
-        ? `${step.name} has lost most of its data`
-        : `the new data of ${step.name} would destroy data that has to be kept`;
-      throw new OrionError(
-        'DISK_FULL',
-        `${what}, so its copy stays as it is until both fit: ${error.message}`,
-      );
-    }
+    return { keeps, staying: [...verdict.staying, ...(opened ? [opened] : [])], opened };
   }
 
   /** Returns the first collapse that it has rebuilt, with the place that its index will have. */
   async #build(
     step: Step,
-    keeps: readonly Keep[],
+    { keeps, thin }: { readonly keeps: readonly Keep[]; readonly thin: readonly Salvaged[] },
     journal: Journal,
     work: Work,
   ): Promise<Sealed | undefined> {
     const peaks = this.#peaksOf(step.uid);
-    const [newest, eras] = [peaks.list().at(-1), peaks.eras()];
-    if (newest === undefined) return undefined;
-    let first: Sealed | undefined;
-    await Tree.with(filesOf(this.#directory, step.uid).data, async (copy) => {
-      const salvageOf = (peak: StoredPeak): Salvage =>
-        new Salvage({ peak, eras: eras.slice(eras.indexOf(peak.era)), copy, work });
-      const salvage = salvageOf(newest);
-      for (const file of step.passFiles) await salvage.save(file);
-      for (const { peak, record } of keeps) {
-        const id = keptIdOf(record);
-        const directory = join(journal.keptDirectory(step.uid), id);
-        fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-        const transfer = { nextIndex: step.next.file, spareBytes: step.spaceBytes };
-        await salvageOf(peak).rebuild(join(directory, dataName), transfer);
-        writeSeal(directory, peak);
-        writeKeptRecord(directory, record);
-        if (record.cause === 'collapse') first ??= { ...peak, file: join(this.#keptDirectory, id, 'index') };
-      }
-      if (salvage.hasSaved || keeps.length > 0) await syncFileSystem(newest.era, work.signal);
-    });
-    return first;
+    const [eras, { data }] = [peaks.eras(), filesOf(this.#directory, step.uid)];
+    const entries = keeps.map((keep) => ({
+      keep,
+      directory: join(journal.keptDirectory(step.uid), keptIdOf(keep.record)),
+    }));
+    // All peaks end with a transfer that keeps something.
+    const open = keeps.length > 0 && keeps.every(({ isThin }) => isThin) ? [] : peaks.list();
+    const salvaged = thin.concat(
+      open.map((peak) => ({
+        generation: peak,
+        era: peak.era,
+        role: peak === open.at(-1) ? 'newest' : 'older',
+      })),
+    );
+    for (const { keep, directory } of entries.filter((one) => one.keep.isThin)) {
+      makeThin(directory, keep.peak);
+      salvaged.push({ generation: keep.peak, era: directory, role: 'thin' });
+    }
+    const hasSaved =
+      salvaged.length > 0 && (await Tree.with(data, (copy) => save(salvaged, step, copy, work)));
+    for (const {
+      keep: { peak, record, isThin, heirs = [] },
+      directory,
+    } of entries) {
+      fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+      writeKeptRecord(directory, record);
+      if (isThin === true) continue;
+      const bases = [{ data, index: step.current.file }];
+      const remains = new Remains({
+        generation: peak,
+        eras: eras.slice(eras.indexOf(peak.era)),
+        bases,
+        work,
+      });
+      const transfer = { nextIndex: step.next.file, spareBytes: step.spaceBytes };
+      await rebuild(remains, join(directory, dataName), transfer).finally(() => remains.close());
+      writeSeal(directory, peak);
+      setHeirs(directory, heirs);
+    }
+    if (hasSaved || keeps.length > 0) await syncFileSystem(data, work.signal);
+    const first = entries.find(({ keep }) => keep.record.cause === 'collapse');
+    return (
+      first && { ...first.keep.peak, file: join(this.#keptDirectory, basename(first.directory), 'index') }
+    );
   }
 
   /** Leaves out a collapse that has no file of its own. */
@@ -155,7 +242,7 @@ export class Keeper {
     const needed: Keep[] = [];
     for (const keep of keeps) {
       let isCovered = false;
-      for (const cover of keep.record.cause === 'collapse' ? covers : [])
+      for (const cover of keep.record.cause === 'collapse' && !keep.heirs?.length ? covers : [])
         isCovered ||= await isWithin(keep.peak, cover, work);
       if (isCovered) continue;
       needed.push(keep);
@@ -174,6 +261,32 @@ export class Keeper {
 
   #peaksOf(uid: string): Peaks {
     return new Peaks(filesOf(this.#directory, uid).home);
+  }
+}
+
+/** Returns whether anything was written. Thin data that was removed meanwhile, or whose index is damaged, stops no transfer. */
+async function save(
+  salvaged: readonly Salvaged[],
+  { current, next, touched }: Step,
+  copy: Tree,
+  work: Work,
+): Promise<boolean> {
+  const salvages = new Map(salvaged.map((one) => [new Salvage(one, copy, work), one]));
+  const all = [...salvages.keys()];
+  try {
+    for await (const loss of lossesBetween(current.file, next.file, touched, work)) {
+      // Under another key, all files seem to change. Peaks end then, and are rebuilt before the copy changes.
+      if (current.key !== next.key && loss.after !== undefined) continue;
+      for (const [salvage, { era, role }] of salvages) {
+        await salvage.save(loss).catch((error: unknown) => {
+          if (role !== 'thin' || (!(error instanceof Damage) && fs.existsSync(era))) throw error;
+          salvages.delete(salvage);
+        });
+      }
+    }
+    return all.some(({ hasSaved }) => hasSaved);
+  } finally {
+    for (const salvage of all) salvage.close();
   }
 }
 

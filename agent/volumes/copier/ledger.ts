@@ -35,6 +35,8 @@ const recordSchema = z.object({
   /** See lineage.ts. */
   hasLineage: z.boolean().optional(),
   isSynced: z.literal(true).optional(),
+  /** The index is still that of a copy, and `timeMs` is the time of its promotion (inheritance.ts). */
+  isUnstamped: z.literal(true).optional(),
 });
 
 export interface Ledger {
@@ -43,6 +45,7 @@ export interface Ledger {
   readonly index: Index | undefined;
   /** L3. The time of the outset that was recorded with a synced volume. Infinity: a later one would gain nothing. */
   readonly syncedMs?: number | undefined;
+  readonly isUnstamped?: true | undefined;
 }
 
 export async function readLedger(directory: string, work: Work): Promise<Ledger> {
@@ -56,7 +59,12 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
     const summary = await summarize(file, work);
     const syncedMs = record.isSynced && timeMs;
     return summary.digest === digest
-      ? { ...ledger, index: { ...summary, file, outset: outsetIn(record) }, syncedMs }
+      ? {
+          ...ledger,
+          index: { ...summary, file, outset: outsetIn(record) },
+          syncedMs,
+          isUnstamped: record.isUnstamped,
+        }
       : ledger;
   } catch (error) {
     if (error instanceof Damage || isOrionError(error, 'CONFIG_INVALID')) return ledger;
@@ -94,7 +102,7 @@ export async function syncLedger(directory: string, ledger: Ledger, data: string
 
 function writeRecord(
   directory: string,
-  fields: Pick<z.infer<typeof recordSchema>, 'key' | 'epoch' | 'number' | 'isSynced'>,
+  fields: Pick<z.infer<typeof recordSchema>, 'key' | 'epoch' | 'number' | 'isSynced' | 'isUnstamped'>,
   { file, digest, outset }: Index,
 ): void {
   const mapped = [...outset.mapped].map(String);
@@ -115,7 +123,7 @@ export async function updateLedger(
   previous: Ledger,
   { epoch, number }: { readonly epoch: number; readonly number: number },
   index: Index,
-  { isSynced = false }: { readonly isSynced?: boolean } = {},
+  flags: Pick<z.infer<typeof recordSchema>, 'isSynced' | 'isUnstamped'> = {},
 ): Promise<Ledger> {
   const { key, last } = previous;
   const isKept = index.file === previous.index?.file;
@@ -125,9 +133,15 @@ export async function updateLedger(
   const file = isKept ? index.file : join(directory, `index.${randomHex(8)}`);
   await syncFile(index.file);
   fs.renameSync(index.file, file);
-  writeRecord(directory, { key, epoch, number, ...(isSynced && { isSynced }) }, { ...index, file });
+  writeRecord(directory, { key, epoch, number, ...flags }, { ...index, file });
   for (const name of fs.readdirSync(directory))
     if (name.startsWith('index.') && name !== basename(file)) fs.unlinkSync(join(directory, name));
-  const syncedMs = isSynced ? index.outset.timeMs : undefined;
-  return { key, last: { epoch, number, digest: index.digest }, index: { ...index, file }, syncedMs };
+  const syncedMs = flags.isSynced ? index.outset.timeMs : undefined;
+  return {
+    key,
+    last: { epoch, number, digest: index.digest },
+    index: { ...index, file },
+    syncedMs,
+    isUnstamped: flags.isUnstamped,
+  };
 }

@@ -5,6 +5,28 @@ import { KiB, MiB } from '../../../src/lib/limits.ts';
 export const copierLimits = {
   /** The unit of hashing and transfer. Part of the index format. */
   blockBytes: 64 * KiB,
+  /** The unit of a patch, and the blocks whose pages an owner remembers (pages.ts). */
+  pageBytes: 8 * KiB,
+  pagedBlocksMax: 262_144,
+  /** A volume with fewer entries is walked, which takes less than a tenth of a second. */
+  trackedEntriesMin: 4_000,
+  /** With more changed paths between two copies, it is walked, too. */
+  trackedChangesMax: 100_000,
+  trackedDirectoriesMax: 1_000_000,
+  /** A tracked volume is walked after the longer of these times, which takes about 0.2 % of a core. */
+  slowCheckMs: 600_000,
+  slowCheckMsPerEntry: 10,
+  /** Data is kept as a full copy up to the smaller of these (sizes.ts). */
+  smallBytes: 64 * MiB,
+  smallShare: 0.05,
+  /** The same where the alternative is not to keep all of it. */
+  affordableBytes: 2_048 * MiB,
+  affordableShare: 0.2,
+  /** A smaller file is saved whole when it is overwritten. */
+  wholeFileBytes: MiB,
+  /** A backlog is replaced once it has grown by this and by its own size (backlog.ts). */
+  backlogBytes: 256 * MiB,
+  backlogPassesMax: 1_000,
   /** The hashes of a file are in one frame, and in memory: 256 KiB for each GiB. */
   fileBytesMax: 1_024 * 1_024 * MiB,
   frameBytesMax: 272 * MiB,
@@ -22,6 +44,8 @@ export const copierLimits = {
   sliceMs: 10,
   /** A younger time stamp proves nothing: clocks are coarse, and a write sets it before it copies its data. */
   settleMs: 2_000,
+  /** How far time stamps lag behind the clock. */
+  tickMs: 20,
   /** How long data may stay in the page cache. A power cut can lose it, and keep its time stamp. */
   writebackMs: 600_000,
   /** With more changed files, a draft sends them first, since each reflink takes time in the pause. */
@@ -56,8 +80,10 @@ export const copierLimits = {
   /** The damaged files that an owner remembers, and those that a message names. */
   damagedFilesMax: 1_000,
   namedFilesMax: 8,
-  /** How long a promotion takes stamps from the files of a copy. */
-  inheritMs: 10_000,
+  /** A larger index gets its stamps only after the promotion (inheritance.ts). */
+  inheritBytes: 2 * MiB,
+  /** How long a failover saves the files that kept data shares with the copy (thin-data.ts). */
+  detachMs: 20_000,
   /** The directories in which a holder saves parts of the earlier generations of one copy. */
   erasMax: 64,
 } as const;

@@ -113,6 +113,7 @@ async function runMirrorPass(
     file: index,
     digest: '',
     sizeBytes: 0,
+    entries: 0,
     outset: { ...outset, mapped: new Set<bigint>() },
   };
   const journal = new Journal(journalPath, work, options.checkpointMs ?? checkpointMsDefault);

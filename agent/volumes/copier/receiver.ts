@@ -14,14 +14,20 @@ import { clockReading } from '../clocks.ts';
 import { isDirectory, removeAll } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { Access } from './access.ts';
-import type { MessageOf, Offer, Purpose } from './channel.ts';
+import { Backlog } from './backlog.ts';
+import { decodeChange } from './changes.ts';
+import type { Channel, MessageOf, Offer, Purpose } from './channel.ts';
 import type { CopyStore } from './copy-store.ts';
+import { readFrames } from './frames.ts';
 import { Incoming, type Transfer } from './incoming.ts';
 import type { Commit } from './journal.ts';
+import { beingRead } from './keeper.ts';
 import { copierLimits } from './limits.ts';
 import { assertDescends } from './lineage.ts';
 import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
+import { reuseKept } from './reuse.ts';
+import { keepForRollout } from './rollout-entries.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { causeToKeep } from './succession.ts';
 import { findDamage } from './verify.ts';
@@ -32,11 +38,16 @@ export interface Host {
   readonly termsOf?: (
     uid: string,
   ) => { readonly origin?: Origin | undefined; readonly exclude: readonly string[] } | undefined;
+  /** Whether the cluster may still return to release 0.3.0, which knows no moves, backlogs or thin data. */
+  readonly isLegacy?: () => boolean;
+  /** Asks the readers of a copy to release it, and to start again. */
+  readonly interruptReaders?: (uid: string) => void;
   /** A copy was read, as the owner has asked. */
   readonly onVerified?: (uid: string, damage: string | undefined) => void;
 }
 
 export interface Reception extends Transfer, Host {
+  readonly channel: Channel;
   readonly purpose: Purpose | undefined;
   readonly store: CopyStore;
   readonly access: Access;
@@ -48,6 +59,8 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   const { channel, journal, store } = reception;
   const uids = offers.map(({ uid }) => uid);
   await store.settle(uids);
+  for (const uid of uids)
+    if (store.isBehind(uid) && !reception.access.isPinned(uid)) await store.catchUp(uid);
   recheck(store);
   const volumes: Incoming[] = [];
   const verdicts = new Map<string, MessageOf<'base'>['verified']>();
@@ -58,20 +71,20 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   }
   let current: Incoming | undefined;
   try {
-    for (current of volumes) {
-      const { uid } = current.offer;
-      await current.sendBase({ generation: store.generationOf(uid), verified: verdicts.get(uid) });
-    }
+    for (current of volumes) await sendBase(current, verdicts.get(current.offer.uid), reception);
     // After the base, from which the owner learns that it must hold the volume back.
     for (const { offer } of volumes) assertDescends(offer, store.generationOf(offer.uid));
     for (;;) {
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;
-      if (message.kind === 'commit') return await commitDated(volumes, message, reception);
+      if (message.kind === 'commit') {
+        await commitDated(volumes, message, reception);
+        return await keepAsAsked(offers, message, reception);
+      }
       if (current === undefined)
         throw new OrionError('MALFORMED', 'changes of a volume that was not offered');
       refuseIfPinned(current, reception);
-      await current.receivePass();
+      await current.receivePass((take) => channel.receiveData((body) => take(decodeChange(body))));
     }
   } catch (error) {
     if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
@@ -81,12 +94,49 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   }
 }
 
+async function sendBase(
+  volume: Incoming,
+  verified: MessageOf<'base'>['verified'],
+  { channel, store, isLegacy }: Reception,
+): Promise<void> {
+  await volume.prepare();
+  const { file, digest } = volume.after;
+  const generation = store.generationOf(volume.offer.uid);
+  const takesMoves = volume.before !== undefined && isLegacy?.() !== true;
+  const takesPatches = takesMoves && volume.backlog === undefined;
+  await channel.send({ kind: 'base', digest, generation, verified, takesMoves, takesPatches });
+  if (digest === volume.offer.digest) return;
+  for (const body of readFrames(file)) await channel.sendData(body);
+  await channel.send({ kind: 'end', digest });
+}
+
+/** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */
+async function keepAsAsked(
+  offers: readonly Offer[],
+  { volumes }: MessageOf<'commit'>,
+  { store, access, interruptReaders }: Reception,
+): Promise<void> {
+  for (const [position, { uid }] of offers.entries()) {
+    const keep = volumes[position]?.keep;
+    if (keep === undefined) continue;
+    while (store.isBehind(uid) && access.isPinned(uid)) {
+      interruptReaders?.(uid);
+      await access.released(uid);
+    }
+    await store.catchUp(uid);
+    await keepForRollout(uid, keep, store);
+  }
+}
+
 /** A damaged copy is marked, so that this transfer or a later one repairs it. */
 async function verify(uid: string, { store, work, onVerified }: Reception): Promise<string | undefined> {
   const { whole, isDamaged = false } = store.records.get(uid) ?? {};
   const { data, index } = filesOf(store.directory, uid);
   const earlier = isDamaged ? 'it was damaged, and had not been repaired yet' : undefined;
-  const damage = whole === undefined ? earlier : await findDamage(data, { ...whole, file: index }, work);
+  const damage =
+    whole === undefined
+      ? earlier
+      : await findDamage(data, store.backlogs.get(uid)?.base ?? { ...whole, file: index }, work);
   if (damage !== undefined) store.markDamaged(uid);
   onVerified?.(uid, damage);
   return damage;
@@ -96,6 +146,7 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   const { store } = reception;
   const { name, uid, epoch } = offer;
   const { home, data, index } = filesOf(store.directory, uid);
+  if (!isDirectory(data) && reception.isLegacy?.() !== true) await reuseKept(offer, store, reception.work);
   const record = isDirectory(data) ? store.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
     throw new OrionError('CONFLICT', `its copy of ${name} is of the later epoch ${record.epoch}`);
@@ -107,12 +158,36 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
     await createDataDirectory(data);
     fsyncDirectorySync(home);
   }
-  return new Incoming(offer, store.records.get(uid) ?? {}, reception);
+  const backlog = store.backlogs.get(uid);
+  if (store.isBehind(uid) && (backlog === undefined || record?.whole?.key !== offer.key))
+    throw beingRead(name);
+  return new Incoming(offer, store.records.get(uid) ?? {}, reception, backlog);
 }
 
-function refuseIfPinned({ offer }: Incoming, { access }: Reception): void {
-  if (access.isPinned(offer.uid))
-    throw new OrionError('BUSY', `its copy of ${offer.name} is being read, such as for a backup`);
+/** Unless its passes can go to a backlog. */
+function refuseIfPinned(
+  { offer: { name, uid, key }, whole }: Incoming,
+  { access, journal, isLegacy }: Reception,
+): void {
+  if (!access.isPinned(uid)) return;
+  const hasKept = fs.existsSync(journal.keptDirectory(uid));
+  if (access.isPinnedExclusively(uid) || whole?.key !== key || hasKept || isLegacy?.() === true)
+    throw beingRead(name);
+}
+
+function deferralOf(volume: Incoming, { store, access }: Reception): Commit[number]['deferral'] {
+  const {
+    offer: { uid },
+    before,
+    whole,
+    passes,
+    touched,
+  } = volume;
+  if (volume.backlog === undefined && passes > 0 && access.isPinned(uid) && before && whole) {
+    const base = { ...before, time: whole.generation.time };
+    store.backlogs.set(uid, new Backlog(filesOf(store.directory, uid).backlog, base, touched));
+  }
+  return store.backlogs.get(uid)?.add(volume);
 }
 
 /** Commits the copies with the earlier of the owner's and the holder's date (R4). */
@@ -158,6 +233,7 @@ async function commit(
   }
   const total = (field: 'spaceBytes' | 'newFiles'): number =>
     volumes.reduce((sum, volume) => sum + volume[field], 0);
+  const backlogBytes = Math.max(...volumes.map(({ backlog }) => backlog?.spaceBytes ?? 0));
   journal.create();
   const followUps: (() => Promise<void>)[] = [];
   for (const [position, volume] of volumes.entries()) {
@@ -165,10 +241,13 @@ async function commit(
     followUps.push(await keepWhatItReplaces(volume, hints, reception));
   }
   await journal.sync();
-  if (total('spaceBytes') > 0) work.requireSpace(total('spaceBytes'), total('newFiles'));
+  if (total('spaceBytes') > 0) work.requireSpace(total('spaceBytes') + backlogBytes, total('newFiles'));
   admit();
   for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
-  store.commit(journal, planned);
+  store.commit(
+    journal,
+    volumes.map((volume, at) => Object.assign({ deferral: deferralOf(volume, reception) }, planned[at])),
+  );
   store.date(planned, uptimeMs);
   await store.settle(uids, (warning) => work.warn(warning));
   if (uids.some((uid) => store.records.get(uid)?.whole === undefined))
@@ -187,18 +266,30 @@ async function keepWhatItReplaces(
     replacedEpoch,
     spaceBytes,
   }: Partial<MessageOf<'commit'>['volumes'][number]> & { spaceBytes: number },
-  { store, access, journal, work, termsOf }: Reception,
+  { store, access, journal, work, termsOf, isLegacy }: Reception,
 ): Promise<() => Promise<void>> {
-  const { before, after: next, passes, offer } = volume;
+  const { before, after: next, passes, offer, backlog, touched } = volume;
   const { name, uid, epoch } = offer;
   const { origin, exclude = [] } = termsOf?.(uid) ?? {};
   const generation = store.generationOf(uid);
   const copy = { epoch: store.records.get(uid)?.epoch ?? epoch, generation };
   const cause = causeToKeep(copy, { epoch, origin, doubt, replacedEpoch });
-  if (before === undefined || (passes === 0 && cause === undefined)) return () => Promise.resolve();
+  if (before === undefined || (passes === 0 && cause === undefined && !volume.hasNewIndex))
+    return () => Promise.resolve();
   const time = generation?.time ?? new Date().toISOString();
-  const passFiles = Array.from({ length: passes }, (_, pass) => journal.passFile(uid, pass));
-  const step = { name, uid, current: { ...before, time }, next, passFiles, spaceBytes, cause, exclude };
+  const step = {
+    name,
+    uid,
+    current: backlog?.base ?? { ...before, time },
+    next,
+    touched,
+    spaceBytes,
+    cause,
+    exclude,
+    deferredFrom: backlog !== undefined || (passes > 0 && access.isPinned(uid)) ? before : undefined,
+    isOnlyBase: store.records.get(uid)?.reused !== undefined,
+    isLegacy: isLegacy?.() === true,
+  };
   try {
     return await store.keeper.prepare(step, journal, work);
   } catch (error) {
@@ -208,7 +299,7 @@ async function keepWhatItReplaces(
     }
     // It is no copy of the present data. As an entry of the history, a user can delete it to free space.
     const isOther = cause === 'superseded' || cause === 'replaced';
-    if (isOther && isOrionError(error, 'DISK_FULL') && !access.isPinned(uid))
+    if (isOther && isOrionError(error, 'DISK_FULL') && !access.isPinned(uid) && !step.isOnlyBase)
       await store.setAside(keptRecordOf(offer, cause, time));
     throw error;
   }

@@ -3,6 +3,7 @@
 //   UID/copy.json            the record; with `whole` if the copy is a whole generation
 //   UID/index, UID/data/     the index and the files
 //   UID/peaks/               parts of earlier generations (peaks.ts)
+//   UID/backlog/             passes that wait for the end of a pin (backlog.ts)
 
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -15,6 +16,8 @@ export const keySchema = z.string().regex(/^[\da-f]{32}$/);
 
 export const recordSchema = volumeEpochSchema.extend({
   whole: z.object({ generation: generationSchema, key: keySchema, digest: z.string() }).optional(),
+  /** Its index describes its files, but those are no generation: they are kept data (reuse.ts, revert.ts). */
+  reused: z.object({ key: keySchema, digest: z.string() }).optional(),
   /** It was whole until damage was found. */
   isDamaged: z.boolean().optional(),
 });
@@ -31,15 +34,22 @@ export interface Sealed {
 export const asDamaged = (record: CopyRecord): CopyRecord => ({
   ...record,
   whole: undefined,
+  reused: undefined,
   isDamaged: true,
 });
 
 export function filesOf(
   directory: string,
   uid: string,
-): Record<'home' | 'record' | 'index' | 'data', string> {
+): Record<'home' | 'record' | 'index' | 'data' | 'backlog', string> {
   const home = join(directory, uid);
-  return { home, record: join(home, 'copy.json'), index: join(home, 'index'), data: join(home, dataName) };
+  return {
+    home,
+    record: join(home, 'copy.json'),
+    index: join(home, 'index'),
+    data: join(home, dataName),
+    backlog: join(home, 'backlog'),
+  };
 }
 
 export const readRecord = (directory: string, uid: string): CopyRecord | undefined =>

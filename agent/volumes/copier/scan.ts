@@ -4,12 +4,15 @@
 //     `settleMs` old when the last pass began.
 // S2. A file that was mapped shared and writable at the last pass, or is now, counts as changed, since such writes set no time. A
 //     mapping that came and went in between has set the ctime with its first write.
+// S3. A renamed directory leaves the stamps of its files as they are, so they count as unchanged at their new paths.
 
 import { readAttributes } from './attributes.ts';
+import { Catalog } from './catalog.ts';
 import { type Entry, hasSameStamp } from './entry.ts';
 import { IndexReader, type Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import type { Tree } from './tree.ts';
+import type { Batches, Selection } from './tracking/selection.ts';
+import type { Tree, WalkOptions } from './tree.ts';
 import type { Work } from './work.ts';
 
 /** What was known just before a tree was read. */
@@ -21,9 +24,14 @@ export interface Outset {
 export interface Index extends Summary {
   readonly file: string;
   readonly outset: Outset;
+  /** See tracking/tracker.ts. */
+  readonly mark?: number | undefined;
 }
 
-export interface Scan {
+export interface Scan extends WalkOptions, Pick<Index, 'mark'> {
+  readonly selection?: Selection | undefined;
+  /** S3. */
+  readonly followsMoves?: boolean;
   readonly tree: Tree;
   readonly excluded: ReadonlySet<string>;
   readonly previous: Index | undefined;
@@ -40,19 +48,61 @@ export const settledNsOf = ({ previous }: Scan): bigint =>
 export const isUnchanged = (scan: Scan, known: Entry, entry: Entry, settledNs: bigint): boolean =>
   hasSameStamp(known, entry) && entry.ctimeNs < settledNs && !isMapped(scan, entry);
 
-/** All entries with their attributes, in batches. Only unchanged files have hashes. */
+/** Finds the entries of a scan in the previous index. Must be closed. */
+class Previous {
+  readonly #scan: Scan;
+  readonly #settledNs: bigint;
+  readonly #index: IndexReader;
+  readonly #byInode: Catalog;
+
+  constructor(scan: Scan) {
+    this.#scan = scan;
+    this.#settledNs = settledNsOf(scan);
+    this.#index = new IndexReader(scan.previous?.file);
+    this.#byInode = new Catalog(scan.previous?.file ?? '', 'inode');
+  }
+
+  /** With a selection, it is found only if it has the same inode. */
+  at(entry: Entry): Entry | undefined {
+    const { selection } = this.#scan;
+    if (selection === undefined) return this.#index.take(entry.path);
+    // A link has no stamp. It changes only with a name, which the selection shows.
+    return entry.kind === 'link'
+      ? entry
+      : selection.known.find(entry, ({ path }) => path === entry.path)[0]?.entry;
+  }
+
+  isSame(known: Entry | undefined, entry: Entry): boolean {
+    return known !== undefined && isUnchanged(this.#scan, known, entry, this.#settledNs);
+  }
+
+  /** S3. */
+  async moved(entry: Entry): Promise<Entry | undefined> {
+    const { followsMoves, selection, work } = this.#scan;
+    if (followsMoves !== true || entry.kind !== 'file' || !this.isSame(entry, entry)) return undefined;
+    const catalog = selection?.known ?? (await this.#byInode.load(work));
+    const [found] = catalog.find(entry, (known) => this.isSame(known, entry));
+    return found && { ...found.entry, path: entry.path };
+  }
+
+  close(): void {
+    this.#index.close();
+    this.#byInode.close();
+  }
+}
+
+/** The visited entries with their attributes, in batches. Only unchanged files have hashes. */
 export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[], void> {
   const { tree, work } = scan;
-  const settledNs = settledNsOf(scan);
-  const index = new IndexReader(scan.previous?.file);
+  const previous = new Previous(scan);
   let batch: Entry[] = [];
   let changed: Entry[] = [];
   try {
-    for (const entry of tree.walk(scan.excluded, work)) {
-      const known = index.take(entry.path);
-      const isSame = known !== undefined && isUnchanged(scan, known, entry, settledNs);
-      batch.push(isSame ? known : entry);
-      if (!isSame) changed.push(entry);
+    for (const entry of tree.walk(scan.excluded, work, scan)) {
+      const known = previous.at(entry);
+      const same = previous.isSame(known, entry) ? known : await previous.moved(entry);
+      batch.push(same ?? entry);
+      if (same === undefined) changed.push(Object.assign(entry, { formerHashes: known?.hashes }));
       if (work.isDue) await work.yield();
       if (batch.length < copierLimits.batchEntries) continue;
       await readAttributes(tree, changed, work);
@@ -62,45 +112,49 @@ export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[],
     await readAttributes(tree, changed, work);
     yield batch;
   } finally {
-    index.close();
+    previous.close();
   }
 }
 
-/** How many files a pass would read. */
+/** Adds the entries that the scan has not visited. */
+export const allEntries = (visited: Batches, { selection, previous, work }: Omit<Scan, 'tree'>): Batches =>
+  (previous && selection?.complete(visited, previous.file, work)) ?? visited;
+
+/** How many files a pass would read, at most. */
 export async function countChangedFiles(scan: Scan): Promise<number> {
   const { tree, work } = scan;
-  const settledNs = settledNsOf(scan);
-  const index = new IndexReader(scan.previous?.file);
+  const previous = new Previous(scan);
   let count = 0;
   try {
-    for (const entry of tree.walk(scan.excluded, work)) {
-      const known = index.take(entry.path);
-      if (entry.kind === 'file' && (known === undefined || !isUnchanged(scan, known, entry, settledNs)))
-        count++;
+    for (const entry of tree.walk(scan.excluded, work, scan)) {
+      if (entry.kind === 'file' && !previous.isSame(previous.at(entry), entry)) count++;
       if (work.isDue) await work.yield();
     }
     return count;
   } finally {
-    index.close();
+    previous.close();
   }
 }
 
 /** `young` (S1) and `mapped` (S2): all stamps are equal, but some prove nothing. */
 export async function compareStamps(scan: Scan): Promise<'same' | 'young' | 'mapped' | 'changed'> {
-  const { tree, work } = scan;
+  const { tree, selection, work } = scan;
+  if (selection?.hasTrees === true) return 'changed';
   const settledNs = settledNsOf(scan);
-  const index = new IndexReader(scan.previous?.file);
+  const previous = new Previous(scan);
   let result: 'same' | 'young' | 'mapped' = 'same';
+  let count = 0;
   try {
-    for (const entry of tree.walk(scan.excluded, work)) {
-      const known = index.takeBefore(undefined);
-      if (known?.path !== entry.path || !hasSameStamp(known, entry)) return 'changed';
+    for (const entry of tree.walk(scan.excluded, work, scan)) {
+      const known = previous.at(entry);
+      if (known === undefined || !hasSameStamp(known, entry)) return 'changed';
       if (isMapped(scan, entry)) result = 'mapped';
       else if (result === 'same' && entry.ctimeNs >= settledNs) result = 'young';
+      count++;
       if (work.isDue) await work.yield();
     }
-    return index.takeBefore(undefined) === undefined ? result : 'changed';
+    return selection !== undefined || count === scan.previous?.entries ? result : 'changed';
   } finally {
-    index.close();
+    previous.close();
   }
 }

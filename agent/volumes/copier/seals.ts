@@ -32,25 +32,30 @@ export function writeSeal(directory: string, { file, key, digest }: Sealed, outs
   writeWhole(join(directory, sealName), { key, digest, outset: stamped });
 }
 
-/** Reads kept data or a pinned copy, and describes its damage. Data without checksums, such as that of release 0.3.0, passes. */
-export async function findDamageIn(directory: string, options: CopyOptions): Promise<string | undefined> {
+export function readSeal(directory: string): (Sealed & { readonly outset: Outset | undefined }) | undefined {
   const seal: z.infer<typeof sealSchema> | undefined =
     unlessUnreadable(() => readWhole(join(directory, sealName), sealSchema)) ??
     unlessUnreadable(() => readRecord(dirname(directory), basename(directory)))?.whole;
   if (seal === undefined) return undefined;
-  const { key, digest } = seal;
-  const [data, file, work] = [
-    join(directory, dataName),
-    join(directory, 'index'),
-    new Work(directory, options),
-  ];
-  if (seal.outset === undefined) return findDamage(data, { file, key, digest }, work);
-  const outset = { timeMs: seal.outset.timeMs, mapped: new Set(seal.outset.mapped.map(BigInt)) };
+  const outset = seal.outset && {
+    timeMs: seal.outset.timeMs,
+    mapped: new Set(seal.outset.mapped.map(BigInt)),
+  };
+  return { file: join(directory, 'index'), key: seal.key, digest: seal.digest, outset };
+}
+
+/** Reads kept data or a pinned copy, and describes its damage. Data without checksums, such as that of release 0.3.0, passes. */
+export async function findDamageIn(directory: string, options: CopyOptions): Promise<string | undefined> {
+  const seal = readSeal(directory);
+  if (seal === undefined) return undefined;
+  const { file, key, digest, outset } = seal;
+  const [data, work] = [join(directory, dataName), new Work(directory, options)];
+  if (outset === undefined) return findDamage(data, seal, work);
   try {
     const { rotten } = await scrub({
       data,
       key,
-      index: { file, digest, sizeBytes: 0, outset },
+      index: { file, digest, sizeBytes: 0, entries: 0, outset },
       outset,
       work,
     });

@@ -5,13 +5,14 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { assert, present } from '../../../src/lib/assert.ts';
-import { OrionError } from '../../../src/lib/errors.ts';
-import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
+import { compareGenerations, type Numbered } from '../../../src/model/volumes/generations.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { Turns } from '../../turns.ts';
 import { removeAll } from '../directories.ts';
 import type { PauseLengths } from './capture-methods.ts';
 import { capture, type Captured, outsetOf } from './capture.ts';
-import type { MessageOf, Purpose } from './channel.ts';
+import type { Keep, MessageOf, Purpose } from './channel.ts';
 import { pathFrom } from './entry.ts';
 import { Findings } from './findings.ts';
 import { type Holder, HolderLink } from './holder-link.ts';
@@ -20,11 +21,13 @@ import { type Ledger, readLedger, syncLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
 import type { Descent } from './lineage.ts';
 import { measure } from './local-copy.ts';
+import { PageSums } from './pages.ts';
 import type { RotPolicy } from './pass.ts';
 import type { OpenCopy, Sealed } from './records.ts';
 import { compareStamps } from './scan.ts';
 import { scrub } from './scrub.ts';
 import type { Doubt } from './succession.ts';
+import { Tracker } from './tracking/tracker.ts';
 import { Tree } from './tree.ts';
 import { type CopyOptions, rateLimit, Work } from './work.ts';
 import type { Writers } from './writers.ts';
@@ -48,6 +51,12 @@ export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
   /** For each holder. */
   readonly bytesPerSecond: number;
   readonly purpose?: Purpose | undefined;
+  /** It is part of a move, so it prepares and sends patches (pages.ts). */
+  readonly isMoving?: boolean;
+  /** The services have ended. */
+  readonly isFinal?: boolean;
+  /** What the holders are asked to keep. `time`: of the capture. */
+  readonly keepOf?: (uid: string, time: string) => Keep | undefined;
   /** The volumes have further holders, which may have the intact version of a rotten file (P2 of pass.ts). */
   readonly hasOtherHolders?: boolean;
   /** A holder has read its copy, for the purpose `verify`. */
@@ -81,13 +90,20 @@ export class Sender {
   /** By the uid of a group's first volume. */
   readonly #pauseLengths = new Map<string, PauseLengths>();
   readonly #busy = new Set<string>();
+  readonly #trackers = new Map<string, Tracker>();
+  readonly #trackedEntriesMin: number | undefined;
+  readonly #pageSums = new Map<string, PageSums>();
+  /** A push and a check may need a ledger at the same time. */
+  readonly #loading = new Turns();
 
   /** `directory` is private, and on the file system of the volumes. A sender elsewhere shares the findings of the `main` one. */
   constructor(options: {
     readonly directory: string;
     readonly reserveBytes?: number | undefined;
     readonly main?: Sender;
+    readonly trackedEntriesMin?: number | undefined;
   }) {
+    this.#trackedEntriesMin = options.trackedEntriesMin;
     this.#main = options.main;
     this.#directory = options.directory;
     this.#reserveBytes = options.reserveBytes;
@@ -120,6 +136,9 @@ export class Sender {
       for (const uid of uids) await removeAll(this.#scratchOf(uid));
       return await this.#push(push, { links, work, scratch, signal: ended.signal });
     } catch (error) {
+      // The next attempt sends whole blocks.
+      if (push.signal?.aborted !== true && !isOrionError(error, 'TIMEOUT'))
+        for (const uid of uids) this.#pageSums.delete(uid);
       // An index may be damaged, or may have been replaced.
       if (!(error instanceof OrionError)) for (const uid of uids) this.#ledgers.delete(uid);
       throw error;
@@ -133,7 +152,7 @@ export class Sender {
   /** The index of `data`, if all of it is still as it was when `generation` was sent. */
   async indexOf(uid: string, generation: Generation, data: string): Promise<Sealed | undefined> {
     const work = new Work(this.#directory, {});
-    const { key, last, index } = await this.#ledgerOf(uid, work);
+    const { key, last, index } = await this.#ledgerOf(uid, data, work);
     if (index === undefined || last === undefined || compareGenerations(last, generation) !== 0)
       return undefined;
     const stamps = await Tree.with(data, (tree) =>
@@ -162,23 +181,27 @@ export class Sender {
     const [directory, findings] = [join(this.#directory, uid), this.findingsOf(uid)];
     findings.inherit(generation, { isVerified });
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-    const work = new Work(directory, { reserveBytes: 0 });
-    const files = { data, from: copy.index.file, to: join(directory, 'index.inherited') };
-    const { index, damaged } = await inheritIndex(files, work);
-    const empty = { key: copy.index.key, last: undefined, index: undefined };
-    this.#ledgers.set(uid, await updateLedger(directory, empty, generation, index, { isSynced: true }));
-    findings.add(
-      generation.epoch,
-      damaged.map((entry) => ({ entry, isGuarded: false })),
-    );
-    if (damaged.length > 0) findings.raiseDoubt(generation);
+    const { file: from, key, digest } = copy.index;
+    return this.#loading.take([uid], async () => {
+      if (fs.statSync(from).size <= copierLimits.inheritBytes)
+        return void (await this.#stamp(uid, key, generation, { data, from }));
+      const file = join(directory, 'index.inherited');
+      fs.rmSync(file, { force: true });
+      fs.linkSync(from, file);
+      const index = { file, digest, sizeBytes: 0, entries: 0, outset: await outsetOf(undefined) };
+      const empty = { key, last: undefined, index: undefined };
+      this.#ledgers.set(
+        uid,
+        await updateLedger(directory, empty, generation, index, { isSynced: true, isUnstamped: true }),
+      );
+    });
   }
 
   /** Reads a volume, and adds its damage to the findings. Pushes may run meanwhile. */
   async check({ uid, epoch, data, exclude }: SentVolume, check: Check): Promise<void> {
     const work = new Work(this.#directory, check);
     const outset = await outsetOf(check.writers);
-    const { key, last, index } = await this.#ledgerOf(uid, work);
+    const { key, last, index } = await this.#ledgerOf(uid, data, work);
     const limit = rateLimit(check.bytesPerSecond, check.signal);
     const excluded = new Set(exclude.map(pathFrom));
     const found = await scrub({ data, key, index, outset, work, limit, excluded, readsAll: check.readsAll });
@@ -201,7 +224,15 @@ export class Sender {
     this.#ledgers.delete(uid);
     this.#findings.delete(uid);
     this.#pauseLengths.delete(uid);
+    this.#pageSums.delete(uid);
+    this.#trackers.get(uid)?.close();
+    this.#trackers.delete(uid);
     return removeAll(join(this.#directory, uid));
+  }
+
+  /** Stops tracking changes. */
+  close(): void {
+    for (const tracker of this.#trackers.values()) tracker.close();
   }
 
   async #push(
@@ -211,7 +242,7 @@ export class Sender {
     const { links, work, scratch, signal } = run;
     const volumes: (SentVolume & { readonly ledger: Ledger })[] = [];
     for (const volume of push.volumes)
-      volumes.push({ ...volume, ledger: await this.#ledgerOf(volume.uid, work) });
+      volumes.push({ ...volume, ledger: await this.#ledgerOf(volume.uid, volume.data, work) });
     const offersTo = ({ node }: HolderLink, position: number): Parameters<HolderLink['open']>[0] =>
       volumes.map(({ name, uid, epoch, descent, ledger: { key, index } }) => ({
         offer: { name, uid, epoch, key, digest: index?.digest, follows: descent?.follows(node) },
@@ -234,7 +265,11 @@ export class Sender {
         hasAllHolders: () => push.hasOtherHolders !== true && links.every(({ error }) => error === undefined),
         onRot: (entry, isAccepted) => this.findingsOf(uid).add(epoch, [{ entry, isGuarded: !isAccepted }]),
       };
-      return { data, exclude, key, index, destinations, rot };
+      const tracker = this.#trackerOf(uid);
+      if (push.purpose === 'verify') tracker.close();
+      if (push.isMoving !== true) this.#pageSums.delete(uid);
+      else if (!this.#pageSums.has(uid)) this.#pageSums.set(uid, new PageSums());
+      return { data, exclude, key, index, destinations, rot, tracker, pageSums: this.#pageSums.get(uid) };
     });
     // Only the first copy from this node is known to read everything.
     if (sources.some(({ index }) => index === undefined)) {
@@ -245,7 +280,13 @@ export class Sender {
     const first = present(volumes[0], 'a group has a volume').uid;
     const pauseLengths = this.#pauseLengths.get(first) ?? {};
     this.#pauseLengths.set(first, pauseLengths);
-    const { captured, indexes } = await capture(sources, { pausing: push, scratch, work, pauseLengths });
+    const { captured, indexes } = await capture(sources, {
+      pausing: push,
+      scratch,
+      work,
+      pauseLengths,
+      isAtRest: push.isFinal,
+    });
 
     const commit: MessageOf<'commit'>['volumes'] = [];
     for (const [position, { uid, epoch, replacedEpoch, ledger, descent }] of volumes.entries()) {
@@ -272,6 +313,7 @@ export class Sender {
         generation: { epoch, number, time: captured.time },
         doubt,
         replacedEpoch,
+        keep: push.keepOf?.(uid, captured.time),
       });
     }
     await Promise.all(links.map((link) => link.commit(commit, captured.uptimeMs)));
@@ -287,11 +329,43 @@ export class Sender {
     };
   }
 
-  async #ledgerOf(uid: string, work: Work): Promise<Ledger> {
-    const read = this.#ledgers.get(uid) ?? (await readLedger(join(this.#directory, uid), work));
-    const ledger = this.#ledgers.get(uid) ?? read; // A push may have been quicker than a check.
+  #ledgerOf(uid: string, data: string, work: Work): Promise<Ledger> {
+    return this.#loading.take([uid], async () => {
+      const ledger = this.#ledgers.get(uid) ?? (await readLedger(join(this.#directory, uid), work));
+      const { key, last, index, isUnstamped } = ledger;
+      if (isUnstamped && last !== undefined && index !== undefined)
+        return this.#stamp(uid, key, last, { data, from: index.file, promotedMs: index.outset.timeMs });
+      this.#ledgers.set(uid, ledger);
+      return ledger;
+    });
+  }
+
+  /** Makes the index of a copy of `generation` that of the volume. */
+  async #stamp(
+    uid: string,
+    key: string,
+    generation: Numbered,
+    files: Omit<Parameters<typeof inheritIndex>[0], 'to'>,
+  ): Promise<Ledger> {
+    const [directory, findings] = [join(this.#directory, uid), this.findingsOf(uid)];
+    const work = new Work(directory, { reserveBytes: 0 });
+    const { index, damaged } = await inheritIndex({ ...files, to: join(directory, 'index.stamped') }, work);
+    findings.add(
+      generation.epoch,
+      damaged.map((entry) => ({ entry, isGuarded: false })),
+    );
+    if (damaged.length > 0) findings.raiseDoubt(generation);
+    const empty = { key, last: undefined, index: undefined };
+    const ledger = await updateLedger(directory, empty, generation, index, { isSynced: true });
     this.#ledgers.set(uid, ledger);
     return ledger;
+  }
+
+  #trackerOf(uid: string): Tracker {
+    if (this.#main !== undefined) return this.#main.#trackerOf(uid);
+    const tracker = this.#trackers.get(uid) ?? new Tracker(this.#trackedEntriesMin);
+    this.#trackers.set(uid, tracker);
+    return tracker;
   }
 
   #scratchOf(uid: string): string {
@@ -315,6 +389,6 @@ function numberOf(
     generation?.epoch === epoch ? generation.number : 0,
   );
   const highest = Math.max(floor, ...numbers);
-  const isSame = last?.epoch === epoch && last.digest === digest && last.number === highest;
+  const isSame = last?.epoch === epoch && last.digest === digest && last.number === Math.max(1, highest);
   return isSame && (doubt === undefined || compareGenerations(last, doubt) > 0) ? highest : highest + 1;
 }

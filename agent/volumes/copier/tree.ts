@@ -8,7 +8,7 @@
 
 import * as fs from 'node:fs';
 import { isErrno, OrionError } from '../../../src/lib/errors.ts';
-import { type Entry, isBelow, noBytes, parentOf, separator, shown } from './entry.ts';
+import { blankEntry, type Entry, isBelow, noBytes, parentOf, separator, shown } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import type { Work } from './work.ts';
 
@@ -30,6 +30,13 @@ const typeOf = (stats: fs.BigIntStats): number => Number(stats.mode) & S_IFMT;
 
 const inodeOf = (stats: fs.BigIntStats): bigint => BigInt.asUintN(64, stats.ino);
 
+export interface WalkOptions {
+  /** Gives the names to visit in a directory, in descending order, or undefined for all of it. */
+  readonly selection?: { namesIn(path: string): string[] | undefined } | undefined;
+  /** Called with each name of a file that has several. */
+  readonly onLinked?: ((path: string, inode: bigint) => void) | undefined;
+}
+
 export class Tree {
   readonly #root: string;
   readonly #rootHandle: number;
@@ -40,7 +47,8 @@ export class Tree {
   /** The disk space of the files that walks have met. */
   usedBytes = 0;
 
-  private constructor(root: string) {
+  /** Must be closed. */
+  constructor(root: string) {
     if (process.platform !== 'linux') throw new OrionError('INVALID', 'copies of volumes need Linux');
     this.#root = root;
     this.#rootHandle = fs.openSync(root, pathOnly | O_DIRECTORY);
@@ -51,9 +59,13 @@ export class Tree {
     try {
       return await use(tree);
     } finally {
-      for (const { handle } of tree.#open) fs.closeSync(handle);
-      fs.closeSync(tree.#rootHandle);
+      tree.close();
     }
+  }
+
+  close(): void {
+    for (const { handle } of this.#open) fs.closeSync(handle);
+    fs.closeSync(this.#rootHandle);
   }
 
   /** T1. A name of `path` for calls that do not follow its last part. Valid until the next call. */
@@ -90,6 +102,17 @@ export class Tree {
     }
   }
 
+  /** T2. Opens whichever file has this path for reading. */
+  openAt(path: string): number | undefined {
+    const handle = this.handleOf(path);
+    if (handle === undefined) return undefined;
+    try {
+      return fs.fstatSync(handle).isFile() ? fs.openSync(handlePath(handle), 'r') : undefined;
+    } finally {
+      fs.closeSync(handle);
+    }
+  }
+
   /** In descending order. */
   namesIn(path: string): string[] {
     const names = this.#unlessGone(path, () => fs.readdirSync(handlePath(this.#enter(path)), 'latin1'));
@@ -97,10 +120,14 @@ export class Tree {
   }
 
   /** All entries in the order of their paths, without attributes and hashes. Sockets are left out: they mean nothing without their process. */
-  *walk(excluded: ReadonlySet<string>, work: Work): Generator<Entry, void> {
+  *walk(
+    excluded: ReadonlySet<string>,
+    work: Work,
+    { selection, onLinked }: WalkOptions = {},
+  ): Generator<Entry, void> {
     const device = fs.fstatSync(this.#rootHandle, { bigint: true }).dev;
-    const links = new HardLinks();
-    const levels: { readonly path: string; readonly names: string[] }[] = [];
+    const links = new HardLinks(onLinked);
+    const levels: { readonly path: string; readonly names: string[]; readonly isWhole: boolean }[] = [];
     for (let path: string | undefined = ''; path !== undefined; path = nextPath(levels)) {
       if (path !== '' && excluded.has(path)) continue;
       const found = this.#inspect(path);
@@ -119,8 +146,12 @@ export class Tree {
       const first = kind === 'file' ? links.firstPathOf(path, stats) : undefined;
       if (kind === 'file' && first === undefined)
         this.usedBytes += Math.min(Number(stats.size), Number(stats.blocks) * 512);
-      yield first === undefined ? entryOf(path, kind, stats, target) : linkEntry(path, first);
-      if (kind === 'directory') levels.push({ path, names: this.namesIn(path) });
+      yield first === undefined
+        ? entryOf(path, kind, stats, target)
+        : { ...blankEntry, path, kind: 'link', target: first };
+      if (kind !== 'directory') continue;
+      const selected = levels.at(-1)?.isWhole === true ? undefined : selection?.namesIn(path);
+      levels.push({ path, names: selected ?? this.namesIn(path), isWhole: selected === undefined });
     }
   }
 
@@ -175,9 +206,15 @@ function nextPath(levels: { readonly path: string; readonly names: string[] }[])
 /** Remembers a file with several names until all of them were seen. */
 class HardLinks {
   readonly #files = new Map<bigint, { readonly path: string; left: number }>();
+  readonly #onLinked: WalkOptions['onLinked'];
+
+  constructor(onLinked: WalkOptions['onLinked']) {
+    this.#onLinked = onLinked;
+  }
 
   firstPathOf(path: string, { dev, ino, nlink }: fs.BigIntStats): string | undefined {
     if (nlink < 2n) return undefined;
+    this.#onLinked?.(path, BigInt.asUintN(64, ino));
     const id = (dev << 64n) + ino;
     const file = this.#files.get(id);
     if (file === undefined) this.#files.set(id, { path, left: Number(nlink) - 1 });
@@ -197,21 +234,6 @@ const entryOf = (path: string, kind: Entry['kind'], stats: fs.BigIntStats, targe
   target,
   inode: inodeOf(stats),
   ctimeNs: stats.ctimeNs,
-  attributes: '',
-  hashes: noBytes,
-});
-
-const linkEntry = (path: string, target: string): Entry => ({
-  path,
-  kind: 'link',
-  mode: 0,
-  uid: 0,
-  gid: 0,
-  mtimeUs: 0,
-  size: 0,
-  target,
-  inode: 0n,
-  ctimeNs: 0n,
   attributes: '',
   hashes: noBytes,
 });

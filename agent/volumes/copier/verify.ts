@@ -19,6 +19,7 @@ interface VerifiedStore {
   readonly directory: string;
   readonly records: ReadonlyMap<string, CopyRecord>;
   settle(uids: readonly string[]): Promise<void>;
+  isBehind(uid: string): boolean;
   markDamaged(uid: string): void;
 }
 
@@ -64,7 +65,7 @@ export async function verifyCopy(uid: string, options: VerifyOptions): Promise<s
   const { data, index } = filesOf(store.directory, uid);
   const work = new Work(store.directory, { signal });
   const key = store.records.get(uid)?.whole?.key;
-  if (key === undefined) return undefined;
+  if (key === undefined || store.isBehind(uid)) return undefined;
   const slowly = { data, index, key, only: undefined, limit: rateLimit(bytesPerSecond, signal), work };
   const suspects = await findDifferences(slowly).catch(() => undefined);
   signal.throwIfAborted();
@@ -73,7 +74,7 @@ export async function verifyCopy(uid: string, options: VerifyOptions): Promise<s
   return access.write([uid], { isUrgent: false }, async () => {
     await store.settle([uid]);
     const whole = store.records.get(uid)?.whole;
-    if (whole === undefined) return undefined;
+    if (whole === undefined || store.isBehind(uid)) return undefined;
     const damage = await describeDamage({ ...again, key: whole.key }, whole.digest, suspects?.length !== 0);
     if (damage !== undefined) store.markDamaged(uid);
     return damage;

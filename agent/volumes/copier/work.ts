@@ -67,12 +67,16 @@ export class Work {
   async yield(): Promise<void> {
     if (!this.isDue) return;
     await setImmediate();
-    this.#options.signal?.throwIfAborted();
-    if (this.#deadline !== undefined && performance.now() > this.#deadline.atMs) throw this.#deadline.error;
+    this.throwIfEnded();
     // A file that changes is read more than once. The amount must keep growing then, because an operation without progress fails.
     const isKnown = this.#readBytes <= (this.totalBytes ?? 0);
     this.#options.onProgress?.(this.#readBytes, isKnown ? this.totalBytes : undefined);
     this.#sliceEndMs = performance.now() + copierLimits.sliceMs;
+  }
+
+  throwIfEnded(): void {
+    this.#options.signal?.throwIfAborted();
+    if (this.#deadline !== undefined && performance.now() > this.#deadline.atMs) throw this.#deadline.error;
   }
 
   /** Makes `task` fail with `error` after `maxMs`. */

@@ -1,7 +1,11 @@
-// Sends a volume as a tar file. GNU tar packs a local generation, which does not change, and which no service can reach.
+// Sends a volume as a tar file. GNU tar packs a holder's pinned copy, or on the owner a local generation.
+//
+// The owner packs the volume itself if nothing runs on it, or if a generation does not fit. The export then fails unless it has stayed the same.
 
+import { normalize } from 'node:path';
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { isOrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { RunError, streamOutput } from '../../../src/platform/process/run.ts';
 import type { FrameSocket } from '../../../src/platform/tunnels/frame-socket.ts';
@@ -14,33 +18,56 @@ const tarOptions = [
   '--sparse',
   '--xattrs',
   '--acls',
+  '--anchored',
+  '--no-wildcards',
   '--blocking-factor=128',
 ];
 const errorCharsMax = 1_000;
 
 /** Rejects unless all of it was sent. Progress goes to `errorOutput`, as lines of JSON. */
-export function exportVolume(
-  host: Pick<VolumeHost, 'withGenerations'>,
+export async function exportVolume(
+  host: Pick<VolumeHost, 'withGenerations' | 'liveOf' | 'run'>,
   volume: VolumeId,
   frames: Pick<FrameSocket, 'send'>,
   signal: AbortSignal,
 ): Promise<void> {
   const onProgress: Work['onProgress'] = (progress) =>
     void frames.send('errorOutput', `${JSON.stringify(progress)}\n`);
-  return host.withGenerations([volume], { signal, onProgress }, async (held, released) => {
-    for (const { data } of held) await pack(data, frames, AbortSignal.any([signal, released]));
-  });
+  const work = { signal, onProgress };
+  const live = host.liveOf(volume);
+  const packInPlace = async (): Promise<boolean> => {
+    const before = live && (await host.run('fingerprint', live, work));
+    if (live === undefined || before === undefined) return false;
+    await pack(live, frames, signal);
+    if ((await host.run('fingerprint', live, work)) === before) return true;
+    throw new Error(
+      'The volume has changed during the export: stop its services, or give it a copy on another node.',
+    );
+  };
+  if (live?.isUsed === false && (await packInPlace())) return;
+  try {
+    await host.withGenerations([volume], work, async (held, released) => {
+      for (const { data } of held)
+        await pack({ data, exclude: [] }, frames, AbortSignal.any([signal, released]));
+    });
+  } catch (error) {
+    if (!isOrionError(error, 'DISK_FULL') || !(await packInPlace())) throw error;
+  }
 }
 
 async function pack(
-  directory: string,
+  { data, exclude }: { readonly data: string; readonly exclude: readonly string[] },
   frames: Pick<FrameSocket, 'send'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const tar = streamOutput(['tar', '--create', '--file=-', ...tarOptions, '--directory', directory, '.'], {
-    env: { PATH: process.env['PATH'] },
-    signal,
-  });
+  const excluded = exclude.map((path) => `--exclude=.${normalize(`/${path}/`).slice(0, -1)}`);
+  const tar = streamOutput(
+    ['tar', '--create', '--file=-', ...tarOptions, ...excluded, '--directory', data, '.'],
+    {
+      env: { PATH: process.env['PATH'] },
+      signal,
+    },
+  );
   const output = new Writable({
     write: (chunk: Buffer, _encoding, done) => void frames.send('output', chunk).then(() => done(), done),
   });

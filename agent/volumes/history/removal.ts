@@ -11,6 +11,7 @@ import { mountsWithin } from '../../mounts/mount-points.ts';
 import { unlessUnreadable } from '../directories.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import { passOn } from '../thin.ts';
 import { expiredOf, isAging } from './retention.ts';
 
 const hourMs = 3_600_000;
@@ -51,6 +52,7 @@ export class KeptRemoval implements VolumeExtension {
     const { layout } = this.#host;
     try {
       const removals = choose(layout.kept()).map(async ({ id, path }) => {
+        passOn(dirname(path), layout.pathOf('kept'));
         const files = layout.discard(dirname(path));
         this.#host.onChange();
         await files;

@@ -5,8 +5,10 @@
 // R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds for later agents too.
 // R3. A held replica makes the generation while its predecessor still runs, so neither a failure nor a long copy causes downtime. If
 //     that was quick, or is long ago, the replica makes it again after the stop, and it then has the last write.
+// R4. The holders keep a large group (../replication/rollout-data.ts). The owner notes those rollouts, for R2 and its own retention.
 
 import { join } from 'node:path';
+import { z } from 'zod';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -15,9 +17,11 @@ import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { whileWanted } from '../../deadline.ts';
+import { readWhole, writeWhole } from '../../files.ts';
 import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import { Turns } from '../../turns.ts';
+import { unlessUnreadable } from '../directories.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
@@ -26,6 +30,9 @@ import { surplusOfRollouts } from './retention.ts';
 const quickMs = 2_000;
 /** R3: a slower copy is made again once its age is this many times its duration. */
 const staleFactor = 30;
+
+/** R4. */
+const notedMax = 100;
 
 type Stage = 'early' | 'final';
 type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
@@ -78,12 +85,22 @@ export class RolloutKeeper implements VolumeExtension {
   async #keep(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
     const { rollout, since } = keep;
     const due = keep.volumes.filter(({ uid }) => this.#isDue(uid, rollout, stage));
-    const failed = due.length === 0 ? undefined : await this.#attempt(launch, due, rollout, stage);
+    const failed =
+      due.length === 0 ? undefined : await this.#attempt(launch, { ...keep, volumes: due }, stage);
     if (failed !== undefined || stage === 'early' || !launch.isWanted()) return failed;
     this.#note(keep.volumes, rollout, Infinity); // R2
     for (const { uid } of keep.volumes) {
       const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since };
-      void this.#options.removal.remove((kept) => surplusOfRollouts(kept, rule));
+      void this.#options.removal.remove((kept) => {
+        const noted = this.#noted(uid).filter(
+          (one) => !kept.some((entry) => entry.uid === uid && entry.rollout === one),
+        );
+        const surplus = surplusOfRollouts(
+          [...kept, ...noted.map((one) => ({ uid, reason: 'rollout' as const, rollout: one }))],
+          rule,
+        );
+        return kept.filter((entry) => surplus.includes(entry));
+      });
     }
     return undefined;
   }
@@ -95,15 +112,11 @@ export class RolloutKeeper implements VolumeExtension {
     return stage === 'final' && performance.now() >= last.againFromMs;
   }
 
-  async #attempt(
-    launch: Launch,
-    volumes: readonly VolumeId[],
-    rollout: string,
-    stage: Stage,
-  ): Promise<Failure | undefined> {
+  async #attempt(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
+    const { volumes, rollout } = keep;
     const beganMs = performance.now();
     try {
-      await whileWanted(launch.isWanted, (unwanted) => this.#copy(launch, volumes, rollout, unwanted));
+      await whileWanted(launch.isWanted, (unwanted) => this.#copy(launch, keep, unwanted));
       const tookMs = performance.now() - beganMs;
       this.#note(volumes, rollout, tookMs <= quickMs ? 0 : beganMs + tookMs * staleFactor);
       return undefined;
@@ -119,12 +132,7 @@ export class RolloutKeeper implements VolumeExtension {
     }
   }
 
-  async #copy(
-    launch: Launch,
-    volumes: readonly VolumeId[],
-    rollout: string,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #copy(launch: Launch, { volumes, rollout, since }: RolloutKeep, signal: AbortSignal): Promise<void> {
     const host = this.#host;
     const onProgress = (progress: Progress): void => {
       launch.onProgress();
@@ -135,9 +143,26 @@ export class RolloutKeeper implements VolumeExtension {
     try {
       await host.layout.withScratch(async (directory) => {
         const work = { signal, onProgress };
-        const { time } = await host.run('copyLocally', { volumes, directory }, work);
+        const request = {
+          volumes,
+          rollout,
+          since,
+          directory,
+          shiftMs: host.layout.clock.nowMs() - Date.now(),
+        };
+        const { time, onHolders = [], skipped } = await host.run('keepForRollout', request, work);
+        for (const { uid } of onHolders) {
+          writeWhole(this.#notesOf(uid), [...new Set([...this.#noted(uid), rollout])].slice(-notedMax));
+          this.#warnings.delete(uid);
+        }
+        if (skipped !== undefined)
+          this.#giveUp(
+            skipped.volumes.filter(({ uid }) => !this.#isKept(uid, rollout)),
+            skipped.reason,
+          );
+        const others = new Set([...onHolders, ...(skipped?.volumes ?? [])].map(({ uid }) => uid));
         const moment = host.layout.clock.translate(time); // The same for all, so that the history can match them.
-        for (const { name, uid } of volumes) {
+        for (const { name, uid } of volumes.filter((one) => !others.has(one.uid))) {
           const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
           host.layout.keep(join(directory, uid), {
             name,
@@ -174,7 +199,19 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   #isKept(uid: string, rollout: string): boolean {
-    return this.#host.layout.kept().some((one) => one.uid === uid && one.rollout === rollout);
+    return (
+      this.#noted(uid).includes(rollout) ||
+      this.#host.layout.kept().some((one) => one.uid === uid && one.rollout === rollout)
+    );
+  }
+
+  /** R4. */
+  #noted(uid: string): readonly string[] {
+    return unlessUnreadable(() => readWhole(this.#notesOf(uid), z.array(z.string()))) ?? [];
+  }
+
+  #notesOf(uid: string): string {
+    return join(this.#host.layout.pathOf('sending', uid), 'rollouts.json');
   }
 
   /** From the orders, so that a change reaches a replica that is failing. */

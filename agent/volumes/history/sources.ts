@@ -10,6 +10,7 @@ import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Staging, VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import { stageRevert } from '../orders/moved-original.ts';
 import { assertUnused, directoryOf, type ImportEngine, type ImportSource } from './import-source.ts';
 
 interface Options {
@@ -65,7 +66,21 @@ async function stageKept(
   { volume, id }: Extract<DataSource, { kind: 'kept' }>,
   staging: Staging,
 ): Promise<string | undefined> {
-  const from = host.layout.kept().find((one) => one.id === id && one.name === volume)?.path;
+  const kept = host.layout.kept().find((one) => one.id === id && one.name === volume);
+  if (kept?.isThin === true) {
+    const { name, uid, path } = kept;
+    const source = {
+      name,
+      uid,
+      entry: dirname(path),
+      to: staging.data,
+      mayRevert: uid === staging.volume.uid,
+    };
+    const { reverts, damage } = await host.run('stageThin', source, staging);
+    if (reverts) stageRevert(dirname(staging.data), id);
+    return damage;
+  }
+  const from = kept?.path;
   const damage = from === undefined ? undefined : await copyAndVerify(host, from, staging);
   // Kept data is renamed before its first file is removed, so the copy is whole if the path still exists.
   if (from === undefined || !existsSync(from)) throw new Error(`the kept data ${id} was removed`);
@@ -83,10 +98,14 @@ async function stageCopy(
     .groups.flatMap(({ volumes }) => volumes)
     .find(({ name }) => name === volume);
   if (ordered === undefined) throw new Error(`this node no longer holds a copy of ${volume}`);
-  return host.withGenerations([{ name: volume, uid: ordered.uid }], staging, async ([held], signal) => {
-    if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
-    return copyAndVerify(host, held.data, { ...staging, signal });
-  });
+  return host.withGenerations(
+    [{ name: volume, uid: ordered.uid }],
+    { ...staging, isExclusive: true },
+    async ([held], signal) => {
+      if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
+      return copyAndVerify(host, held.data, { ...staging, signal });
+    },
+  );
 }
 
 /** In this order, so that it also finds damage that appears while it copies. */

@@ -9,7 +9,7 @@ import type { Pause } from '../copier/writers.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import type { Pausing } from '../pausing/pausing.ts';
-import type { AgentCalls, CopierState } from '../replication/calls.ts';
+import type { AgentCalls, CopierState, Loan } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
 import { CopierProcess, type CopierProcessOptions } from './copier-process.ts';
 import type { HeldGeneration } from './extension.ts';
@@ -44,14 +44,14 @@ export class CopierClient {
   async borrow<Result>(
     terms: 'hold' | 'take',
     volumes: readonly VolumeId[],
-    work: Work | undefined,
+    work: (Work & Pick<Loan, 'isExclusive'>) | undefined,
     read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const id = randomUUID();
     let reading: Promise<Result> | undefined;
     this.#readers.set(id, async (held, signal) => void (await (reading = read(held, signal))));
     try {
-      await this.process.call(terms, { id, volumes }, work);
+      await this.process.call(terms, { id, volumes, isExclusive: work?.isExclusive === true }, work);
       return await present(reading, 'the copier calls the reader before it returns');
     } finally {
       this.#readers.delete(id);
@@ -73,6 +73,7 @@ export class CopierClient {
       log: ({ fields, message }) => log(fields, message),
       read: ({ id, held }, { signal }) => present(this.#readers.get(id), 'a hold has a reader')(held, signal),
       mappedInodes: async (volumes) => [...(await pausing.writersOf(volumes).mappedInodes())].map(String),
+      openInodes: async (volumes) => [...(await pausing.writersOf(volumes).openInodes())].map(String),
       pause: async ({ volumes, maxMs }, { signal }) => {
         const pause = await pausing.writersOf(volumes).pause(maxMs);
         const id = randomUUID();

@@ -19,7 +19,11 @@ export function configureCopier(
   const unusable = ownership.owned.filter((group) => !owned.includes(group));
   const takesCopies = place.problem === undefined;
   const held = groups.filter(
-    ({ owner, holders }) => takesCopies && owner !== nodeId && holders.some(({ node }) => node === nodeId),
+    ({ owner, holders, volumes }) =>
+      takesCopies &&
+      !volumes.some((one) => ownership.mayBecomeCopy(one)) &&
+      owner !== nodeId &&
+      holders.some(({ node }) => node === nodeId),
   );
   const sent = owned.filter(({ holders }) => holders.length > 0);
   const hasFiles = layout.entriesOf('copies').length + layout.entriesOf('sending').length > 0;

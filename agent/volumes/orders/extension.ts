@@ -17,6 +17,10 @@ export interface HeldGeneration extends VolumeId {
 }
 
 export interface VolumeHost {
+  /** The files of a volume that this node owns, and whether a program uses them. */
+  liveOf(
+    volume: VolumeId,
+  ): { readonly data: string; readonly exclude: readonly string[]; readonly isUsed: boolean } | undefined;
   readonly layout: VolumeLayout;
   /** The last accepted ones, also those of an earlier agent. */
   orders(): VolumeOrders;
@@ -29,7 +33,7 @@ export interface VolumeHost {
    */
   withGenerations<Result>(
     volumes: readonly VolumeId[],
-    work: Work,
+    work: Work & { readonly isExclusive?: boolean },
     read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
   ): Promise<Result>;
   /** The state of an extension, or the kept data, has changed. */

@@ -1,5 +1,5 @@
-// Staged data that is still at its place: the mirror of a conversion, or with `--move` its original. It is renamed only after
-// the cluster has committed the conversion, so a failure before that leaves it where it was.
+// Staged data that is still at its place: the mirror of a conversion, with `--move` its original, or the copy that a restore turns
+// back (copier/revert.ts). It is renamed only after the cluster has committed the operation, so a failure before that leaves it where it was.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,17 +7,31 @@ import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durab
 import { dataName } from '../paths.ts';
 
 const recordName = 'original';
+const revertName = 'revert';
+
+/** `id`: of thin kept data. */
+export const stageRevert = (directory: string, id: string): void =>
+  writeDurably(join(directory, revertName), id);
+
+/** The id of the kept data to which the copier must still turn the copy back. */
+export function pendingRevertOf(directory: string): string | undefined {
+  const file = join(directory, revertName);
+  return fs.existsSync(file) && !fs.existsSync(join(directory, dataName))
+    ? fs.readFileSync(file, 'utf8')
+    : undefined;
+}
 
 export const stageMove = (directory: string, original: string): void =>
   writeDurably(join(directory, recordName), original);
 
 /** Whether `directory` has the files of a volume, or says where they are. */
 export const hasStagedData = (directory: string): boolean =>
-  [dataName, recordName].some((name) => fs.existsSync(join(directory, name)));
+  [dataName, recordName, revertName].some((name) => fs.existsSync(join(directory, name)));
 
 /** Whether `directory` has a renamed original, of which there may be no other copy. */
 export const hasMovedOriginal = (directory: string): boolean =>
-  [dataName, recordName].every((name) => fs.existsSync(join(directory, name)));
+  fs.existsSync(join(directory, dataName)) &&
+  [recordName, revertName].some((name) => fs.existsSync(join(directory, name)));
 
 /** Afterwards, `directory` has a durable `data`. */
 export function takeOriginal(directory: string): void {

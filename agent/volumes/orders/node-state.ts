@@ -51,7 +51,7 @@ export function buildNodeState(
     missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
     ...(isKnown && { places: [place.report()], faults: faulty }),
     copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
-    kept: kept.map(({ name, uid, id, reason, cause, time, path }) => ({
+    kept: kept.map(({ name, uid, id, reason, cause, time, path, isReusable }) => ({
       name,
       uid,
       id,
@@ -59,6 +59,7 @@ export function buildNodeState(
       time,
       path,
       cause: isKnown ? cause : undefined,
+      isReusable: (isKnown && isReusable) || undefined,
     })),
     ...(isKnown && notices.length > 0 && { notices }),
     fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),

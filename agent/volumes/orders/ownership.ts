@@ -10,6 +10,7 @@
 //     ended without a commit.
 
 import * as fs from 'node:fs';
+import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -22,8 +23,10 @@ import { recordedIndexIn } from '../copier/ledger.ts';
 import { writeSeal } from '../copier/seals.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import { type KeptRecord, keptRecordOf, type VolumeLayout } from '../layout.ts';
-import type { Generations } from '../replication/calls.ts';
-import { hasStagedData, takeOriginal } from './moved-original.ts';
+import { dataName } from '../paths.ts';
+import type { CopierCalls, Generations } from '../replication/calls.ts';
+import { dependentsOf, passOn, setHeirs } from '../thin.ts';
+import { hasStagedData, pendingRevertOf, takeOriginal } from './moved-original.ts';
 
 const retryMs = 2_000;
 
@@ -43,6 +46,7 @@ export interface OwnershipOptions {
   readonly take: (volumes: readonly VolumeId[], use: (copies: Generations) => void) => Promise<void>;
   /** Asks the copier to move the data of a directory into its copies. */
   readonly adopt: (copy: VolumeState['copies'][number]) => Promise<void>;
+  readonly revert: CopierCalls['revert'];
   readonly onChange: () => void;
   readonly log: Log;
 }
@@ -86,6 +90,13 @@ export class Ownership {
     const group = this.owned.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
     const copied = group?.volumes.filter((one) => isFromCopy(one) && this.#isDue(one)) ?? [];
     return copied.every((one) => this.#hasOrigin(one)); // W2
+  }
+
+  /** Whether its former directory is about to be adopted or set aside. A first copy would duplicate those files. */
+  mayBecomeCopy({ name, uid, epoch }: VolumeEpoch): boolean {
+    const marker = this.#markerOf(name);
+    if (marker?.uid !== uid || marker.epoch >= epoch) return false;
+    return this.#options.isUsed(name) || this.#adoptions.get(keyOf({ ...marker, name })) === 'running';
   }
 
   /** The volume with this uid, if the orders mention it. */
@@ -134,7 +145,7 @@ export class Ownership {
       if (mayRetry && copied.length > 0 && copied.every((one) => this.#isFree(one)))
         this.#promoteCopies(copied);
       for (const volume of coming.filter((one) => !isFromCopy(one) && this.#isFree(one)))
-        this.#try(volume, () => this.#promote(volume));
+        this.#try(volume, () => this.#promoteStaged(volume, mayRetry));
       for (const volume of isConfirmed ? volumes : []) this.#try(volume, () => this.#takeBack(volume));
     }
     for (const directory of this.#options.directories.list())
@@ -177,15 +188,31 @@ export class Ownership {
 
   /** W2. The orders, the users and the copies may change until the copier lets go of them. */
   #promoteCopies(volumes: readonly Ordered[]): void {
-    const { take, isUsed, onChange } = this.#options;
-    for (const { uid } of volumes) this.#promoting.add(uid);
-    void take(volumes, (copies) => {
+    const { take, isUsed } = this.#options;
+    const taking = take(volumes, (copies) => {
       const owned = new Set(this.owned.flatMap((group) => group.volumes.map(keyOf)));
       if (this.#isClosed || volumes.some((one) => !owned.has(keyOf(one)) || isUsed(one.name))) return;
       if (!volumes.every((one) => isRecent(copies[one.uid], one)))
         throw new Error('its copy is not whole or too old');
       for (const volume of volumes) this.#promote(volume);
-    })
+    });
+    this.#await(volumes, taking);
+  }
+
+  #promoteStaged(volume: Ordered, mayRetry: boolean): void {
+    const source = this.#sourceOf(volume);
+    const id = pendingRevertOf(source);
+    if (id === undefined) return this.#promote(volume);
+    const { name, uid, epoch } = volume;
+    if (mayRetry)
+      this.#await([volume], this.#options.revert({ name, uid, epoch, id, to: join(source, dataName) }));
+  }
+
+  /** Leaves the volumes alone until the copier has done its part of their promotion. */
+  #await(volumes: readonly Ordered[], work: Promise<void>): void {
+    const { onChange } = this.#options;
+    for (const { uid } of volumes) this.#promoting.add(uid);
+    void work
       .catch((error: unknown) => this.#fail(volumes, error))
       .then(() => {
         for (const { uid } of volumes) this.#promoting.delete(uid);
@@ -256,15 +283,18 @@ export class Ownership {
     const mounts = mountsWithin(path);
     if (mounts.includes(path))
       throw new Error(`${path} is a mount point, and cannot be set aside: unmount it`);
+    const index = marker && recordedIndexIn(layout.pathOf('sending', marker.uid));
+    if (index !== undefined) unlessUnreadable(() => writeSeal(path, index, index.outset));
+    if (marker !== undefined && directories.hasData(name))
+      setHeirs(path, dependentsOf(layout.pathOf('kept'), marker.uid));
     if (marker !== undefined && hasMoved(marker, successor) && mounts.length === 0) {
+      passOn(path, layout.pathOf('kept'));
       layout
         .discard(path)
         .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
       return log({ volume: name }, 'moved volume removed');
     }
     const record = this.#recordOf(successor, marker);
-    const index = marker && recordedIndexIn(layout.pathOf('sending', marker.uid));
-    if (index !== undefined) unlessUnreadable(() => writeSeal(path, index, index.outset));
     layout.keep(path, record);
     log({ volume: name, reason: record.cause ?? record.reason }, 'volume directory set aside');
   }

@@ -107,6 +107,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
         this.#copier.borrow('take', volumes, undefined, async (held) =>
           use(Object.fromEntries(held.map(({ uid, generation }) => [uid, generation]))),
         ),
+      revert: (request) => this.#copier.process.call('revert', request),
       adopt: (copy) => this.#copier.process.call('adopt', copy),
       onChange,
       log,
@@ -224,6 +225,17 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   async run<Name extends JobName>(name: Name, input: JobInput<Name>, work: Work): Promise<JobOutput<Name>> {
     this.place.use();
     return (await this.#copier.process.call('job', { name, input }, work)) as JobOutput<Name>;
+  }
+
+  liveOf({ name, uid }: VolumeId): ReturnType<VolumeHost['liveOf']> {
+    const volume = this.#ownership.groupOf(uid)?.volumes.find((one) => one.uid === uid);
+    if (volume === undefined || !this.#ownership.has(volume)) return undefined;
+    assertReadable(this.#parts, [volume]);
+    return {
+      data: this.directories.dataOf(name),
+      exclude: volume.exclude,
+      isUsed: this.#options.isUsed(name),
+    };
   }
 
   /** Reads the files again, as before a start (C6). */

@@ -8,7 +8,7 @@ import { isDirectory } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Staging, VolumeExtension } from './extension.ts';
-import { hasMovedOriginal } from './moved-original.ts';
+import { hasMovedOriginal, pendingRevertOf } from './moved-original.ts';
 
 /** Does nothing if an earlier agent has completed it. */
 export async function stage(
@@ -21,7 +21,8 @@ export async function stage(
   await layout.withScratch(async (directory) => {
     const data = join(directory, dataName);
     for (const extension of extensions) await extension.stage?.({ ...staging, data });
-    if (!isDirectory(data)) throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
+    if (!isDirectory(data) && pendingRevertOf(directory) === undefined)
+      throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
     await run(['sync', '-f', directory], { ...bulkTool, signal: staging.signal });
     layout.move(directory, 'staged', entry);
   });

@@ -17,7 +17,7 @@ import type { SharedParts } from '../../shared-parts.ts';
 import type { Pause, Writers } from '../copier/writers.ts';
 import { Freeze } from './freeze.ts';
 import { thawLeftovers } from './guard.ts';
-import { mappedInodesOf, ProcessSearch } from './processes.ts';
+import { mappedInodesOf, openInodesOf, ProcessSearch } from './processes.ts';
 
 /** How long a pause waits for programs that are starting (P2). */
 const startWaitMs = 30_000;
@@ -80,6 +80,7 @@ export class Pausing implements Lifecycle {
   writersOf(volumes: readonly string[]): Writers {
     return {
       mappedInodes: async () => mappedInodesOf(this.#pidsOf(volumes)),
+      openInodes: async () => openInodesOf(this.#pidsOf(volumes)),
       pause: (maxMs) => this.#pause(volumes, maxMs),
     };
   }

@@ -12,7 +12,7 @@ import {
   readMark,
   readStat,
 } from '../../runtimes/process/process-table.ts';
-import { unlessUnreadable } from '../directories.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
 
 /** The ways in which a process can belong to a replica. */
 export interface Traits {
@@ -72,18 +72,38 @@ export class ProcessSearch {
 
 /** proc(5), `/proc/PID/maps`: the inode and path of a shared, writable mapping. */
 const sharedMapping = /^\S+ .w.s \S+ \S+ (\d+) *(.*)$/gm;
+const anySharedMapping = /^\S+ ...s \S+ \S+ (\d+) *(.*)$/gm;
 /** Shared memory has inode numbers too, which a file of a volume may have by chance. */
 const sharedMemory = /^(\/dev\/zero|\/SYSV|\/memfd:|\/\[aio\]|anon_inode:)/;
 
 /** Throws if the agent may not inspect one of the processes. */
-export function mappedInodesOf(pids: Iterable<number>): ReadonlySet<bigint> {
+export function mappedInodesOf(pids: Iterable<number>, mapping = sharedMapping): ReadonlySet<bigint> {
   const inodes = new Set<bigint>();
   for (const pid of pids) {
-    for (const [, inode = '0', path = ''] of readMaps(pid).matchAll(sharedMapping)) {
+    for (const [, inode = '0', path = ''] of readMaps(pid).matchAll(mapping)) {
       if (!sharedMemory.test(path)) inodes.add(BigInt(inode));
     }
   }
   return inodes;
+}
+
+/** The inodes of files that are open for writing, or mapped. */
+export function openInodesOf(pids: readonly number[]): ReadonlySet<bigint> {
+  const inodes = new Set<bigint>();
+  for (const pid of pids) {
+    for (const descriptor of entriesIn(`/proc/${pid}/fd`)) {
+      // Unlike stat, this does not wait for the file system. Kernels before 5.14 lack the inode there.
+      const info =
+        unlessUnreadable(() => fs.readFileSync(`/proc/${pid}/fdinfo/${descriptor}`, 'latin1')) ?? '';
+      if (!/^flags:\s*\d*[12]$/m.test(info)) continue;
+      const inode =
+        /^ino:\s*(\d+)/m.exec(info)?.[1] ??
+        unlessUnreadable(() => fs.statSync(`/proc/${pid}/fd/${descriptor}`, { bigint: true }).ino);
+      if (inode !== undefined && BigInt(inode) > 0n) inodes.add(BigInt(inode));
+    }
+  }
+  // In this order, since a program maps a file before it closes it. It may also have made a written mapping read-only.
+  return new Set([...inodes, ...mappedInodesOf(pids, anySharedMapping)]);
 }
 
 /** Those of all processes that the agent may inspect. */

@@ -1,6 +1,6 @@
 // What the agent and its copier ask of each other (link.ts).
 
-import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import type { Credentials } from '../../../src/platform/pki/credentials.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
@@ -62,6 +62,8 @@ export interface CopyRequest {
 export interface Loan {
   readonly id: string;
   readonly volumes: readonly VolumeId[];
+  /** The reader also needs their indexes, so they take no transfers meanwhile. */
+  readonly isExclusive?: boolean;
 }
 
 export interface CopierCalls {
@@ -80,6 +82,8 @@ export interface CopierCalls {
   take(loan: Loan): Promise<void>;
   /** Turns a directory that has left for a move into the copy of that generation, if it can. */
   adopt(copy: VolumeId & { readonly generation: Generation }): Promise<void>;
+  /** Turns the copy back to the thin kept data `id`, and renames its files to `to`, as the data of this epoch. */
+  revert(request: VolumeEpoch & Readonly<Record<'id' | 'to', string>>): Promise<void>;
   /** Removes the copy of a deleted volume. */
   remove(volume: VolumeId): Promise<void>;
 }
@@ -90,6 +94,7 @@ export interface AgentCalls {
   read(request: { readonly id: string; readonly held: readonly HeldGeneration[] }, work: Work): Promise<void>;
   /** The methods of `Writers`, for volumes by name. A pause has an id. */
   mappedInodes(volumes: readonly string[]): Promise<string[]>;
+  openInodes(volumes: readonly string[]): Promise<string[]>;
   pause(
     request: { readonly volumes: readonly string[]; readonly maxMs: number },
     work: Work,

@@ -15,12 +15,14 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
-import type { Copies } from '../copier/copies.ts';
+import type { Copies, ThinSource } from '../copier/copies.ts';
 import type { OpenCopy } from '../copier/records.ts';
+import type { Base } from '../copier/remains.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import type { PlaceGuard } from '../places/guard.ts';
-import type { CopierConfig, CopierState } from './calls.ts';
+import type { CopierConfig, CopierState, Loan } from './calls.ts';
+import type { Work } from './jobs.ts';
 
 const verification = { firstMs: 3_600_000, everyMs: 86_400_000, bytesPerSecond: 20_000_000 };
 const progressMs = 1_000;
@@ -134,6 +136,9 @@ export class Holding {
             for (const uid of reading.uids) this.#endLoans(uid, "the volume's node shuts down");
         },
         {
+          isLegacy: () => this.#held.some(({ keepers }) => keepers === undefined),
+          isArriving: (uid) => this.#moveOf(uid) !== undefined,
+          interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
           termsOf: (uid) => this.#ordered(uid),
           onVerified: (uid, damage) => {
             const move = this.#moveOf(uid);
@@ -151,18 +156,26 @@ export class Holding {
       .finally(end);
   }
 
-  async hold(volumes: readonly VolumeId[], signal: AbortSignal, read: Reader): Promise<void> {
+  hold({ volumes, isExclusive = false }: Loan, signal: AbortSignal, read: Reader): Promise<void> {
     const uids = volumes.map(({ uid }) => uid);
-    const loan = new AbortController();
-    this.#loans.set(loan, uids);
-    try {
-      const { copies, release } = await this.#options.copies.pin(uids);
-      await read(copies, AbortSignal.any([signal, loan.signal])).finally(release);
-    } catch (error) {
-      throw loan.signal.aborted ? loan.signal.reason : error;
-    } finally {
-      this.#loans.delete(loan);
-    }
+    return this.#lend(uids, signal, async (ended) => {
+      const { copies, release } = await this.#options.copies.pin(uids, { isExclusive });
+      await read(copies, ended).finally(release);
+    });
+  }
+
+  stageThin(source: ThinSource, live: readonly Base[], work: Work): ReturnType<Copies['stageThin']> {
+    const onProgress = (doneBytes: number, totalBytes?: number): void =>
+      work.onProgress({ activity: 'copying', doneBytes, totalBytes });
+    return this.#lend([source.uid], work.signal, (signal) =>
+      this.#options.copies.stageThin(source, live, { signal, onProgress }),
+    );
+  }
+
+  revert(...[uid, entry, use]: Parameters<Copies['revert']>): Promise<void> {
+    this.#endLoans(uid, 'the volume is restored');
+    this.#forget(uid);
+    return this.#options.copies.revert(uid, entry, use).finally(this.#options.onChange);
   }
 
   /** The copies that `use` does not move away stay. */
@@ -210,6 +223,22 @@ export class Holding {
     }
   }
 
+  async #lend<Result>(
+    uids: readonly string[],
+    signal: AbortSignal,
+    use: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const loan = new AbortController();
+    this.#loans.set(loan, uids);
+    try {
+      return await use(AbortSignal.any([signal, loan.signal]));
+    } catch (error) {
+      throw loan.signal.aborted ? loan.signal.reason : error;
+    } finally {
+      this.#loans.delete(loan);
+    }
+  }
+
   #noteDamage(uid: string, text: string | undefined): void {
     const { onChange, log } = this.#options;
     if (text === undefined) return;
@@ -243,8 +272,8 @@ export class Holding {
   }
 
   /** Aborts the readers of a copy that is needed at once (L2). */
-  #endLoans(uid: string, reason: string): void {
-    for (const [loan, uids] of this.#loans) if (uids.includes(uid)) loan.abort(new Error(reason));
+  #endLoans(uid: string, reason: string, code: 'CONFLICT' | 'STALE' = 'CONFLICT'): void {
+    for (const [loan, uids] of this.#loans) if (uids.includes(uid)) loan.abort(new OrionError(code, reason));
   }
 
   /** Removes a copy, or keeps its data if it may be the last of its generation (L4). */

@@ -1,7 +1,10 @@
 // The work that the agent hands to the copier process, because it needs much CPU time or blocks. Inputs and outputs are JSON.
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { Copies, ThinSource } from '../copier/copies.ts';
+import { fingerprintOf } from '../copier/fingerprint.ts';
 import { copyTree } from '../copier/local-copy.ts';
 import { type Mirror, type MirrorOptions, mirrorTree } from '../copier/mirror.ts';
 import { findDamageIn } from '../copier/seals.ts';
@@ -13,7 +16,24 @@ export interface Work {
   readonly onProgress: (progress: Omit<Progress, 'id'>) => void;
 }
 
+export interface RolloutRequest extends Omit<RolloutKeep, 'volumes'> {
+  readonly volumes: readonly VolumeId[];
+  /** For local copies. */
+  readonly directory: string;
+  /** The leader's clock minus this node's. */
+  readonly shiftMs: number;
+}
+
+/** The other volumes of the request were copied locally at `time`. */
+export interface RolloutData extends Pick<Generation, 'time'> {
+  readonly onHolders?: readonly VolumeId[];
+  readonly skipped?: { readonly volumes: readonly VolumeId[]; readonly reason: string };
+}
+
 export interface JobContext extends Work {
+  keepForRollout(request: RolloutRequest): Promise<RolloutData>;
+  /** `name`: of the volume that had the data. */
+  stageThin(source: ThinSource & Pick<VolumeId, 'name'>): ReturnType<Copies['stageThin']>;
   /**
    * Copies volumes of one group that this node owns, at one point in time and without their excluded paths, to `directory/UID/data`.
    * Pauses their services if it must. The files are durable afterwards.
@@ -28,6 +48,11 @@ export const jobs = {
     { volumes, directory }: { readonly volumes: readonly VolumeId[]; readonly directory: string },
     context: JobContext,
   ) => context.copyLocally(volumes, directory),
+  keepForRollout: (request: RolloutRequest, context: JobContext) => context.keepForRollout(request),
+  stageThin: (source: Parameters<JobContext['stageThin']>[0], context: JobContext) =>
+    context.stageThin(source),
+  fingerprint: (tree: Parameters<typeof fingerprintOf>[0], { signal }: JobContext) =>
+    fingerprintOf(tree, allMappedInodes(), signal),
   copyTree: (
     { from, to }: { readonly from: string; readonly to: string },
     { signal, onProgress }: JobContext,

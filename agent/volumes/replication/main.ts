@@ -6,9 +6,10 @@ import { defaultPorts } from '../../../src/model/network/default-ports.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
 import { Copies } from '../copier/copies.ts';
+import { recordedIndexIn } from '../copier/ledger.ts';
 import { Sender } from '../copier/sender.ts';
 import { VolumeDirectories } from '../directories.ts';
-import { VolumeLayout } from '../layout.ts';
+import { moveDurably, VolumeLayout } from '../layout.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import { volumesDirectoryOf } from '../paths.ts';
 import { isDiskError } from '../places/disk-errors.ts';
@@ -103,8 +104,13 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       jobs[name](input as never, {
         ...work,
         copyLocally: (volumes, to) => owning.copyLocally(volumes, to, work),
+        keepForRollout: (request) => owning.keepForRollout(request, work),
+        stageThin: (source) => {
+          const index = recordedIndexIn(layout.pathOf('sending', source.uid))?.file;
+          return holding.stageThin(source, [{ data: directories.dataOf(source.name), index }], work);
+        },
       }),
-    hold: (loan, { signal }) => holding.hold(loan.volumes, signal, lend(loan)),
+    hold: (loan, { signal }) => holding.hold(loan, signal, lend(loan)),
     take: (loan) => holding.take(loan.volumes, (taken) => owning.inherit(taken, () => lend(loan)(taken))),
     adopt: async (copy) => {
       const data = directories.dataOf(copy.name);
@@ -112,6 +118,13 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       if (mountsWithin(data).length > 0) return;
       if (await copies.adopt(copy, data, sender).finally(onChange)) void holding.verify(copy);
     },
+    revert: ({ name, uid, epoch, id, to }) =>
+      holding.revert(uid, layout.pathOf('kept', id), (copy) => {
+        const generation = { epoch, number: 0, time: new Date().toISOString() };
+        return owning.inherit([{ ...copy, name, uid, generation, isVerified: false }], async () =>
+          moveDurably(copy.data, to),
+        );
+      }),
     remove: ({ uid }) => holding.remove(uid),
   },
 );

@@ -26,7 +26,8 @@ import type { Senders } from '../places/spare.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
 import type { Descents } from './descents.ts';
 import { Figures } from './figures.ts';
-import type { Work } from './jobs.ts';
+import type { RolloutData, RolloutRequest, Work } from './jobs.ts';
+import { keepForRollout } from './rollout-data.ts';
 import {
   type Attempt,
   costMsOf,
@@ -48,8 +49,7 @@ const silentFailures = 2;
 /** Before the last copy of a shutdown is tried again, as while a holder ends a backup. */
 const lastRetriesMs = [500, 2_000];
 
-/** `isFinal`: the services have stopped and wait. */
-type Terms = Pick<Push, 'purpose' | 'onVerified'> & { readonly isFinal?: boolean };
+type Terms = Pick<Push, 'purpose' | 'onVerified' | 'isFinal' | 'keepOf'>;
 
 interface OwningOptions {
   readonly nodeId: string;
@@ -260,6 +260,31 @@ export class Owning {
     return { time };
   }
 
+  keepForRollout(request: RolloutRequest, work: Work): Promise<RolloutData> {
+    const { volumes, rollout, since, shiftMs } = request;
+    const askKeepers = async (group: Group, own: Work): Promise<void> => {
+      const { order } = group;
+      const plan = planOf(order);
+      const holders = plan.holders.filter(
+        (holder) => order.keepers?.includes(holder.node) && !isDeaf(holder),
+      );
+      if (holders.length === 0) throw new OrionError('UNREACHABLE', 'it is not ready for copies');
+      const keepOf: Terms['keepOf'] = (uid, captured) => {
+        const count = order.volumes.find((one) => one.uid === uid)?.keepBeforeRollout ?? 0;
+        const time = new Date(Date.parse(captured) + shiftMs).toISOString();
+        return count > 0 && uidsOf(volumes).includes(uid) ? { rollout, since, count, time } : undefined;
+      };
+      await this.#push(group, { ...plan, holders }, own, { keepOf });
+    };
+    return keepForRollout(request, {
+      signal: work.signal,
+      order: this.#groupOf(volumes)?.order,
+      dataOf: (volume) => this.#dataOf(volume),
+      copyLocally: (some, directory) => this.copyLocally(some, directory, work),
+      askKeepers: () => this.#requested(volumes, work, askKeepers),
+    });
+  }
+
   /** U1. `run` gets work that also ends with the group. */
   async #requested<Result>(
     volumes: readonly VolumeId[],
@@ -336,9 +361,10 @@ export class Owning {
   }
 
   /** Records the outcome, unless it was aborted. */
-  #push(group: Group, plan: Plan, work: Work, { isFinal = false, ...terms }: Terms = {}): Promise<Pushed> {
+  #push(group: Group, plan: Plan, work: Work, terms: Terms = {}): Promise<Pushed> {
+    const areServicesWaiting = terms.isFinal === true || terms.keepOf !== undefined;
     return this.#turns.take(uidsOf(plan.volumes), async () => {
-      if (!isFinal) await this.#scrubber.awaitFirstResult(plan.volumes);
+      if (!areServicesWaiting) await this.#scrubber.awaitFirstResult(plan.volumes);
       work.signal.throwIfAborted();
       const { order } = group;
       const { senders, descents, transport, writersOf } = this.#options;
@@ -371,13 +397,14 @@ export class Owning {
           hasOtherHolders: holders.length < order.holders.length,
           writers,
           pauseMs: order.pauseSeconds * 1_000,
-          bytesPerSecond: isFinal ? Infinity : order.megabytesPerSecond * 1_000_000,
+          isMoving: moveOf(order) !== undefined,
+          bytesPerSecond: areServicesWaiting ? Infinity : order.megabytesPerSecond * 1_000_000,
           signal: work.signal,
           onProgress: (doneBytes, totalBytes) => work.onProgress({ activity, doneBytes, totalBytes }),
         });
         record(problemsOf(pushed), pushed);
         // Without it, a restart is only more cautious. The services of a move do not wait for it.
-        if (!isFinal || terms.purpose === 'last')
+        if (!areServicesWaiting || terms.purpose === 'last')
           for (const volume of volumes) await sender.sync(volume).catch(() => {});
         return pushed;
       } catch (error) {

@@ -58,7 +58,7 @@ describe.skipIf(!canCompare)('a holder', () => {
 
   test('keeps a pinned copy as it is, and gives it away only after the release (H2)', async () => {
     const { rig, volume, holder, old } = await outdated();
-    const { release } = await holder.copies.pin([volume.uid]);
+    const { release } = await holder.copies.pin([volume.uid], { isExclusive: true });
     await expect(rig.push([volume], [holder])).rejects.toThrow(/is being read/);
     const taken = rig.place();
     const taking = holder.copies.take(volume.uid, ({ data }) => fs.renameSync(dirname(data), taken));

@@ -1,0 +1,25 @@
+// A set of paths in constant memory. It may also seem to have a path that was never added.
+
+import { crc32 } from 'node:zlib';
+
+const filterBytes = 2 ** 21;
+
+export class PathFilter {
+  #bits: Uint8Array | undefined;
+
+  add(path: string): void {
+    const [byte, bit] = placeOf(path);
+    this.#bits ??= new Uint8Array(filterBytes);
+    this.#bits[byte] = (this.#bits[byte] ?? 0) | bit;
+  }
+
+  mayHave(path: string): boolean {
+    const [byte, bit] = placeOf(path);
+    return ((this.#bits?.[byte] ?? 0) & bit) !== 0;
+  }
+}
+
+function placeOf(path: string): [number, number] {
+  const hash = crc32(path);
+  return [(hash >>> 3) % filterBytes, 1 << (hash & 7)];
+}

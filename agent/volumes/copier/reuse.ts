@@ -1,0 +1,81 @@
+// Turns a volume directory that this node has set aside, as after a failover, into the start of its copy.
+//
+// The entry becomes thin (../thin.ts) with the one rename that takes its files. The first transfer then saves all that only this node
+// had, so no write is lost.
+
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
+import { keptIn } from '../layout.ts';
+import { heirsOf, setHeirs } from '../thin.ts';
+import type { Offer } from './channel.ts';
+import type { CopyStore } from './copy-store.ts';
+import type { Summary } from './index-file.ts';
+import { inputOf, runPass } from './pass.ts';
+import { filesOf } from './records.ts';
+import type { Index } from './scan.ts';
+import { readSeal, sealName } from './seals.ts';
+import { areWithin } from './sizes.ts';
+import { makeThin } from './thin-data.ts';
+import { syncFileSystem } from './tools.ts';
+import { Tree } from './tree.ts';
+import { isDamage, type Work } from './work.ts';
+
+/** For a node without a copy. A small directory stays whole. */
+export async function reuseKept(
+  { name, uid, epoch, key }: Offer,
+  store: CopyStore,
+  work: Work,
+): Promise<void> {
+  const kept = store.keptDirectory;
+  const data = keptIn(kept).find((one) => one.uid === uid && one.isReusable)?.path;
+  if (data === undefined || mountsWithin(data).length > 0) return;
+  const entry = dirname(data);
+  if (heirsOf(entry).some((id) => (readSeal(join(kept, id))?.key ?? key) !== key)) return;
+  const file = join(entry, 'index.next');
+  const summary = await indexIfLarge(data, { key, file }, work);
+  if (summary === undefined) return;
+  // Its services may have left unwritten data.
+  await syncFileSystem(data, work.signal);
+  const reused = { key, digest: summary.digest };
+  const files = filesOf(store.directory, uid);
+  fs.rmSync(join(entry, sealName), { force: true });
+  makeThin(entry, { ...reused, file });
+  store.add({ name, uid, epoch, reused }, () => {
+    fs.renameSync(file, files.index);
+    fsyncDirectorySync(files.home);
+    fs.renameSync(data, files.data);
+    for (const directory of [files.home, entry]) fsyncDirectorySync(directory);
+    setHeirs(entry, []);
+  });
+}
+
+/** With the index of its last copy, it reads only the files that have changed since. */
+async function indexIfLarge(
+  data: string,
+  { key, file }: Readonly<Record<'key' | 'file', string>>,
+  work: Work,
+): Promise<Summary | undefined> {
+  const seal = readSeal(dirname(data));
+  const previous: Index | undefined =
+    seal?.key === key && seal.outset !== undefined
+      ? { ...seal, outset: seal.outset, sizeBytes: 0, entries: 0 }
+      : undefined;
+  const scan = {
+    excluded: new Set<string>(),
+    previous,
+    outset: { timeMs: 0, mapped: new Set<bigint>() },
+    work,
+  };
+  try {
+    if (await areWithin('small', [{ data }], work)) return undefined;
+    fs.rmSync(file, { force: true });
+    return await Tree.with(data, (tree) =>
+      runPass(inputOf({ ...scan, tree }), { key, targets: [], file, work }),
+    );
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,69 @@
+// Restores thin kept data at the cost of its differences: the copy that is its base is turned back, and then becomes the volume.
+//
+// That is a transfer like any other, from this node. So it is atomic, and keeps the generation that it replaces. The result is no
+// generation of the volume's present epoch, so it is never listed as a copy.
+
+import { OrionError } from '../../../src/lib/errors.ts';
+import { removeAll } from '../directories.ts';
+import { type Change, spaceOf } from './changes.ts';
+import type { CopyStore } from './copy-store.ts';
+import { Incoming } from './incoming.ts';
+import type { Sealed } from './records.ts';
+import type { Remains } from './remains.ts';
+import { sendThin } from './thin-data.ts';
+
+/** Reads what a revert would write, and describes its damage. Throws DISK_FULL. `base`: the index of the copy's files. */
+export async function tryRevert(remains: Remains, base: string): Promise<string | undefined> {
+  let bytes = 0;
+  const damage = await sendThin(remains, {
+    base,
+    takesMoves: true,
+    send: (change) => void (bytes += spaceOf(change)),
+  });
+  // Once in the journal, and once in the copy or with the data that it replaces.
+  remains.options.work.requireSpace(2 * bytes);
+  return damage;
+}
+
+/** Can be repeated. Returns the index of the copy. */
+export async function revert(uid: string, remains: Remains, store: CopyStore): Promise<Sealed> {
+  const { generation, work } = remains.options;
+  const { key, digest } = generation;
+  const [record, journal] = [store.records.get(uid), store.newJournal()];
+  if (record === undefined) throw new OrionError('NOT_FOUND', 'this node has lost its copy of the volume');
+  const { name, epoch } = record;
+  const volume = new Incoming({ name, uid, epoch, key }, record, {
+    directory: store.directory,
+    journal,
+    work,
+  });
+  try {
+    await volume.prepare();
+    const { before, after } = volume;
+    if (before === undefined) throw new OrionError('NOT_FOUND', 'this node has lost its copy of the volume');
+    if (volume.digest !== digest) {
+      await volume.receivePass(async (send: (change: Change) => Promise<void>) => {
+        const damage = await sendThin(remains, { base: after.file, takesMoves: true, send });
+        if (damage !== undefined) throw new OrionError('CONFLICT', `the kept data is damaged: ${damage}`);
+        return digest;
+      });
+    }
+    journal.create();
+    const { passes, touched, spaceBytes } = volume;
+    const current = { ...before, time: store.generationOf(uid)?.time ?? new Date().toISOString() };
+    const step = { name, uid, current, next: volume.after, touched, spaceBytes, exclude: [] };
+    if (passes > 0)
+      await store.keeper.prepare(
+        { ...step, cause: 'superseded', isOnlyBase: record.reused !== undefined },
+        journal,
+        work,
+      );
+    await journal.sync();
+    store.commit(journal, [{ record: { name, uid, epoch, reused: { key, digest } }, passes }]);
+    await store.settle([uid]);
+  } finally {
+    if (!store.owns(journal)) await removeAll(journal.path);
+  }
+  if (store.records.get(uid)?.reused === undefined) throw new OrionError('CONFLICT', 'the copy was damaged');
+  return { file: store.baseOf(uid).index, key, digest };
+}

@@ -1,0 +1,37 @@
+// Keeps the generation of a copy for a rollout on the volume's owner, as thin data. That only links its index.
+
+import { dirname, join } from 'node:path';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { randomHex } from '../../../src/lib/hash.ts';
+import { removeAll } from '../directories.ts';
+import { surplusOfRollouts } from '../history/retention.ts';
+import { keptIdOf, keptIn, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
+import { passOn } from '../thin.ts';
+import type { Keep } from './channel.ts';
+import type { CopyStore } from './copy-store.ts';
+import { makeThin } from './thin-data.ts';
+
+/** Replaces an earlier entry of the same rollout, and removes those that retention gives up. */
+export async function keepForRollout(
+  uid: string,
+  { rollout, time, ...rule }: Keep,
+  store: CopyStore,
+): Promise<void> {
+  const { directory, keptDirectory } = store;
+  const { name = '', whole } = store.records.get(uid) ?? {};
+  if (whole === undefined) throw new OrionError('CONFLICT', `its copy of ${name} is damaged`);
+  const temporary = (): string => join(directory, `.entry.${randomHex(8)}`);
+  const earlier = keptIn(keptDirectory).filter((one) => one.uid === uid && one.rollout === rollout);
+  const record: KeptRecord = { name, uid, reason: 'rollout', time, rollout };
+  const entry = temporary();
+  makeThin(entry, { ...whole, file: store.baseOf(uid).index });
+  writeKeptRecord(entry, record);
+  moveDurably(entry, join(keptDirectory, keptIdOf(record)));
+  const others = keptIn(keptDirectory).filter(({ id }) => earlier.every((one) => one.id !== id));
+  for (const { path } of [...earlier, ...surplusOfRollouts(others, { uid, ...rule })]) {
+    const removed = temporary();
+    passOn(dirname(path), keptDirectory);
+    moveDurably(dirname(path), removed);
+    await removeAll(removed);
+  }
+}

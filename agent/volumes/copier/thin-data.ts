@@ -1,0 +1,125 @@
+// Creates and reads thin kept data (../thin.ts).
+//
+// X1. Nothing saves what services overwrite. So before a copy becomes the volume, the entries that need it are *detached*: they get
+//     their own blocks, as far as the disk has the space. Of a large volume, they get only the directories in which files have been
+//     overwritten since, as a database does. The rest of a library is still shared, and a restore verifies it.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { isDirectory } from '../directories.ts';
+import { changedName, dataName } from '../paths.ts';
+import { inheritedBaseOf } from '../thin.ts';
+import { applyPass, claiming } from './applier.ts';
+import type { Target } from './differ.ts';
+import { type Entry, namesOf, parentOf } from './entry.ts';
+import { batchesIn, summarize } from './index-file.ts';
+import { copierLimits } from './limits.ts';
+import { runPass } from './pass.ts';
+import { entriesOf } from './rebuild.ts';
+import type { Sealed } from './records.ts';
+import { type Base, pathName, Remains, savedIn } from './remains.ts';
+import { anyBusy } from './salvage.ts';
+import { readSeal, writeSeal } from './seals.ts';
+import { isIndexWithin } from './sizes.ts';
+import { createDataDirectory } from './subvolumes.ts';
+import { syncFileSystem } from './tools.ts';
+import { Damage, type Work } from './work.ts';
+
+/** Gives the directory `entry` all but its record. The file of the index must be durable. */
+export function makeThin(entry: string, generation: Sealed): void {
+  for (const name of ['saved', changedName])
+    fs.mkdirSync(join(entry, name), { recursive: true, mode: 0o700 });
+  writeSeal(entry, generation);
+  fsyncDirectorySync(entry);
+}
+
+/** `bases`: the copy and the volume, whether they exist or not. */
+export async function withThin<T>(
+  entry: string,
+  bases: readonly Base[],
+  work: Work,
+  use: (remains: Remains) => Promise<T>,
+): Promise<T> {
+  const generation = readSeal(entry);
+  if (generation === undefined)
+    throw new OrionError('NOT_FOUND', 'the kept data was removed, or has lost its checksums');
+  const inherited = inheritedBaseOf(entry);
+  const all =
+    inherited === undefined
+      ? bases
+      : [{ data: join(inherited, dataName), index: join(inherited, 'index') }, ...bases];
+  const remains = new Remains({
+    generation,
+    eras: [entry],
+    bases: all.filter(({ data }) => isDirectory(data)),
+    work,
+  });
+  return use(remains).finally(() => remains.close());
+}
+
+/** Sends a target what it lacks of the generation. Describes the damage of that part. */
+export async function sendThin(remains: Remains, target: Target): Promise<string | undefined> {
+  const { generation, work } = remains.options;
+  const damaged = new Set<string>();
+  const read = async (entry: Entry, block: number): Promise<Buffer> => {
+    const { data, isIntact } = await remains.read(entry, block);
+    if (!isIntact && damaged.size < copierLimits.suspectsMax) damaged.add(entry.path);
+    return data;
+  };
+  await remains.load();
+  const { key, file } = generation;
+  const { digest } = await runPass(
+    { batches: batchesIn(file), read },
+    { key, targets: [target], file: undefined, work },
+  );
+  if (digest !== generation.digest) return 'its index is damaged';
+  return damaged.size === 0 ? undefined : `this node no longer has all of ${namesOf([...damaged])}`;
+}
+
+/** Creates the directory `to` with all files, and describes their damage. */
+export async function copyThin(remains: Remains, to: string): Promise<string | undefined> {
+  const { generation, work } = remains.options;
+  await remains.load();
+  work.totalBytes = (await summarize(generation.file, work)).sizeBytes;
+  await createDataDirectory(to);
+  return applyPass(to, work, (apply) => sendThin(remains, { base: undefined, send: claiming(apply, work) }));
+}
+
+/** X1. With `sparesIdle`, an entry in which nothing was overwritten stays as it is. */
+export async function detach(
+  entries: readonly string[],
+  copy: Base & { readonly index: string },
+  { work, sparesIdle = false }: { readonly work: Work; readonly sparesIdle?: boolean },
+): Promise<void> {
+  const complete = (entry: string, isWanted: (file: Entry) => boolean): Promise<void> =>
+    withThin(entry, [copy], work, async (remains) => {
+      for await (const { entry: file, whole } of entriesOf(remains, copy.index, isWanted))
+        if (file.size > 0 && whole === undefined) await remains.complete(file);
+    }).catch((error: unknown) => {
+      if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
+    });
+  const busy = entries.filter((entry) => fs.existsSync(savedIn(entry, anyBusy, 'busy')));
+  let hasWritten = false;
+  try {
+    for (const entry of new Set([...busy, ...(sparesIdle ? [] : entries)])) {
+      const isAffordable = await isIndexWithin('affordable', join(entry, 'index'), work);
+      if (!isAffordable && !busy.includes(entry)) continue;
+      hasWritten = true;
+      await complete(entry, isAffordable ? () => true : busyFilterOf(entry));
+    }
+  } finally {
+    if (hasWritten) await syncFileSystem(copy.data);
+  }
+}
+
+function busyFilterOf(entry: string): (file: Entry) => boolean {
+  let last: { readonly path: string; readonly isBusy: boolean } | undefined;
+  return (file) => {
+    const path = parentOf(file.path);
+    if (last?.path !== path)
+      last = { path, isBusy: fs.existsSync(savedIn(entry, pathName({ path }), 'busy')) };
+    return last.isBusy;
+  };
+}

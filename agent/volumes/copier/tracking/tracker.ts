@@ -1,0 +1,153 @@
+// Knows which paths of a large volume may have changed since each of its indexes, so that a scan need not walk the others.
+//
+// A *mark* is a point in the sequence of events. An index has the last mark from before its scan.
+//
+// Q1. Events only say where to look. Stamps and hashes still decide what has changed.
+// Q2. After any gap in the events, no earlier mark counts, and the next scan walks the whole tree. So does a regular slow check.
+// Q3. Writes through mmap or asynchronous I/O have no event until their file is closed. So files that are open for writing are always
+//     visited. They are listed before the events are taken.
+// Q4. An event names one path of a file. So files with several names are always visited, under all of them.
+
+import * as fs from 'node:fs';
+import { messageOf } from '../../../../src/lib/errors.ts';
+import { mountsWithin } from '../../../mounts/mount-points.ts';
+import { Catalog } from '../catalog.ts';
+import { pathFrom } from '../entry.ts';
+import { copierLimits } from '../limits.ts';
+import type { Index, Scan } from '../scan.ts';
+import { Tree } from '../tree.ts';
+import type { Work } from '../work.ts';
+import { Selection } from './selection.ts';
+import { isWatchable, Watches } from './watches.ts';
+
+/** Marks are unique in this process. */
+let lastMark = 0;
+
+type Scope = Omit<Scan, 'tree'>;
+
+/** One call at a time. */
+export class Tracker {
+  readonly #entriesMin: number;
+  #watches: Watches | undefined;
+  /** What the watches were set for. */
+  #setting = '';
+  /** Q2. */
+  #complete = { fromMark: Infinity, sinceMs: 0 };
+  /** By path: the mark of its last change. */
+  readonly #entries = new Map<string, number>();
+  readonly #trees = new Map<string, number>();
+  #known: { readonly of: string; readonly catalog: Catalog } | undefined;
+  #failure: { readonly message: string; readonly atMs: number } | undefined;
+
+  /** A volume with fewer entries is walked. */
+  constructor(entriesMin: number = copierLimits.trackedEntriesMin) {
+    this.#entriesMin = entriesMin;
+  }
+
+  /** Begins a copy from `index`. Earlier indexes are no longer used. */
+  begin(index: Index | undefined): void {
+    const { mark = lastMark, entries = 0 } = index ?? {};
+    this.#complete.fromMark = Math.max(this.#complete.fromMark, mark);
+    for (const changes of [this.#entries, this.#trees])
+      for (const [path, changedAt] of changes) if (changedAt <= mark) changes.delete(path);
+    const periodMs = Math.max(copierLimits.slowCheckMs, entries * copierLimits.slowCheckMsPerEntry);
+    if (performance.now() - this.#complete.sinceMs > periodMs) this.close(); // Q2
+  }
+
+  /** Adds a mark to the scan of `data` that follows, and a selection if it can. */
+  async narrow(scope: Scope, data: string, openInodes: () => Promise<ReadonlySet<bigint>>): Promise<Scope> {
+    const { previous, work } = scope;
+    if (previous === undefined || previous.entries < this.#entriesMin) return scope;
+    const points = mountsWithin(data);
+    if (![data, ...points].every(isWatchable)) return scope;
+    const open = await openInodes(); // Q3
+    const mounts = points.map((point) => pathFrom(point.slice(data.length)));
+    const mark = await this.#advance(scope, data, mounts);
+    if (mark === undefined) return scope;
+    const onLinked = (path: string): void => this.#note(this.#entries, path, mark + 1); // Q4
+    const known = await this.#catalogOf(previous, work);
+    const since = previous.mark ?? 0;
+    if (since < this.#complete.fromMark) return { ...scope, mark, onLinked };
+    const selection = new Selection(known);
+    for (const path of mounts) selection.add(path);
+    for (const [path, changedAt] of this.#entries) if (changedAt > since) selection.add(path);
+    for (const [path, changedAt] of this.#trees) if (changedAt > since) selection.addTree(path);
+    selection.addInodes(new Set([...open, ...scope.outset.mapped, ...previous.outset.mapped]));
+    await addOtherNames(selection, data, scope);
+    return { ...scope, mark, onLinked, selection };
+  }
+
+  /** Q2. It starts again when it is used. */
+  close(): void {
+    this.#watches?.close();
+    this.#known?.catalog.close();
+    [this.#watches, this.#known] = [undefined, undefined];
+    this.#distrustBefore(Infinity);
+  }
+
+  /** Takes the events up to a new mark. Undefined if the volume cannot be watched. */
+  async #advance(
+    { excluded, work }: Scope,
+    data: string,
+    mounts: readonly string[],
+  ): Promise<number | undefined> {
+    const { dev, ino, birthtimeMs } = fs.statSync(data);
+    const setting = JSON.stringify([data, dev, ino, birthtimeMs, mounts, [...excluded]]);
+    const mark = (lastMark += 1);
+    const watches = setting === this.#setting ? this.#watches : undefined;
+    const changed = await watches?.takeChanges(work).catch(() => undefined);
+    if (changed !== undefined) {
+      for (const path of changed.entries) this.#note(this.#entries, path, mark);
+      for (const path of changed.trees) this.#note(this.#trees, path, mark);
+      return mark;
+    }
+    this.close();
+    if (performance.now() - (this.#failure?.atMs ?? -Infinity) > copierLimits.slowCheckMs) {
+      try {
+        [this.#watches, this.#setting] = [new Watches(data, excluded), setting];
+        await this.#watches.start(work);
+        this.#distrustBefore(mark);
+        return mark;
+      } catch (error) {
+        this.close();
+        work.throwIfEnded();
+        this.#failure = { message: messageOf(error), atMs: performance.now() };
+      }
+    }
+    work.warn(`changes cannot be tracked, so each pause walks all files: ${this.#failure?.message}`);
+    return undefined;
+  }
+
+  #note(changes: Map<string, number>, path: string, mark: number): void {
+    if (changes.set(path, mark).size > copierLimits.trackedChangesMax) this.#distrustBefore(mark);
+  }
+
+  #distrustBefore(fromMark: number): void {
+    this.#complete = { fromMark, sinceMs: performance.now() };
+    this.#entries.clear();
+    this.#trees.clear();
+  }
+
+  #catalogOf({ file, digest }: Index, work: Work): Promise<Catalog> {
+    // The file is renamed when its copy is committed.
+    const of = `${digest} ${fs.statSync(file).ino}`;
+    if (this.#known?.of !== of) {
+      this.#known?.catalog.close();
+      this.#known = { of, catalog: new Catalog(file, 'inode') };
+    }
+    return this.#known.catalog.load(work).catch((error: unknown) => {
+      this.#known = undefined;
+      throw error;
+    });
+  }
+}
+
+/** Q4, for files that have just got a second name. Also counts the entries. */
+function addOtherNames(selection: Selection, data: string, { excluded, work }: Scope): Promise<void> {
+  return Tree.with(data, async (tree) => {
+    const linked = new Set<bigint>();
+    const entries = tree.walk(excluded, work, { selection, onLinked: (_, inode) => void linked.add(inode) });
+    for (; entries.next().done !== true; selection.size++) if (work.isDue) await work.yield();
+    selection.addInodes(linked);
+  });
+}

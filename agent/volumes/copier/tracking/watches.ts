@@ -1,0 +1,108 @@
+// Watches every directory of a tree, and turns events into paths.
+//
+// W1. A directory that is new or was moved is reported as a whole tree, after it has got its watches. So no change in it is missed,
+//     although its events may be absent, or have its former path.
+
+import * as fs from 'node:fs';
+import { readDiskSpaceSync } from '../../../../src/platform/fs/disk-space.ts';
+import { separator } from '../entry.ts';
+import { handlePath, Tree } from '../tree.ts';
+import type { Work } from '../work.ts';
+import { eventBits, Inotify } from './inotify.ts';
+
+/** Only local file systems report all changes. statfs(2): ext4, XFS, btrfs, ZFS, F2FS, bcachefs and tmpfs. */
+const localTypes = new Set([0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x01021994]);
+
+export const isWatchable = (path: string): boolean => localTypes.has(readDiskSpaceSync(path).type);
+
+export interface Changed {
+  readonly entries: string[];
+  /** Names that were created, removed or moved. */
+  readonly trees: string[];
+}
+
+/** After an error or a loss of events, it must be closed. */
+export class Watches {
+  readonly #data: string;
+  readonly #excluded: ReadonlySet<string>;
+  readonly #inotify = new Inotify();
+  /** By watch. */
+  readonly #paths = new Map<number, string>();
+  /** The directories at which another file system or subvolume begins. Each scan must meet them, since they rule out a snapshot. */
+  readonly #borders = new Set<string>();
+
+  constructor(data: string, excluded: ReadonlySet<string>) {
+    this.#data = data;
+    this.#excluded = excluded;
+  }
+
+  start(work: Work): Promise<void> {
+    return this.#watchTrees([''], work);
+  }
+
+  /** The changes since the last call. Undefined if events were lost. */
+  async takeChanges(work: Work): Promise<Changed | undefined> {
+    const events = await this.#inotify.takeEvents();
+    if (events.some(({ bits }) => (bits & eventBits.lost) !== 0)) return undefined;
+    const changed: Changed = { entries: [], trees: [] };
+    const directories: string[] = [];
+    for (const { watch, name, bits } of events) {
+      const directory = this.#paths.get(watch);
+      if (directory === undefined) return undefined;
+      const path = name === '' ? directory : directory + separator + name;
+      if (name !== '' && this.#excluded.has(path)) {
+        changed.entries.push(directory);
+        continue;
+      }
+      const isNamed = (bits & eventBits.named) !== 0;
+      (isNamed ? changed.trees : changed.entries).push(path);
+      if (isNamed && (bits & eventBits.directory) !== 0) directories.push(path);
+    }
+    for (const { watch, bits } of events) if ((bits & eventBits.ended) !== 0) this.#paths.delete(watch);
+    await this.#watchTrees(directories, work); // W1
+    changed.entries.push(...this.#borders);
+    return changed;
+  }
+
+  close(): void {
+    this.#inotify.close();
+  }
+
+  #watchTrees(paths: readonly string[], work: Work): Promise<void> {
+    return Tree.with(this.#data, async (tree) => {
+      const { dev } = fs.statSync(this.#data);
+      for (const path of paths) await this.#watchTree(tree, path, dev, work);
+    });
+  }
+
+  async #watchTree(tree: Tree, path: string, device: number, work: Work): Promise<void> {
+    await work.yield();
+    const handle = path !== '' && this.#excluded.has(path) ? undefined : tree.handleOf(path);
+    if (handle === undefined) return;
+    try {
+      const stats = fs.fstatSync(handle);
+      if (!stats.isDirectory()) return;
+      if (stats.dev === device) this.#borders.delete(path);
+      else this.#borders.add(path);
+      this.#paths.set(await this.#inotify.watch(handle, this.#paths.size), path);
+      for (const name of await directoriesIn(handle, work))
+        await this.#watchTree(tree, path + separator + name, stats.dev, work);
+    } finally {
+      fs.closeSync(handle);
+    }
+  }
+}
+
+async function directoriesIn(handle: number, work: Work): Promise<string[]> {
+  const names: string[] = [];
+  const directory = fs.opendirSync(handlePath(handle), { encoding: 'latin1', bufferSize: 256 });
+  try {
+    for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) {
+      if (entry.isDirectory()) names.push(entry.name);
+      if (work.isDue) await work.yield();
+    }
+    return names;
+  } finally {
+    directory.closeSync();
+  }
+}

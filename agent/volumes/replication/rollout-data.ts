@@ -1,0 +1,59 @@
+// Decides where the data of a group is kept before a rollout, and keeps it there (../history/rollouts.ts says when).
+//
+// A small group gets a local copy, so that a restore leaves it on its node. The holders keep a large one as thin data. Without a
+// holder, a large volume is copied only with reflinks, or if its manifest asks for that.
+
+import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import { hasReflinks } from '../copier/capture-methods.ts';
+import { areWithin, type Size } from '../copier/sizes.ts';
+import { Work } from '../copier/work.ts';
+import type { JobContext, RolloutData, RolloutRequest } from './jobs.ts';
+
+interface Ways extends Pick<JobContext, 'signal' | 'copyLocally'> {
+  readonly order: GroupOrder | undefined;
+  readonly dataOf: (volume: VolumeId) => string;
+  /** Resolves when one of the group's keepers has kept a new generation. */
+  readonly askKeepers: () => Promise<void>;
+}
+
+export async function keepForRollout(
+  { volumes, directory }: RolloutRequest,
+  ways: Ways,
+): Promise<RolloutData> {
+  const { order, dataOf, signal } = ways;
+  const ordered = ({ uid }: VolumeId): GroupOrder['volumes'][number] | undefined =>
+    order?.volumes.find((one) => one.uid === uid);
+  const are = (size: Size, some: readonly VolumeId[]): Promise<boolean> =>
+    areWithin(
+      size,
+      some.map((one) => ({ data: dataOf(one), exclude: ordered(one)?.exclude })),
+      new Work(directory, { signal }),
+    );
+  if (order?.keepers === undefined || (await are('small', volumes)))
+    return ways.copyLocally(volumes, directory);
+  let obstacle = 'no holder can keep it';
+  let onHolders: readonly VolumeId[] = [];
+  try {
+    if (order.keepers.length > 0) {
+      await ways.askKeepers();
+      onHolders = volumes.filter((one) => ordered(one)?.isCopied);
+    }
+  } catch (error) {
+    if (signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
+    obstacle = `its holder has not kept it (${messageOf(error)})`;
+  }
+  const [local, tooLarge]: [VolumeId[], VolumeId[]] = [[], []];
+  for (const volume of volumes.filter((one) => !onHolders.includes(one))) {
+    const isCopied =
+      ordered(volume)?.isKeepRequired === true ||
+      hasReflinks(directory) ||
+      (await are('affordable', [volume]));
+    (isCopied ? local : tooLarge).push(volume);
+  }
+  const { time } =
+    local.length > 0 ? await ways.copyLocally(local, directory) : { time: new Date().toISOString() };
+  const reason = `it is too large for a full copy, and ${obstacle}; set keepBeforeRollout: 1 to copy it anyway`;
+  return { time, onHolders, ...(tooLarge.length > 0 && { skipped: { volumes: tooLarge, reason } }) };
+}

@@ -1,0 +1,63 @@
+// *Thin* kept data has an index of all its files, but only the content that its node would otherwise have lost.
+//
+//   .kept/ID/kept.json, seal.json, index
+//   .kept/ID/saved/      removed files and overwritten blocks (copier/salvage.ts)
+//   .kept/ID/changed/    further names of the saved files that are whole, at their paths, for users
+//   .kept/ID/bases/      see N2
+//
+// N1. The rest is in its *base*: the node's copy of the volume, or the volume itself if that copy was promoted. Blocks are found by
+//     their hashes, so a base that has changed never gives wrong data.
+// N2. A base that leaves service lists the entries that need it, its *heirs*. It is not removed before them, but moves into one.
+
+import * as fs from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
+import { randomHex } from '../../src/lib/hash.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import { entriesIn, unlessUnreadable } from './directories.ts';
+import { keptIn, moveDurably } from './layout.ts';
+import { dataName } from './paths.ts';
+
+const heirsName = 'heirs.json';
+
+const basesIn = (entry: string): string[] =>
+  entriesIn(join(entry, 'bases')).map((name) => join(entry, 'bases', name));
+
+/** Their ids, also of those that are gone. */
+export const heirsOf = (base: string): readonly string[] =>
+  unlessUnreadable(() => readWhole(join(base, heirsName), z.array(z.string()))) ?? [];
+
+/** N2. The directory whose `data` a thin entry has inherited, if any. */
+export const inheritedBaseOf = (entry: string): string | undefined =>
+  entriesIn(dirname(entry))
+    .map((id) => join(dirname(entry), id))
+    .flatMap((other) => basesIn(other).concat(other))
+    .find((base) => heirsOf(base).includes(basename(entry)) && fs.existsSync(join(base, dataName)));
+
+/** N1. The directories of the thin entries that need this node's copy or volume. `kept`: the area. */
+export const dependentsOf = (kept: string, uid: string): string[] =>
+  keptIn(kept)
+    .filter((entry) => entry.isThin && entry.uid === uid)
+    .map(({ path }) => dirname(path))
+    .filter((entry) => inheritedBaseOf(entry) === undefined);
+
+/** N2. `heirs`: their directories. */
+export function setHeirs(base: string, heirs: readonly string[]): void {
+  if (heirs.length === 0) fs.rmSync(join(base, heirsName), { force: true });
+  else
+    writeWhole(
+      join(base, heirsName),
+      heirs.map((heir) => basename(heir)),
+    );
+}
+
+/** N2. Precedes the removal of `directory`, and moves away what other entries need of it, which may be all. */
+export function passOn(directory: string, kept: string): void {
+  for (const base of [...basesIn(directory), directory]) {
+    const heir = heirsOf(base)
+      .map((id) => join(kept, id))
+      .find((entry) => entry !== directory && fs.existsSync(entry));
+    if (heir !== undefined && fs.existsSync(join(base, dataName)))
+      moveDurably(base, join(heir, 'bases', randomHex(8)));
+  }
+}

@@ -1,0 +1,197 @@
+// What a volume that is too large for full copies costs: renames, rollouts, readers, a returning node and the last copy of a move.
+
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { copierLimits } from '../../agent/volumes/copier/limits.ts';
+import { writeKeptRecord } from '../../agent/volumes/layout.ts';
+import { present } from '../../src/lib/assert.ts';
+import { KiB, MiB } from '../../src/lib/limits.ts';
+import {
+  ageStamps,
+  awaitTick,
+  differences,
+  duplicate,
+  keeping,
+  newRig,
+  overwrite,
+  stampsOf,
+  type TestHolder,
+} from './rig.ts';
+
+const usedMiB = ({ directory }: TestHolder): number => {
+  fs.mkdirSync(`${directory}.kept`, { recursive: true });
+  const total = execFileSync('du', ['-sck', directory, `${directory}.kept`], { encoding: 'utf8' });
+  return Math.round(Number(/(\d+)\s+total/.exec(total)?.[1]) / 1_024);
+};
+
+/** 20 MiB, with limits under which that is large. */
+async function library() {
+  const limits = { ...copierLimits };
+  Object.assign(copierLimits, {
+    smallBytes: MiB,
+    affordableBytes: MiB,
+    backlogBytes: 512 * KiB,
+    inheritBytes: 0,
+  });
+  onTestFinished(() => void Object.assign(copierLimits, limits));
+  const rig = newRig();
+  const names = ['db/hot', 'db/cold', ...[1, 2, 3, 4, 5, 6, 7, 8].map((photo) => `upload/${photo}.jpg`)];
+  const volume = rig.volume('photos', Object.fromEntries(names.map((name) => [name, randomBytes(2 * MiB)])));
+  const holder = await rig.holder();
+  const push = async (terms: Parameters<typeof rig.push>[2] = {}, to = holder): Promise<number> =>
+    (await rig.push([volume], [to], terms)).changedBytes[0] ?? Number.NaN;
+  const original = duplicate(volume.data, rig.place());
+  const expectKept = async (on = holder, expected = original, live?: string): Promise<void> => {
+    const to = rig.place();
+    expect(await on.restore(present(on.kept()[0], 'it is kept'), to, live)).toBeUndefined();
+    expect(differences(expected, to)).toEqual([]);
+  };
+  return { rig, volume, holder, push, original, expectKept, at: (path: string) => join(volume.data, path) };
+}
+
+test('a renamed folder is neither read nor sent, and a moved file is not sent', async () => {
+  const { rig, volume, holder, push, at } = await library();
+  onTestFinished(ageStamps());
+  await push();
+  awaitTick(rig.root);
+  const { ino } = fs.statSync(join(holder.dataOf(volume), 'upload/1.jpg'));
+  fs.renameSync(at('upload'), at('library'));
+  expect(await push({ onProgress: (readBytes) => expect(readBytes).toBe(0) })).toBeLessThan(4 * KiB);
+  fs.renameSync(at('library/1.jpg'), at('best.jpg'));
+  overwrite(at('best.jpg'), MiB, 'tag');
+  expect(await push()).toBeLessThan(68 * KiB);
+  expect(fs.statSync(join(holder.dataOf(volume), 'best.jpg')).ino).toBe(ino);
+  expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
+});
+
+test('a rollout costs its changes, and outlasts the removal of the copy', async () => {
+  const { volume, holder, push, at, expectKept } = await library();
+  await push(keeping(1));
+  fs.renameSync(at('upload'), at('library'));
+  overwrite(at('db/hot'), MiB, 'migrated');
+  await push();
+  fs.rmSync(at('library/1.jpg'));
+  await push();
+  expect(usedMiB(holder)).toBe(20);
+  await expectKept();
+  await holder.copies.giveUp(volume.uid, () => undefined);
+  expect(holder.numbers()).toEqual([]);
+  await expectKept();
+});
+
+test('retention removes the data of earlier rollouts', async () => {
+  const { holder, push } = await library();
+  for (const rollout of [1, 2, 2, 3]) await push(keeping(rollout, 2));
+  expect(holder.kept().map(({ time }) => Date.parse(time))).toEqual([2_000, 3_000]);
+});
+
+test('kept data outlasts an owner that has lost its key', async () => {
+  const { rig, volume, push, at, expectKept } = await library();
+  await push(keeping(1));
+  await rig.sender.forget(volume.uid);
+  for (const name of ['hot', 'cold']) {
+    overwrite(at(`db/${name}`), 0, 'migrated');
+    await push();
+  }
+  await expectKept();
+});
+
+test('after a failover, kept data has its own database, and notices a lost photo', async () => {
+  const { rig, volume, holder, push, at, expectKept, original } = await library();
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  await push();
+  const live = rig.place();
+  await holder.copies.take(volume.uid, ({ data }) => fs.renameSync(data, live));
+  expect(execFileSync('find', [live, '-type', 'f', '-links', '+1'], { encoding: 'utf8' })).toBe('');
+  for (const name of ['hot', 'cold']) overwrite(join(live, 'db', name), MiB, 'later');
+  expect(usedMiB(holder)).toBe(4);
+  await expectKept(holder, original, live);
+  overwrite(join(live, 'upload/1.jpg'), 0, 'later');
+  expect(await holder.restore(present(holder.kept()[0], 'it is kept'), rig.place(), live)).toContain(
+    'upload/1.jpg',
+  );
+});
+
+test('a returning node gets only the differences, and keeps the writes that only it has', async () => {
+  const { rig, volume, holder, push, at, expectKept } = await library();
+  const entry = join(`${holder.directory}.kept`, 'aside');
+  fs.mkdirSync(entry, { recursive: true });
+  const data = duplicate(volume.data, join(entry, 'data'));
+  fs.writeFileSync(join(data, 'upload/lost.jpg'), 'only here');
+  overwrite(join(data, 'db/hot'), 0, 'lost row');
+  fs.writeFileSync(join(entry, 'volume.json'), '{}');
+  writeKeptRecord(entry, { ...volume, reason: 'failover', time: new Date().toISOString() });
+  const before = duplicate(data, rig.place());
+  overwrite(at('db/hot'), MiB, 'new row');
+  expect(await push()).toBeLessThan(132 * KiB);
+  expect([usedMiB(holder), ...differences(volume.data, holder.dataOf(volume))]).toEqual([20]);
+  expect(fs.readFileSync(join(entry, 'changed/upload/lost.jpg'), 'utf8')).toBe('only here');
+  await expectKept(holder, before);
+});
+
+test('copies go on while a reader has the files, in bounded space, and a failover gets the last one', async () => {
+  const { volume, holder, push, at, expectKept } = await library();
+  await push(keeping(1));
+  const { release } = await holder.copies.pin([volume.uid]);
+  const stamps = stampsOf(holder.dataOf(volume));
+  fs.renameSync(at('upload'), at('library'));
+  for (let round = 0; round < 20; round++) {
+    overwrite(at('db/hot'), (round % 2) * MiB, randomBytes(256 * KiB));
+    await push();
+    expect(usedMiB(holder)).toBeLessThan(24);
+  }
+  expect([holder.numbers(), stampsOf(holder.dataOf(volume))]).toEqual([[21], stamps]);
+  const taking = holder.copies.take(volume.uid, ({ data }) =>
+    expect(differences(volume.data, data)).toEqual([]),
+  );
+  release();
+  await taking;
+  await expectKept();
+});
+
+test('a collapse waits for the reader, and then keeps the files that were renamed before', async () => {
+  const { volume, holder, push, at, original } = await library();
+  await push();
+  fs.rmSync(at('upload/1.jpg'));
+  await push();
+  fs.renameSync(at('upload'), at('library'));
+  await push();
+  const { release } = await holder.copies.pin([volume.uid]);
+  for (const photo of [2, 3, 4, 5]) fs.rmSync(at(`library/${photo}.jpg`));
+  fs.truncateSync(at('library/6.jpg'), 1_500 * KiB);
+  await expect(push()).rejects.toThrow('is being read');
+  release();
+  await push();
+  expect(differences(original, holder.kept()[0]?.data ?? '')).toEqual([]);
+});
+
+test('the last copy of a move sends pages', async () => {
+  const { volume, holder, push, at } = await library();
+  await push({ isMoving: true });
+  for (let block = 0; block < 32; block++) overwrite(at('db/hot'), block * 64 * KiB + 9_000, 'row');
+  expect(await push({ isMoving: true, isFinal: true })).toBeLessThan(33 * 8 * KiB);
+  expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
+});
+
+test('an index that gets its stamps after the promotion takes no write for damage, and misses none', async () => {
+  const { rig, volume, holder, push } = await library();
+  await push();
+  const next = { ...volume, epoch: 2, data: rig.place() };
+  await holder.copies.take(volume.uid, async (copy) => {
+    await rig.sender.inherit(copy, { isVerified: false });
+    fs.renameSync(copy.data, next.data);
+  });
+  fs.rmSync(join(next.data, 'upload/1.jpg'));
+  overwrite(join(next.data, 'db/hot'), 0, 'row');
+  fs.appendFileSync(join(next.data, 'db/cold'), 'row');
+  rig.sender = rig.newSender();
+  await rig.push([next], [holder]);
+  expect([
+    ...rig.sender.findingsOf(volume.uid).paths,
+    ...differences(next.data, holder.dataOf(next)),
+  ]).toEqual([]);
+});
