@@ -8,6 +8,7 @@
 //   pauses/        what a pause has frozen, while it lasts (volumes/pausing/guard.ts)
 //   replicas/      each assignment's record, and the run file that its shim writes
 //   sources/       service files that the cluster distributes (sources/versions.ts)
+//   disks.json     the named disks (volumes/places/disk-records.ts)
 //   volumes/       the data of volumes (volumes/directories.ts)
 //   logs/          a log and its timestamps for each assignment; previous/ has those of removed replicas
 //

@@ -7,6 +7,7 @@
 // G3. Pins are removed with umount and rmdir, never recursively: they show the data of services.
 // G4. The mount of a volume must resolve within that volume. A service could redirect it if it has a `subPath`, in any cluster, or
 //     if the volumes are in a directory that developers may mount.
+// G5. No other mount that is verified may be in or above the root of a named disk, which has the data of all its volumes.
 
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -15,7 +16,7 @@ import { isWithin, mountsSetting, outermostOf } from '../../src/model/security/p
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
 import { quickTool, runSync } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import { realDataOf } from '../volumes/paths.ts';
+import { overlaps, realDataOf, realPathOf } from '../volumes/paths.ts';
 
 /** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
 const pathOnly = 0o1000_0000;
@@ -34,9 +35,9 @@ export class MountGuard {
    * The mounts to give to the engine. Throws if one leaves the permitted directories. `engineSocket`: only an engine that runs as root
    * needs pins, and can reach them.
    */
-  mountsOf(assigned: Assigned, engineSocket: string): readonly Mount[] {
+  mountsOf(assigned: Assigned, engineSocket: string, diskRoots: readonly string[] = []): readonly Mount[] {
     const verified = (mount: Mount): Mount => {
-      const verify = verifierOf(mount, assigned);
+      const verify = verifierOf(mount, assigned, diskRoots);
       if (verify === undefined) return mount;
       const file = fs.openSync(mount.source, pathOnly); // G1
       try {
@@ -82,20 +83,45 @@ export class MountGuard {
 }
 
 /** Why {@link MountGuard.mountsOf} would refuse the replica now. Lets a rollout fail before the old replica stops. */
-export function mountProblem(assigned: Assigned): string | undefined {
+export function mountProblem(assigned: Assigned, diskRoots: readonly string[] = []): string | undefined {
   try {
     for (const mount of assigned.workload.mounts ?? [])
-      verifierOf(mount, assigned)?.(fs.realpathSync(mount.source));
+      verifierOf(mount, assigned, diskRoots)?.(fs.realpathSync(mount.source));
     return undefined;
   } catch (error) {
     return messageOf(error);
   }
 }
 
+/** G5, before missing sources are created. */
+export function diskProblem(
+  { workload: { mounts = [], volumes = [] }, mountRules }: Assigned,
+  diskRoots: readonly string[],
+): string | undefined {
+  if (diskRoots.length === 0 || mountRules === undefined) return undefined;
+  return mounts
+    .filter(
+      ({ source, target }) =>
+        isWithin(source, mountRules.directories) && volumes.every((one) => one.target !== target),
+    )
+    .map(({ source }) => overlapOf(source, realPathOf(source), diskRoots))
+    .find((problem) => problem !== undefined);
+}
+
+/** G5. */
+function overlapOf(source: string, resolved: string, diskRoots: readonly string[]): string | undefined {
+  const root = diskRoots.find((one) => overlaps(one, resolved));
+  return (
+    root &&
+    `the mount ${source} overlaps ${root}, which has the volumes of a named disk: mount a directory next to it`
+  );
+}
+
 /** A function that throws unless `mount` may resolve to its argument. Undefined if only an administrator decides where it leads. */
 function verifierOf(
   { source, target }: Mount,
   { workload, mountRules }: Assigned,
+  diskRoots: readonly string[],
 ): ((resolved: string) => void) | undefined {
   const mount = workload.volumes?.find((one) => one.target === target);
   if (mount !== undefined) {
@@ -107,7 +133,11 @@ function verifierOf(
     };
   }
   if (mountRules === undefined || !isWithin(source, mountRules.directories)) return undefined;
-  return (resolved) => assertPermitted(source, resolved, mountRules);
+  return (resolved) => {
+    const problem = overlapOf(source, resolved, diskRoots);
+    if (problem !== undefined) throw new Error(problem);
+    assertPermitted(source, resolved, mountRules);
+  };
 }
 
 function assertPermitted(source: string, resolved: string, { directories, inherited }: MountRules): void {

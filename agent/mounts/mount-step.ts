@@ -6,8 +6,9 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Records } from '../replicas/records.ts';
 import { failure, failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
+import { diskRootsOf } from '../volumes/places/disk-records.ts';
 import { findUnreachable, prepareMounts } from './directories.ts';
-import { mountProblem } from './guard.ts';
+import { diskProblem, mountProblem } from './guard.ts';
 import { findUnmounted } from './mount-points.ts';
 import { withoutSupplied } from './supplied.ts';
 
@@ -17,13 +18,16 @@ export const mountStep = (directory: string, records: Records, runtimes: Runtime
     const assigned = withoutSupplied(replica.assigned);
     const problem =
       (await findUnreachable(assigned)) ??
+      diskProblem(assigned, diskRootsOf(directory)) ??
       (await prepareMounts(assigned, {
         hasStarted: records.hasStarted(assigned.assignmentId),
         create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
       }));
     return failureIf(
       'SPAWN_FAILED',
-      problem ?? mountProblem(assigned) ?? findUnmounted(directory, assigned.workload),
+      problem ??
+        mountProblem(assigned, diskRootsOf(directory)) ??
+        findUnmounted(directory, assigned.workload),
     );
   },
 });

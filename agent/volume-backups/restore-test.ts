@@ -9,7 +9,7 @@ import type { Work } from '../volumes/replication/jobs.ts';
 import { listSnapshots, type OpenRepository, openRepository, restoreSnapshot } from './repository.ts';
 
 export interface TestParts extends TrialParts {
-  readonly host: Pick<VolumeHost, 'layout'>;
+  readonly host: Pick<VolumeHost, 'layout' | 'orders'>;
 }
 
 interface Source {
@@ -28,11 +28,16 @@ export async function testRestore(parts: TestParts, order: TestOrder, work: Work
     last.push({ ...source, repository: await openRepository(node, repository, signal) });
   const sources = order.app === undefined ? last : await atOneMoment(last, signal);
   const onActivity = (activity: string): void => onProgress({ activity });
+  // A trial has one directory. The largest volume is probably that with a named disk.
+  const disk = parts.host
+    .orders()
+    .groups.flatMap(({ volumes }) => volumes)
+    .find((one) => one.disk !== undefined && sources.some(({ name }) => name === one.name))?.disk;
   await layout.withScratch(async (directory) => {
     for (const { name, repository, snapshot } of sources)
       await restoreSnapshot(repository, { snapshot, data: placeVolume(directory, name) }, work);
     await runTrial(parts, { services: servicesOf(order), directory, signal, onActivity });
-  });
+  }, layout.sites.named(disk));
 }
 
 const servicesOf = ({ app, service, command }: TestOrder): readonly TrialService[] =>

@@ -1,4 +1,4 @@
-// The directories of volumes, in `volumes/` of the agent's directory. Only the agent can change the first two levels.
+// The directories of volumes, in `volumes/` of the agent's directory or on a named disk. Only the agent can change the first two levels.
 //
 //   NAME/volume.json   the marker, with the uid and the epoch
 //   NAME/data/         the files of the services
@@ -18,29 +18,27 @@ import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { bulkTool, run, tryRun } from '../../src/platform/process/run.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import { dataName, volumesDirectoryOf } from './paths.ts';
+import { dataName, linkedDirectoryOf, markerName } from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';
-
-export const markerName = 'volume.json';
+import { type Disks, type Site, Sites } from './places/sites.ts';
 
 export class VolumeDirectories {
-  readonly #root: string;
-  readonly #place: PlaceGuard | undefined;
+  readonly #sites: Sites;
 
-  constructor(agentDirectory: string, place?: PlaceGuard) {
-    this.#root = volumesDirectoryOf(agentDirectory);
-    this.#place = place;
+  constructor(agentDirectory: string, place?: PlaceGuard, disks?: Disks) {
+    this.#sites = new Sites(agentDirectory, place, disks);
   }
 
-  /** D4. Why no volume can be created or removed now. */
-  obstacle(): string | undefined {
-    return this.#place?.obstacle();
+  /** D4. Why no volume can be created or removed now, or not the one with this name. */
+  obstacle(name?: string): string | undefined {
+    const site = name === undefined ? undefined : this.#sites.ofName(name);
+    return this.#sites.own.obstacle() ?? (site?.disk === undefined ? undefined : site.obstacle());
   }
 
-  /** Without links: an operator may have moved `volumes/` to another disk. */
+  /** Without links. */
   pathOf(name: string): string {
-    return join(fs.existsSync(this.#root) ? fs.realpathSync(this.#root) : this.#root, name);
+    return join(this.#sites.ofName(name).root, name);
   }
 
   dataOf(name: string): string {
@@ -48,23 +46,24 @@ export class VolumeDirectories {
   }
 
   hasData(name: string): boolean {
-    return this.obstacle() === undefined && isDirectory(this.dataOf(name));
+    return this.obstacle(name) === undefined && isDirectory(this.dataOf(name));
   }
 
   /** Throws CONFIG_INVALID if it is damaged. */
   markerOf(name: string): VolumeMarker | undefined {
-    if (this.obstacle() !== undefined) return undefined;
+    if (this.obstacle(name) !== undefined) return undefined;
     return readWhole(join(this.pathOf(name), markerName), volumeMarkerSchema);
   }
 
   mark(name: string, marker: VolumeMarker): void {
-    this.#place?.use();
+    this.#sites.ofName(name).use();
     writeEvenIfFull(join(this.pathOf(name), markerName), marker);
   }
 
   /** Every directory with a valid marker. */
   list(): (VolumeMarker & VolumeId)[] {
-    return entriesIn(this.#root).flatMap((name) => {
+    const names = new Set(this.#sites.present().flatMap(({ root }) => entriesIn(root)));
+    return [...names].flatMap((name) => {
       const marker = name.startsWith('.') ? undefined : unlessUnreadable(() => this.markerOf(name));
       return marker !== undefined &&
         volumeEpochSchema.safeParse({ name, uid: marker.uid, epoch: marker.epoch }).success
@@ -75,15 +74,26 @@ export class VolumeDirectories {
 
   /** D1. Turns `directory`, which has a durable `data`, into the volume, and removes its other files. The name must be free. */
   install(name: string, directory: string, marker: VolumeMarker): void {
-    this.#place?.use();
+    this.#sites.ofName(name).use();
     writeWhole(join(directory, markerName), marker);
     fs.chmodSync(directory, 0o700);
-    fs.renameSync(directory, this.pathOf(name));
-    fsyncDirectorySync(this.#root);
+    this.#moveIn(name, directory);
     fsyncDirectorySync(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
       if (entry !== dataName && entry !== markerName)
         fs.rmSync(join(this.pathOf(name), entry), { recursive: true });
+  }
+
+  /** Creates, corrects or removes the link to a volume on a named disk (S4 of places/sites.ts). */
+  link(name: string): void {
+    const { own } = this.#sites;
+    const site = this.#sites.ofName(name);
+    const [link, target] = [join(own.root, name), linkedDirectoryOf(own.root, name)];
+    if (site === own ? target === undefined || fs.existsSync(link) : target === join(site.root, name)) return;
+    own.use();
+    if (target !== undefined) fs.unlinkSync(link);
+    if (site !== own) fs.symlinkSync(join(site.root, name), link);
+    fsyncDirectorySync(own.root);
   }
 
   /** Lets a program that is not root reach the data (D3). */
@@ -96,44 +106,62 @@ export class VolumeDirectories {
   }
 
   /** D1. `fill` creates `data` in the directory that it is given, and returns the marker. */
-  async create(name: string, fill: (directory: string) => Promise<VolumeMarker>): Promise<void> {
-    await this.stage(name, async (staged) => {
+  async create(
+    name: string,
+    fill: (directory: string) => Promise<VolumeMarker>,
+    disk?: string,
+  ): Promise<void> {
+    const work = async (staged: string): Promise<void> => {
       writeWhole(join(staged, markerName), await fill(staged));
-      fs.renameSync(staged, this.pathOf(name));
-      fsyncDirectorySync(this.#root);
-    });
+      this.#moveIn(name, staged);
+    };
+    await this.stage(name, work, this.#sites.named(disk));
   }
 
-  /** Runs `work` with an empty directory on the file system of the volumes, and removes what is left of it. */
-  async stage(name: string, work: (directory: string) => Promise<void>): Promise<void> {
-    this.#place?.use();
-    if (fs.mkdirSync(this.#root, { recursive: true, mode: 0o700 }) !== undefined)
-      fsyncDirectorySync(join(this.#root, '..'));
-    await this.#removeStaged(name);
+  /** Runs `work` with an empty directory on the file system of the volume, and removes what is left of it. */
+  async stage(
+    name: string,
+    work: (directory: string) => Promise<void>,
+    site = this.#sites.ofName(name),
+  ): Promise<void> {
+    site.use();
+    if (fs.mkdirSync(site.root, { recursive: true, mode: 0o700 }) !== undefined)
+      fsyncDirectorySync(dirname(site.root));
+    await this.#removeStaged(name, site);
     try {
-      this.#place?.use();
-      await work(fs.mkdtempSync(this.pathOf(`.new.${name}.`)));
+      site.use();
+      await work(fs.mkdtempSync(join(site.root, `.new.${name}.`)));
     } finally {
-      await this.#removeStaged(name);
+      await this.#removeStaged(name, site);
     }
   }
 
   /** D1, D2. Frees the name; {@link purge} removes the files. */
   retire({ name, uid }: VolumeId): void {
-    const obstacle = this.obstacle();
+    const obstacle = this.obstacle(name);
     if (obstacle !== undefined) throw new Error(obstacle);
     if (this.markerOf(name)?.uid !== uid) return;
-    fs.renameSync(this.pathOf(name), this.pathOf(`.deleted.${uid}`));
-    fsyncDirectorySync(this.#root);
+    const { root } = this.#sites.ofName(name);
+    fs.renameSync(join(root, name), join(root, `.deleted.${uid}`));
+    fsyncDirectorySync(root);
+    this.link(name);
   }
 
-  purge({ uid }: VolumeId): Promise<void> {
-    return removeAll(this.pathOf(`.deleted.${uid}`));
+  async purge({ uid }: VolumeId): Promise<void> {
+    for (const { root } of this.#sites.present()) await removeAll(join(root, `.deleted.${uid}`));
   }
 
-  async #removeStaged(name: string): Promise<void> {
-    for (const entry of fs.readdirSync(this.#root)) {
-      if (entry.startsWith(`.new.${name}.`)) await removeAll(this.pathOf(entry));
+  #moveIn(name: string, directory: string): void {
+    const { root } = this.#sites.around(directory);
+    this.link(name); // One may be left from an earlier directory.
+    fs.renameSync(directory, join(root, name));
+    fsyncDirectorySync(root);
+    this.link(name);
+  }
+
+  async #removeStaged(name: string, { root }: Site): Promise<void> {
+    for (const entry of fs.readdirSync(root)) {
+      if (entry.startsWith(`.new.${name}.`)) await removeAll(join(root, entry));
     }
   }
 }

@@ -1,5 +1,5 @@
 // The data in `volumes/` that is not a live volume (directories.ts has those). It is on the same file system, so that a rename turns
-// one into the other, and only the agent can enter it.
+// one into the other, and only the agent can enter it. Each named disk has the same areas (places/sites.ts).
 //
 //   .copies/UID/           the copy of another node's volume
 //   .sending/UID/          the copier's index and spool for a volume of this node
@@ -20,9 +20,10 @@ import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/s
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
-import { entriesIn, markerName, removeAll } from './directories.ts';
-import { changedName, dataName, volumesDirectoryOf } from './paths.ts';
+import { entriesIn, removeAll } from './directories.ts';
+import { changedName, dataName, markerName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
+import { type Disks, type Site, Sites } from './places/sites.ts';
 
 export type Area = 'copies' | 'sending' | 'staged' | 'filling' | 'kept' | 'scratch';
 
@@ -84,31 +85,39 @@ export function moveDurably(from: string, to: string): void {
 export class VolumeLayout {
   /** Dates kept data and backups. */
   readonly clock = new LeaderClock();
-  readonly #root: string;
-  readonly #place: PlaceGuard | undefined;
+  readonly sites: Sites;
 
-  constructor(agentDirectory: string, place?: PlaceGuard) {
-    this.#root = volumesDirectoryOf(agentDirectory);
-    this.#place = place;
+  constructor(agentDirectory: string, place?: PlaceGuard, disks?: Disks) {
+    this.sites = new Sites(agentDirectory, place, disks);
   }
 
-  /** Without links. Creates nothing. */
-  pathOf(area: Area, entry = ''): string {
-    return join(fs.existsSync(this.#root) ? fs.realpathSync(this.#root) : this.#root, `.${area}`, entry);
+  /** Without links. Creates nothing. By default on the disk that has the entry, or would get it. */
+  pathOf(area: Area, entry = '', site = this.#siteOf(area, entry)): string {
+    return join(site.root, `.${area}`, entry);
   }
 
-  /** Like {@link pathOf}, but creates the area. Throws if the disk of the volumes is missing. */
-  prepare(area: Area, entry = ''): string {
-    this.#place?.use();
-    if (fs.mkdirSync(this.pathOf(area), { recursive: true, mode: 0o700 }) !== undefined) {
-      fsyncDirectorySync(this.#root);
-      fsyncDirectorySync(dirname(this.#root));
+  /** Like {@link pathOf}, but creates the area. Throws if its disk is missing. */
+  prepare(area: Area, entry = '', site = this.#siteOf(area, entry)): string {
+    for (const one of new Set([this.sites.own, site])) one.use();
+    if (fs.mkdirSync(this.pathOf(area, '', site), { recursive: true, mode: 0o700 }) !== undefined) {
+      fsyncDirectorySync(site.root);
+      fsyncDirectorySync(dirname(site.root));
     }
-    return this.pathOf(area, entry);
+    return this.pathOf(area, entry, site);
+  }
+
+  /** The area on each disk that is there. */
+  areasOf(area: Area): string[] {
+    return this.sites.present().map((site) => this.pathOf(area, '', site));
   }
 
   entriesOf(area: Area): string[] {
-    return this.#place?.obstacle() === undefined ? entriesIn(this.pathOf(area)) : [];
+    return [...new Set(this.areasOf(area).flatMap(entriesIn))];
+  }
+
+  /** The area of kept data on the disk of `path`. */
+  keptNextTo(path: string): string {
+    return this.pathOf('kept', '', this.sites.around(path));
   }
 
   /** The entry in `staged` for the origin `id` of a volume. */
@@ -117,8 +126,8 @@ export class VolumeLayout {
   }
 
   /** Runs `work` with a new, empty directory, and removes what is left of it. */
-  async withScratch<Result>(work: (directory: string) => Promise<Result>): Promise<Result> {
-    const directory = fs.mkdtempSync(this.prepare('scratch', 'work-'));
+  async withScratch<Result>(work: (directory: string) => Promise<Result>, site?: Site): Promise<Result> {
+    const directory = fs.mkdtempSync(this.prepare('scratch', 'work-', site));
     try {
       return await work(directory);
     } finally {
@@ -126,9 +135,26 @@ export class VolumeLayout {
     }
   }
 
-  /** Y1. Durable when it returns. */
+  /** Like {@link withScratch}, for local copies: {@link localCopyIn} is on the disk of each volume. */
+  withScratchFor<Result>(
+    [first, ...rest]: readonly VolumeId[],
+    work: (directory: string) => Promise<Result>,
+  ): Promise<Result> {
+    if (first === undefined) return this.withScratch(work);
+    const site = this.sites.ofName(first.name);
+    if (site.disk === undefined) return this.withScratchFor(rest, work);
+    return this.withScratchFor(rest, (directory) =>
+      this.withScratch((other) => {
+        fs.mkdirSync(join(other, first.uid), 0o700);
+        fs.symlinkSync(join(other, first.uid), join(directory, first.uid));
+        return work(directory);
+      }, site),
+    );
+  }
+
+  /** Y1. Durable when it returns. It stays on its disk. */
   move(from: string, area: Area, entry: string): void {
-    const to = this.prepare(area, entry);
+    const to = this.prepare(area, entry, this.sites.around(from));
     fs.renameSync(from, to);
     fsyncDirectorySync(dirname(to));
     fsyncDirectorySync(dirname(from));
@@ -144,15 +170,34 @@ export class VolumeLayout {
 
   /** Y1. Turns `directory`, which has a durable `data`, into kept data. */
   keep(directory: string, record: KeptRecord): void {
-    this.#place?.use();
+    this.sites.around(directory).use();
     writeKeptRecord(directory, record);
     this.move(directory, 'kept', keptIdOf(record));
   }
 
   /** Newest first. `path` has the files; its parent is the entry to discard. An entry without a valid record is left out. */
   kept(): KeptEntry[] {
-    return this.#place?.obstacle() === undefined ? keptIn(this.pathOf('kept')) : [];
+    return this.areasOf('kept')
+      .flatMap(keptIn)
+      .toSorted((a, b) => b.time.localeCompare(a.time));
   }
+
+  #siteOf(area: Area, entry: string): Site {
+    const { sites } = this;
+    if (entry === '') return sites.own;
+    if (area === 'copies') return sites.ofCopy(entry);
+    if (area === 'sending') return sites.ofVolume(entry);
+    const found = sites.having(join(`.${area}`, entry));
+    return (
+      found ?? (area === 'staged' || area === 'filling' ? sites.forNew(entry.replace(/\..*/, '')) : sites.own)
+    );
+  }
+}
+
+/** The directory for a volume's copy, in one of {@link VolumeLayout.withScratchFor}. Without links. */
+export function localCopyIn(directory: string, uid: string): string {
+  const path = join(directory, uid);
+  return fs.existsSync(path) ? fs.realpathSync(path) : path;
 }
 
 /** See {@link VolumeLayout.kept}. */

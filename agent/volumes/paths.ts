@@ -1,11 +1,14 @@
 // Where volumes are on a node, and how replicas get to see them.
 
-import { existsSync, lstatSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { isWithin } from '../../src/model/security/privileges.ts';
 import { knownNamesOf } from '../../src/model/services/renamed.ts';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
 import { volumeVariableOf } from '../../src/model/services/volumes.ts';
+import { diskDirectory } from '../../src/model/volumes/places.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { diskRootsOf } from './places/disk-records.ts';
 
 export const volumesDirectoryOf = (agentDirectory: string): string => join(agentDirectory, 'volumes');
 
@@ -13,6 +16,28 @@ export const volumesDirectoryOf = (agentDirectory: string): string => join(agent
 export const isDiskMissing = (volumes: string): boolean =>
   !existsSync(volumes) && lstatSync(volumes, { throwIfNoEntry: false }) !== undefined;
 
+/** Follows the links in the part that exists. */
+export function realPathOf(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return join(realPathOf(dirname(path)), basename(path));
+  }
+}
+
+export const overlaps = (a: string, b: string): boolean => isWithin(a, [b]) || isWithin(b, [a]);
+
+/** The target of `volumes/NAME`, if that is a link to a named disk (S4 of places/sites.ts). */
+export function linkedDirectoryOf(volumes: string, name: string): string | undefined {
+  try {
+    const target = readlinkSync(join(volumes, name));
+    return basename(target) === name && basename(dirname(target)) === diskDirectory ? target : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export const markerName = 'volume.json';
 /** The part of a volume's directory that services see. */
 export const dataName = 'data';
 
@@ -22,10 +47,14 @@ export const changedName = 'changed';
 const sourceOf = (agentDirectory: string, { volume, subPath = '' }: VolumeMount): string =>
   join(volumesDirectoryOf(agentDirectory), volume, dataName, subPath);
 
-/** The data of the volume that `source` is in. Follows only the links above the volume's own directory. */
+/** The data of the volume that `source` is in. Follows only the links above the volume's own directory, and that to a named disk. */
 export function realDataOf(source: string, mount: VolumeMount): string {
   const within = join(mount.volume, dataName, mount.subPath ?? '');
-  return join(realpathSync(source.slice(0, -within.length)), mount.volume, dataName);
+  const volumes = source.slice(0, -within.length);
+  const linked = linkedDirectoryOf(volumes, mount.volume);
+  if (linked !== undefined && diskRootsOf(dirname(volumes)).includes(dirname(linked)))
+    return join(linked, dataName);
+  return join(realpathSync(volumes), mount.volume, dataName);
 }
 
 /**

@@ -9,9 +9,13 @@ import type { Place } from './places/place.ts';
 /** The free bytes of the place's disk, less the reserve that the copier keeps. Negative: it refuses copies. */
 export async function spareBytesIn(place: Pick<Place, 'root' | 'problem'>): Promise<number> {
   if (process.platform !== 'linux' || place.problem !== undefined) return -1;
-  const { freeBytes, sizeBytes } = await readDiskSpace(place.root).catch(() =>
-    readDiskSpace(dirname(place.root)),
-  );
+  return spareBytesOf(await readDiskSpace(place.root).catch(() => readDiskSpace(dirname(place.root))));
+}
+
+export function spareBytesOf({
+  freeBytes,
+  sizeBytes,
+}: Readonly<Record<'freeBytes' | 'sizeBytes', number>>): number {
   const reserve = Math.min(copierLimits.reserveBytes, sizeBytes * copierLimits.reserveShare);
   return Math.floor(freeBytes - reserve);
 }

@@ -31,8 +31,9 @@ import type { ModuleHost } from '../module.ts';
 import type { Status } from '../replicas/status.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import { Turns } from '../turns.ts';
-import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
+import { isEmpty, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
+import { markerName } from './paths.ts';
 import type { Pausing } from './pausing/pausing.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
@@ -140,7 +141,7 @@ export class Volumes implements Lifecycle {
   onStatus({ state }: Status, replica: Assigned | undefined): void {
     const { assigned, orders } = this.#options;
     if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onChange();
-    if (replica?.volumes !== undefined && state === 'failed') orders.place.suspect();
+    if (replica?.volumes !== undefined && state === 'failed') orders.suspect();
   }
 
   /** V3. A deletion waits while the place is missing. */
@@ -212,7 +213,8 @@ export class Volumes implements Lifecycle {
   async #untilAllowed(launch: Launch, { volume }: VolumeMount): Promise<void> {
     const awaited = (): string | undefined => {
       const claim = launch.latest().volumes?.find(({ name }) => name === volume);
-      if (claim === undefined || claim.isNew === true || !launch.isWanted()) return undefined;
+      if (claim === undefined || !launch.isWanted()) return undefined;
+      if (claim.isNew === true) return this.#options.orders.creationBlocker(claim);
       return this.#options.orders.startBlocker(claim);
     };
     const whileAwaited = async (what: string): Promise<void> => {
@@ -242,7 +244,7 @@ export class Volumes implements Lifecycle {
       const claim = claimNow();
       if (claim === undefined)
         return `the volume ${name} was deleted, or is on another node: apply the manifest again to create a deleted one`;
-      const { isNew, ...volume } = claim;
+      const { isNew, disk, ...volume } = claim;
       if (isNew === undefined)
         return (
           this.#options.orders.startError(volume) ??
@@ -250,7 +252,7 @@ export class Volumes implements Lifecycle {
         );
       await waitWhile(() => this.#options.orders.place.isUndecided);
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
-      const problem = await this.#turns.take([name], () => this.#create(volume, seeder));
+      const problem = await this.#turns.take([name], () => this.#create(volume, seeder, disk));
       if (problem !== undefined) return problem;
       this.#created.add(volume);
       this.#report();
@@ -260,9 +262,13 @@ export class Volumes implements Lifecycle {
     return undefined;
   }
 
-  async #create({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
+  async #create(
+    { name, uid, epoch }: VolumeEpoch,
+    seeder: Seeder,
+    disk: string | undefined,
+  ): Promise<string | undefined> {
     const directories = this.#directories;
-    const obstacle = directories.obstacle();
+    const obstacle = directories.obstacle(name);
     if (obstacle !== undefined) return obstacle;
     const marker = directories.markerOf(name);
     if (marker?.uid === uid && marker.isNew === undefined && marker.epoch > epoch)
@@ -279,13 +285,17 @@ export class Volumes implements Lifecycle {
     } else if (marker !== undefined) {
       return `${directories.pathOf(name)} has the data of an earlier volume of this name: delete its ${markerName} to use that data, or move the directory away to start empty`; // V3
     }
-    await directories.create(name, async (staged) => ({
-      format: 1,
-      uid,
-      epoch,
-      isNew: true,
-      ...(await seed(staged, seeder)),
-    }));
+    await directories.create(
+      name,
+      async (staged) => ({
+        format: 1,
+        uid,
+        epoch,
+        isNew: true,
+        ...(await seed(staged, seeder)),
+      }),
+      disk,
+    );
     this.#options.log({ volume: name, uid }, 'volume created');
     return undefined;
   }
@@ -293,7 +303,7 @@ export class Volumes implements Lifecycle {
   /** Returns why the replica cannot start, unless the marker has the volume's uid and epoch (V2). */
   async #open({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
     const directories = this.#directories;
-    const obstacle = directories.obstacle();
+    const obstacle = directories.obstacle(name);
     if (obstacle !== undefined) return obstacle;
     const { assigned, mount, runtime } = seeder;
     const marker = directories.markerOf(name);
@@ -306,6 +316,7 @@ export class Volumes implements Lifecycle {
     }
     const { isNew: _isNew, ...used } = await seedLate(directories, marker, seeder);
     if (!isDeepStrictEqual(used, marker)) directories.mark(name, used); // V5
+    directories.link(name);
     if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
     const path = join(directories.dataOf(name), mount.subPath ?? '');
     if (!fs.existsSync(path)) await runtime.createMountSource(assigned, path);
@@ -320,7 +331,8 @@ export class Volumes implements Lifecycle {
       const isUsed = this.#options
         .assigned()
         .some(({ volumes }) => volumes?.some(({ uid }) => uid === volume.uid));
-      if (deletion.state !== 'waiting' || isUsed) continue;
+      if (deletion.state !== 'waiting' || isUsed || this.#options.orders.namedDisks.withholds(volume.uid))
+        continue;
       deletion.state = 'removing';
       void this.#remove(volume).then((isRemoved) => {
         deletion.state = isRemoved ? 'removed' : 'waiting'; // The next session tries again.

@@ -21,6 +21,7 @@ import { withSupplied } from '../../mounts/supplied.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
 import { removeTree } from '../../users/ownership.ts';
+import { diskRootsOf } from '../../volumes/places/disk-records.ts';
 import { isIsolatedId, isolatedApp } from '../isolated.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
@@ -552,7 +553,7 @@ export class Containers {
       serviceHosts:
         this.#options.names?.extraHosts(workload.renamed, options.isLive && assigned.service) ?? [],
       ulimits,
-      mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
+      mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket, diskRootsOf(this.#options.directory)),
       files: mounted,
       command,
     });

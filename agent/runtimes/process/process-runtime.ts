@@ -20,6 +20,7 @@ import { invocationAs } from '../../users/unprivileged.ts';
 import { performAs, resultAs } from '../../users/user-files.ts';
 import type { SystemUser } from '../../users/users.ts';
 import { dataName, volumesDirectoryOf, withVolumePaths } from '../../volumes/paths.ts';
+import { diskRootsOf } from '../../volumes/places/disk-records.ts';
 import { type Entries, programs } from '../entries.ts';
 import { wasKilledByMachine } from '../oom-log.ts';
 import { expand } from '../placeholders.ts';
@@ -253,6 +254,7 @@ export class ProcessRuntime implements Runtime {
     const sandbox = await openSandbox({
       base: fs.mkdtempSync(join(scratch, 'sandbox-')),
       shared: { source, target: fs.realpathSync(volumesDirectoryOf(directory)) },
+      aliases: diskRootsOf(directory),
       own: { path: secrets.filesOf(assigned.assignmentId), uid: this.#user?.uid ?? 0 },
       paths: [directory, workload.path, this.#user?.home ?? '/root', ...this.#argvOf(workload)],
     });

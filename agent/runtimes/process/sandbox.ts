@@ -20,6 +20,8 @@ export interface SandboxOptions {
   readonly base: string;
   /** The directory `source` appears at the real path `target`, and is the only one that can be changed. */
   readonly shared: { readonly source: string; readonly target: string };
+  /** Further real paths at which `source` appears, and hides the node's files. */
+  readonly aliases?: readonly string[];
   /** An empty directory of this owner, for secret files. */
   readonly own: { readonly path: string; readonly uid: number };
   /** Paths that it needs besides those of the system. */
@@ -56,6 +58,8 @@ mount -t tmpfs -o size=25% sandbox "$base"
 root=$base/root
 layer=0
 for point; do
+  shift
+  [ "$point" != -- ] || break
   layer=$((layer + 1))
   mkdir -p "$base/upper$layer" "$base/work$layer" "$root$point"
   chown "$(stat -c %u:%g "$point")" "$base/upper$layer"
@@ -67,9 +71,12 @@ mount -t sysfs -o ro sysfs "$root/sys"
 mount -t tmpfs -o mode=755 sandbox "$root/dev"
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/fd /dev/stdin /dev/stdout /dev/stderr "$root/dev"
 mkdir -m 1777 "$root/dev/shm"
-mkdir -p "$root$own" "$root$target"
+mkdir -p "$root$own"
 chown "$uid" "$root$own"
-mount --bind "$source" "$root$target"
+for point in "$target" "$@"; do
+  mkdir -p "$root$point"
+  mount --bind "$source" "$root$point"
+done
 exec chroot "$root" /bin/sh -c 'echo "$0"; exec 2> /dev/null; read -r _' "$pid $nsenter"`;
 
 /** If memory runs out, the kernel kills these processes before the live ones. */
@@ -79,11 +86,26 @@ const impossible = (reason: string): Error =>
   new Error(`a process cannot be isolated on this node: ${reason}`);
 
 /** Rejects with the reason if the node cannot provide one. */
-export async function openSandbox({ base, shared, own, paths }: SandboxOptions): Promise<Sandbox> {
+export async function openSandbox({
+  base,
+  shared,
+  aliases = [],
+  own,
+  paths,
+}: SandboxOptions): Promise<Sandbox> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
     throw impossible('that needs an agent that runs as root on Linux');
   const namespaces = ['--mount', '--net', '--ipc', '--uts', '--pid', '--kill-child'];
-  const args = [base, shared.source, shared.target, own.path, String(own.uid), ...mountPointsOf(paths)];
+  const args = [
+    base,
+    shared.source,
+    shared.target,
+    own.path,
+    String(own.uid),
+    ...mountPointsOf(paths),
+    '--',
+    ...aliases,
+  ];
   const child = spawn('unshare', [...namespaces, '/bin/sh', '-c', script, 'sandbox', ...args], {
     cwd: '/',
     env: { PATH: `${process.env['PATH']}:/usr/sbin:/sbin` },

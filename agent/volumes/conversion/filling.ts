@@ -85,7 +85,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
     await assertUnused(source, path, engine);
     await run(['sync', '-f', directory], { ...bulkTool, signal: work.signal });
     layout.move(directory, 'staged', entry);
-  });
+  }, layout.sites.forNew(filling.volume.uid));
 }
 
 /** Throws a message for the user, also if a file has become a directory or the reverse. */
@@ -96,8 +96,10 @@ async function findChecked({ source, isFile }: Filling, options: Options): Retur
   throw new Error(`${found.path} is not a ${isFile === true ? 'file' : 'directory'}`);
 }
 
-const moves = ({ source, isMove }: Filling, path: string, { host }: Options): boolean =>
-  isMove === true && source.kind === 'path' && canMove(path, host.layout.prepare('staged'));
+const moves = ({ volume, source, isMove }: Filling, path: string, { host }: Options): boolean =>
+  isMove === true &&
+  source.kind === 'path' &&
+  canMove(path, host.layout.prepare('staged', '', host.layout.sites.forNew(volume.uid)));
 
 /** The name under which the app mounts it, which may be that of a link. */
 const nameOf = ({ source }: Filling): string =>

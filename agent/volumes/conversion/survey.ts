@@ -90,12 +90,14 @@ export class Surveyor {
       if (!measures) return found;
       if (original.kind === 'path') assertNoLinks(original.path, path, inner);
       const bytes = stats.isFile() ? stats.size : await this.#bytesOf(path);
-      const { root } = this.#volumes.place;
+      const target = this.#volumes.layout.sites.named(asked.disk);
+      const { root } = target;
+      const isUsable = asked.disk === undefined || target.obstacle() === undefined;
       const site = fs.existsSync(root) ? root : this.#surroundings.agentDirectory;
       return {
         ...found,
         ...(bytes !== undefined && { bytes }),
-        canMove: original.kind === 'path' && stats.isDirectory() && canMove(path, site),
+        canMove: original.kind === 'path' && stats.isDirectory() && isUsable && canMove(path, site),
       };
     } catch (error) {
       const isMissing = error instanceof MissingSource || (error instanceof EngineGone && !measures);

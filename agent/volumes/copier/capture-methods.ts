@@ -44,13 +44,13 @@ export const captureMethods: Record<CaptureMethod, (options: MethodOptions) => P
 /** How long the last pause of a group took with each method. */
 export type PauseLengths = Partial<Record<CaptureMethod, number>>;
 
-/** The cheapest method that the file system of `volumes` and `scratch` has, and whether its pause is short without a draft. */
+/** The cheapest method that the file systems of `volumes` and `scratches` all have, and whether its pause is short without a draft. */
 export async function chooseCaptureMethod(
   volumes: readonly { readonly data: string; readonly scan: () => Promise<MethodOptions['scan']> }[],
-  scratch: string,
+  scratches: readonly string[],
   lastMs: PauseLengths,
 ): Promise<{ readonly method: CaptureMethod; readonly isShort: boolean }> {
-  if (!hasReflinks(scratch)) return { method: 'pause', isShort: false };
+  if (!scratches.every(hasReflinks)) return { method: 'pause', isShort: false };
   let canSnapshot = true;
   let changedFiles = 0;
   for (const { data, scan } of volumes) {

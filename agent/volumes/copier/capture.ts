@@ -50,6 +50,8 @@ export interface Destination {
 
 export interface Source {
   readonly data: string;
+  /** A private directory on the file system of `data`, or of its local copy. It is created when needed, and the caller removes it. */
+  readonly scratch: string;
   readonly exclude: readonly string[];
   readonly key: string;
   readonly index: Index | undefined;
@@ -62,8 +64,7 @@ export interface Source {
 export interface CaptureOptions {
   /** Absent: nothing can be paused, so the volumes must come to rest. */
   readonly pausing: { readonly writers: Writers; readonly pauseMs: number } | undefined;
-  /** A private directory on the file system of the volumes. It is created when needed, and the caller removes it. */
-  readonly scratch: string;
+
   readonly work: Work;
   /** From earlier captures of these volumes. It is updated, also by a pause that is given up. */
   readonly pauseLengths?: PauseLengths;
@@ -151,14 +152,17 @@ class Capture {
     for (const { tracker, index } of this.volumes) tracker?.begin(index);
     const { outset, changed } = await this.#check();
     if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
-    const { pausing, scratch, pauseLengths = {} } = this.#options;
-    fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
+    const { pausing, pauseLengths = {} } = this.#options;
+    for (const { data, scratch } of this.volumes) {
+      fs.accessSync(data); // Or this might fill an empty mount point.
+      fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
+    }
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
     const scans = this.volumes.map((volume) => ({
       data: volume.data,
       scan: () => this.#scopeOf(volume, outset),
     }));
-    const { method, isShort } = await chooseCaptureMethod(scans, scratch, pauseLengths);
+    const { method, isShort } = await chooseCaptureMethod(scans, this.#scratches, pauseLengths);
     const needsDraft =
       !isShort || this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
     try {
@@ -225,7 +229,7 @@ class Capture {
   async #draft(volume: Volume): Promise<void> {
     const { key, rot, pageSums } = volume;
     const scope = await this.#scopeOf(volume, await this.#outset());
-    const file = this.#place();
+    const file = this.#place(volume);
     await this.#deliver(volume, { file, outset: scope.outset, mark: scope.mark }, (targets) =>
       scanning(volume, scope, (scan) =>
         runPass(inputOf(scan), { key, targets, file, work: this.#work, rot, pageSums }),
@@ -236,7 +240,7 @@ class Capture {
   async #pause(method: CaptureMethod, pausing: NonNullable<CaptureOptions['pausing']>): Promise<Moment> {
     const work = this.#work;
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
-    if (method !== 'pause') await syncFileSystem(this.#options.scratch, work.signal);
+    if (method !== 'pause') for (const scratch of this.#scratches) await syncFileSystem(scratch, work.signal);
     const outset = await this.#outset();
     const givenUp = new OrionError(
       'TIMEOUT',
@@ -254,7 +258,7 @@ class Capture {
     try {
       await work.within(pausing.pauseMs, givenUp, async () => {
         for (const volume of this.volumes) {
-          const [file, place] = [this.#place(), this.#place()];
+          const [file, place] = [this.#place(volume), this.#place(volume)];
           const { data, key, pageSums } = volume;
           const scan = await this.#scopeOf(volume, outset);
           if (scan.selection !== undefined && (await scanning(volume, scan, compareStamps)) === 'same')
@@ -280,6 +284,7 @@ class Capture {
     next: Pick<Index, 'file' | 'outset' | 'mark'>,
     delivery: Delivery,
   ): Promise<void> {
+    this.#work.writeTo(volume.scratch);
     const gather = (targets: readonly Target[]): Promise<Summary> => {
       const destination = volume.destinations[targets.length];
       if (destination === undefined) return delivery(targets);
@@ -320,8 +325,13 @@ class Capture {
     return (writers && (await tracker?.narrow(scope, data, () => writers.openInodes()))) ?? scope;
   }
 
-  #place(): string {
-    return join(this.#options.scratch, String(this.#places++));
+  get #scratches(): string[] {
+    return [...new Set(this.volumes.map(({ scratch }) => scratch))];
+  }
+
+  #place({ scratch }: Volume): string {
+    this.#work.writeTo(scratch);
+    return join(scratch, String(this.#places++));
   }
 }
 

@@ -24,6 +24,7 @@ import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.t
 import type { Base } from './remains.ts';
 import { revert, tryRevert } from './revert.ts';
 import type { Sender } from './sender.ts';
+import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import type { Predecessor } from './succession.ts';
 import { copyThin, detach, withThin } from './thin-data.ts';
@@ -40,6 +41,8 @@ export interface CopiesOptions {
   readonly directory: string;
   /** Where kept data goes. Default: `.kept` next to `directory`. */
   readonly keptDirectory?: string;
+  /** Default: one, of these two directories. */
+  readonly shelves?: Shelves;
   readonly reserveBytes?: number | undefined;
 }
 
@@ -56,8 +59,8 @@ export class Copies {
   private constructor(options: CopiesOptions) {
     this.#options = options;
     this.#store = new CopyStore(
-      options.directory,
-      options.keptDirectory ?? join(dirname(options.directory), '.kept'),
+      options.shelves ??
+        singleShelf(options.directory, options.keptDirectory ?? join(dirname(options.directory), '.kept')),
     );
   }
 
@@ -126,13 +129,12 @@ export class Copies {
             await this.#store.settle([uid]);
             await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
             check();
-            this.#detached.set(uid, dependentsOf(this.#store.keptDirectory, uid));
+            this.#detached.set(uid, dependentsOf(this.#store.keptOf(uid), uid));
           }
         }
         const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
         return receiveGroup(volumes, {
           ...host,
-          directory,
           channel,
           journal,
           work,
@@ -197,7 +199,7 @@ export class Copies {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#store.baseOf(uid);
-      const work = new Work(this.#options.directory, { reserveBytes: 0 });
+      const work = new Work(this.#store.directoryOf(uid), { reserveBytes: 0 });
       const index = await withThin(entry, [copy], work, (remains) => revert(uid, remains, this.#store));
       await this.#store.keeper.forget(uid);
       await this.#detach(uid, { sparesIdle: true });
@@ -238,7 +240,7 @@ export class Copies {
       // The new owner may have been quicker.
       if ((this.#store.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
       await this.#store.remove(uid);
-      const files = filesOf(this.#options.directory, uid);
+      const files = filesOf(this.#store.directoryOf(uid), uid);
       this.#store.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
         fs.linkSync(file, files.index);
         fsyncDirectorySync(files.home);
@@ -296,11 +298,11 @@ export class Copies {
 
   /** X1 of thin-data.ts, once for each entry. A failure keeps no service down. */
   async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<void> {
-    const { directory, reserveBytes } = this.#options;
-    const entries = dependentsOf(this.#store.keptDirectory, uid).filter(
+    const { reserveBytes } = this.#options;
+    const entries = dependentsOf(this.#store.keptOf(uid), uid).filter(
       (entry) => !this.#detached.get(uid)?.includes(entry),
     );
-    const work = new Work(directory, { ...options, reserveBytes });
+    const work = new Work(this.#store.directoryOf(uid), { ...options, reserveBytes });
     this.#detached.delete(uid);
     await detach(entries, this.#store.baseOf(uid), { ...options, work }).catch(() => {});
   }
@@ -339,7 +341,7 @@ export class Copies {
     recheck(this.#store);
     const { name = '', whole } = this.#store.records.get(uid) ?? {};
     if (whole === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
-    const { data, index: file } = filesOf(this.#options.directory, uid);
+    const { data, index: file } = filesOf(this.#store.directoryOf(uid), uid);
     const { generation, key, digest } = whole;
     return { name, uid, generation, data, index: { file, key, digest } };
   }

@@ -1,12 +1,12 @@
 // The records of a holder's copies, in memory and on the disk, and the journals that are committed but not yet applied.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
-import { isDirectory, removeAll } from '../directories.ts';
+import { entriesIn, isDirectory, removeAll } from '../directories.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
 import { dependentsOf, passOn, setHeirs } from '../thin.ts';
 import { applyBacklog, type Backlog } from './backlog.ts';
@@ -14,6 +14,7 @@ import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
 import { sealName, writeSeal } from './seals.ts';
+import type { Shelves } from './shelves.ts';
 import { isDamage, Work } from './work.ts';
 
 interface Unapplied {
@@ -23,13 +24,13 @@ interface Unapplied {
 }
 
 export class CopyStore {
-  readonly directory: string;
+  readonly shelves: Shelves;
   /** By uid. A committed record is here before its journal is applied. */
   readonly records = new Map<string, CopyRecord>();
   /** By uid: the moment of a copy as an uptime of this node, if this process has measured it. */
   readonly uptimes = new Map<string, number | undefined>();
   readonly keeper: Keeper;
-  readonly keptDirectory: string;
+
   /** By uid. */
   readonly backlogs = new Map<string, Backlog>();
   /** By uid: what a copy was when this process found it damaged. */
@@ -38,38 +39,49 @@ export class CopyStore {
   readonly #loadedMs = performance.now();
   readonly #committedMs = new Map<string, number>();
 
-  constructor(directory: string, keptDirectory: string) {
-    this.directory = directory;
-    this.keptDirectory = keptDirectory;
-    this.keeper = new Keeper({ directory, keptDirectory });
+  constructor(shelves: Shelves) {
+    this.shelves = shelves;
+    this.keeper = new Keeper(shelves);
+  }
+
+  directoryOf(uid: string): string {
+    return this.shelves.of(uid).directory;
+  }
+
+  keptOf(uid: string): string {
+    return this.shelves.of(uid).kept;
   }
 
   /** Finishes or removes all that a crash has left unfinished. */
   async load(): Promise<void> {
-    fs.mkdirSync(this.directory, { recursive: true, mode: 0o700 });
-    const names = fs.readdirSync(this.directory);
-    const journals = names.filter((name) => name.startsWith(journalPrefix));
-    for (const name of names.filter((other) => !journals.includes(other))) {
-      if (name.startsWith('.') || !isDirectory(filesOf(this.directory, name).data))
-        await removeAll(join(this.directory, name));
-      else this.#loadRecord(name);
+    const { main } = this.shelves;
+    fs.mkdirSync(main.directory, { recursive: true, mode: 0o700 });
+    const journals = new Set<string>();
+    for (const { directory, disk } of [main, ...this.shelves.others()]) {
+      for (const name of disk === undefined ? fs.readdirSync(directory) : entriesIn(directory)) {
+        if (name.startsWith(journalPrefix)) journals.add(name);
+        else if (name.startsWith('.') || !isDirectory(filesOf(directory, name).data))
+          await removeAll(join(directory, name));
+        else this.#loadRecord(name);
+      }
     }
-    for (const name of journals)
-      await this.#loadJournal(new Journal(join(this.directory, name), this.keptDirectory));
+    for (const name of journals) await this.#loadJournal(new Journal(name, this.shelves));
     // On a full disk, the next use tries again and reports it.
     for (const unapplied of this.#unapplied) await this.#apply(unapplied, () => {}).catch(() => {});
     for (const uid of this.records.keys()) await this.catchUp(uid).catch(() => {});
   }
 
   newJournal(): Journal {
-    return new Journal(join(this.directory, journalPrefix + randomHex(8)), this.keptDirectory);
+    return new Journal(journalPrefix + randomHex(8), this.shelves);
   }
 
   /** Creates the directory of a copy. `fill` adds what must be durable before the copy counts. */
   add(record: CopyRecord, fill: () => void = () => {}): void {
-    fs.mkdirSync(filesOf(this.directory, record.uid).home, { recursive: true, mode: 0o700 });
-    fsyncDirectorySync(this.directory);
-    writeRecord(this.directory, record);
+    const directory = this.directoryOf(record.uid);
+    if (fs.mkdirSync(filesOf(directory, record.uid).home, { recursive: true, mode: 0o700 }) === directory)
+      fsyncDirectorySync(dirname(directory));
+    fsyncDirectorySync(directory);
+    writeRecord(directory, record);
     fill();
     this.records.set(record.uid, record);
   }
@@ -81,7 +93,7 @@ export class CopyStore {
     if (record.whole !== undefined) this.#beforeDamage.set(uid, record.whole.generation);
     const damaged = asDamaged(record);
     this.records.set(uid, damaged);
-    writeRecord(this.directory, damaged);
+    writeRecord(this.directoryOf(uid), damaged);
   }
 
   /** Also of a damaged copy, if that is known. */
@@ -93,18 +105,21 @@ export class CopyStore {
   /** Turns a copy into kept data, with one rename. Its journal must be applied. */
   async setAside(record: KeptRecord): Promise<void> {
     const { uid } = record;
-    const { home } = filesOf(this.directory, uid);
+    const { home } = filesOf(this.directoryOf(uid), uid);
     const whole = this.records.get(uid)?.whole;
     await this.keeper.forget(uid);
-    if (whole !== undefined) writeSeal(home, { ...whole, file: filesOf(this.directory, uid).index });
+    if (whole !== undefined) writeSeal(home, { ...whole, file: filesOf(this.directoryOf(uid), uid).index });
     else fs.rmSync(join(home, sealName), { force: true });
-    setHeirs(home, dependentsOf(this.keptDirectory, uid));
+    setHeirs(home, dependentsOf(this.keptOf(uid), uid));
     writeKeptRecord(home, record);
-    moveDurably(home, join(this.keptDirectory, keptIdOf(record)));
+    moveDurably(home, join(this.keptOf(uid), keptIdOf(record)));
     await this.remove(uid);
   }
 
-  commit(journal: Journal, commit: Commit): void {
+  commit(journal: Journal, entries: Commit): void {
+    const commit = entries.map((entry) =>
+      Object.assign({ disk: this.shelves.of(entry.record.uid).disk }, entry),
+    );
     journal.commit(commit);
     this.#unapplied.add({ journal, commit });
     for (const { record } of commit) {
@@ -141,12 +156,12 @@ export class CopyStore {
 
   /** Whether its files lack passes of a backlog. */
   isBehind(uid: string): boolean {
-    return fs.existsSync(filesOf(this.directory, uid).backlog);
+    return fs.existsSync(filesOf(this.directoryOf(uid), uid).backlog);
   }
 
   /** Its files, with their index. */
   baseOf(uid: string): Readonly<Record<'data' | 'index', string>> {
-    const { data, index } = filesOf(this.directory, uid);
+    const { data, index } = filesOf(this.directoryOf(uid), uid);
     return { data, index: this.backlogs.get(uid)?.base.file ?? index };
   }
 
@@ -154,13 +169,13 @@ export class CopyStore {
   async catchUp(uid: string): Promise<void> {
     await this.settle([uid]);
     if (!this.isBehind(uid)) return;
-    const { home, backlog } = filesOf(this.directory, uid);
+    const { home, backlog } = filesOf(this.directoryOf(uid), uid);
     this.backlogs.delete(uid);
-    await applyBacklog(backlog, new Work(this.directory, {})).catch((error: unknown) => {
+    await applyBacklog(backlog, new Work(this.directoryOf(uid), {})).catch((error: unknown) => {
       if (!isDamage(error)) throw error;
       this.markDamaged(uid);
     });
-    const removed = join(this.directory, `.removed.${randomHex(8)}`);
+    const removed = join(dirname(home), `.removed.${randomHex(8)}`);
     fs.renameSync(backlog, removed);
     fsyncDirectorySync(home);
     await removeAll(removed);
@@ -168,20 +183,20 @@ export class CopyStore {
 
   /** Thin kept data inherits its files, unless the volume is deleted. */
   async remove(uid: string, { isDeleted = false } = {}): Promise<void> {
-    const { home, data, index } = filesOf(this.directory, uid);
+    const { home, data, index } = filesOf(this.directoryOf(uid), uid);
     if (!isDeleted && isDirectory(data) && fs.existsSync(index)) {
-      setHeirs(home, dependentsOf(this.keptDirectory, uid));
-      passOn(home, this.keptDirectory);
+      setHeirs(home, dependentsOf(this.keptOf(uid), uid));
+      passOn(home, this.keptOf(uid));
     }
     this.backlogs.delete(uid);
-    const removed = join(this.directory, `.removed.${randomHex(8)}`);
+    const removed = join(dirname(home), `.removed.${randomHex(8)}`);
     this.records.delete(uid);
     this.uptimes.delete(uid);
     this.#committedMs.delete(uid);
     this.#beforeDamage.delete(uid);
     if (!fs.existsSync(home)) return;
     fs.renameSync(home, removed);
-    fsyncDirectorySync(this.directory);
+    fsyncDirectorySync(dirname(home));
     await removeAll(removed);
   }
 
@@ -200,7 +215,7 @@ export class CopyStore {
   /** Files without a valid record are of no known generation. They stay, as the base of the next transfer. */
   #loadRecord(uid: string): void {
     try {
-      const record = readRecord(this.directory, uid);
+      const record = readRecord(this.directoryOf(uid), uid);
       if (record !== undefined) this.records.set(uid, record);
     } catch (error) {
       if (!isOrionError(error, 'CONFIG_INVALID')) throw error;
@@ -208,22 +223,27 @@ export class CopyStore {
   }
 
   async #loadJournal(journal: Journal): Promise<void> {
+    let isInDoubt = !fs.existsSync(journal.path); // J3
     try {
       const commit = journal.readCommit();
       if (commit !== undefined) {
         this.#unapplied.add({ journal, commit });
-        for (const { record } of commit)
-          if (this.records.has(record.uid)) this.records.set(record.uid, record);
+        const due = journal.dueIn(commit);
+        for (const entry of commit.filter(({ record }) => this.records.has(record.uid))) {
+          if (due.includes(entry)) this.records.set(entry.record.uid, entry.record);
+          else this.markDamaged(entry.record.uid); // Its disk has got another name.
+        }
         return;
       }
     } catch (error) {
       if (!isOrionError(error, 'CONFIG_INVALID')) throw error;
-      // It may be partly applied.
-      for (const uid of journal.uids()) {
-        this.markDamaged(uid);
-        journal.releaseKept(uid);
-      }
+      isInDoubt = true;
     }
-    await removeAll(journal.path);
+    // It may be partly applied.
+    for (const uid of isInDoubt ? journal.uids() : []) {
+      this.markDamaged(uid);
+      journal.releaseKept(uid);
+    }
+    await journal.remove({ keepsMain: !isInDoubt && this.shelves.absent.length > 0 });
   }
 }

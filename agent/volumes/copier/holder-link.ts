@@ -54,7 +54,7 @@ export class HolderLink {
   }
 
   /** `own` is the file of the owner's index, and `theirs` the place for the holder's if that differs. */
-  async open(volumes: readonly { offer: Offer; own: string; theirs: string }[]): Promise<void> {
+  async open(volumes: readonly { offer: Offer; own: string; theirs: () => string }[]): Promise<void> {
     try {
       this.#channel = new Channel(await this.#holder.connect());
       if (this.#closed.signal.aborted) this.#channel.close();
@@ -69,8 +69,8 @@ export class HolderLink {
       });
       for (const { offer, own, theirs } of volumes) {
         const { digest, generation, verified, takesMoves, takesPatches } = await channel.receive('base');
-        const file = digest === offer.digest ? own : theirs;
-        if (file === theirs) {
+        const file = digest === offer.digest ? own : theirs();
+        if (file !== own) {
           fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
           await writeFrames(file, this.#options.work, (add) => channel.receiveData(add));
         }

@@ -88,7 +88,7 @@ export class Incoming {
     if (this.before?.key !== this.offer.key) await this.#indexFiles();
     else if (this.isReplacing && this.backlog !== undefined) {
       const { journal } = this.#transfer;
-      journal.create();
+      journal.create(this.offer.uid);
       [this.#index, this.digest] = [journal.indexFile(this.offer.uid), this.backlog.base.digest];
       fs.linkSync(this.backlog.base.file, this.#index);
     }
@@ -100,8 +100,9 @@ export class Incoming {
 
   /** Writes a pass to the journal, or directly into a first copy (I1). */
   async receivePass(feed: Feed): Promise<void> {
-    const { journal, work } = this.#transfer;
-    journal.create();
+    const { directory, journal, work } = this.#transfer;
+    work.writeTo(directory);
+    journal.create(this.offer.uid);
     if (this.before === undefined) {
       return applyPass(this.#data, work, (apply) =>
         this.#receive(feed, (change) => {
@@ -126,10 +127,11 @@ export class Incoming {
   }
 
   async #indexFiles(): Promise<void> {
-    const { journal, work } = this.#transfer;
+    const { directory, journal, work } = this.#transfer;
+    work.writeTo(directory);
     // An interrupted transfer has left unwritten data, and a pass syncs only what it changes.
     if (this.whole === undefined && !isEmpty(this.#data)) await syncFileSystem(this.#data, work.signal);
-    journal.create();
+    journal.create(this.offer.uid);
     this.#index = journal.indexFile(this.offer.uid);
     const outset = { timeMs: 0, mapped: new Set<bigint>() };
     const { digest } = await Tree.with(this.#data, (tree) => {

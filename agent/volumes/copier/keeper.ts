@@ -28,6 +28,7 @@ import { filesOf, type Sealed } from './records.ts';
 import { Remains } from './remains.ts';
 import { Salvage, type Salvaged } from './salvage.ts';
 import { readSeal, writeSeal } from './seals.ts';
+import type { Shelves } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import type { causeToKeep } from './succession.ts';
 import { makeThin } from './thin-data.ts';
@@ -66,8 +67,7 @@ export const beingRead = (name: string): Error =>
   new OrionError('BUSY', `its copy of ${name} is being read, such as for a backup`);
 
 export class Keeper {
-  readonly #directory: string;
-  readonly #keptDirectory: string;
+  readonly #shelves: Shelves;
   /** The uids whose transfer was refused for lack of space. None of their peaks expires (K2). */
   readonly #refused = new Set<string>();
   /** By uid: the last collapse that was kept. The further steps of the same loss add nothing to it. */
@@ -75,9 +75,8 @@ export class Keeper {
   /** By uid: the last generation that was measured. */
   readonly #extents = new Map<string, { readonly of: string; readonly extent: Extent }>();
 
-  constructor({ directory, keptDirectory }: Readonly<Record<'directory' | 'keptDirectory', string>>) {
-    this.#directory = directory;
-    this.#keptDirectory = keptDirectory;
+  constructor(shelves: Shelves) {
+    this.#shelves = shelves;
   }
 
   async expire(uid: string): Promise<void> {
@@ -96,7 +95,7 @@ export class Keeper {
     const { uid } = step;
     const peaks = this.#peaksOf(uid);
     const eras = peaks.eras();
-    const thin = dependentsOf(this.#keptDirectory, uid).flatMap((era): Salvaged[] => {
+    const thin = dependentsOf(this.#shelves.of(uid).kept, uid).flatMap((era): Salvaged[] => {
       const generation = readSeal(era);
       return generation === undefined ? [] : [{ generation, era, role: 'thin' }];
     });
@@ -188,7 +187,7 @@ export class Keeper {
     work: Work,
   ): Promise<Sealed | undefined> {
     const peaks = this.#peaksOf(step.uid);
-    const [eras, { data }] = [peaks.eras(), filesOf(this.#directory, step.uid)];
+    const [eras, { data }] = [peaks.eras(), filesOf(this.#shelves.of(step.uid).directory, step.uid)];
     const entries = keeps.map((keep) => ({
       keep,
       directory: join(journal.keptDirectory(step.uid), keptIdOf(keep.record)),
@@ -230,7 +229,10 @@ export class Keeper {
     if (hasSaved || keeps.length > 0) await syncFileSystem(data, work.signal);
     const first = entries.find(({ keep }) => keep.record.cause === 'collapse');
     return (
-      first && { ...first.keep.peak, file: join(this.#keptDirectory, basename(first.directory), 'index') }
+      first && {
+        ...first.keep.peak,
+        file: join(this.#shelves.of(step.uid).kept, basename(first.directory), 'index'),
+      }
     );
   }
 
@@ -260,7 +262,7 @@ export class Keeper {
   }
 
   #peaksOf(uid: string): Peaks {
-    return new Peaks(filesOf(this.#directory, uid).home);
+    return new Peaks(filesOf(this.#shelves.of(uid).directory, uid).home);
   }
 }
 

@@ -29,6 +29,8 @@ export interface LocalCopy {
   readonly exclude?: readonly string[] | undefined;
   /** Writes the checksums of the copy into the parent of `to` (seals.ts). */
   readonly isSealed?: boolean;
+  /** The named disk of `to`. */
+  readonly disk?: string | undefined;
 }
 
 /** Copies a group of volumes as it was at one moment. */
@@ -52,10 +54,15 @@ async function copyLocally(
   for (const volume of volumes) validate(volume);
   const first = present(volumes[0], 'a group has a volume').to;
   const work = new Work(dirname(first), options);
-  const scratch = fs.mkdtempSync(`${first}.scratch.`);
+  const scratches = new Map<LocalCopy['disk'], string>();
+  const scratchOf = ({ disk, to }: LocalCopy): string => {
+    const scratch = scratches.get(disk) ?? fs.mkdtempSync(`${to}.scratch.`);
+    scratches.set(disk, scratch);
+    return scratch;
+  };
   try {
-    const sources = await prepare(volumes, { pausing, scratch, work });
-    const { captured, indexes } = await capture(sources, { pausing, scratch, work });
+    const sources = await prepare(volumes, scratchOf, { pausing, work });
+    const { captured, indexes } = await capture(sources, { pausing, work });
     for (const [position, { to, isSealed }] of volumes.entries()) {
       if (isSealed !== true) continue;
       const { file, digest } = present(indexes[position], 'each volume has an index');
@@ -72,32 +79,40 @@ async function copyLocally(
     for (const { to } of volumes) await removeAll(to);
     throw error;
   } finally {
-    await removeAll(scratch);
+    for (const scratch of scratches.values()) await removeAll(scratch);
   }
 }
 
 /** Creates the directories, with reflinks of all files if it can. Throws DISK_FULL before it copies any data that cannot fit. */
-async function prepare(volumes: readonly LocalCopy[], options: CaptureOptions): Promise<Source[]> {
-  const { pausing, scratch, work } = options;
+async function prepare(
+  volumes: readonly LocalCopy[],
+  scratchOf: (volume: LocalCopy) => string,
+  options: CaptureOptions,
+): Promise<Source[]> {
+  const { pausing, work } = options;
   const sizes = [];
   for (const volume of volumes) sizes.push({ volume, ...(await measure(volume, work)) });
   work.totalBytes = sizes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const files = sizes.reduce((sum, { entries }) => sum + entries, 0);
-  work.requireSpace(0, files);
-  const canClone = hasReflinks(scratch);
   const sources: Source[] = [];
-  let neededBytes = 0;
+  const neededBytes = new Map<string, number>();
   for (const { volume, usedBytes } of sizes) {
+    const scratch = scratchOf(volume);
+    const files = sizes
+      .slice(sources.length)
+      .reduce((sum, one) => sum + (one.volume.disk === volume.disk ? one.entries : 0), 0);
+    work.writeTo(scratch);
+    work.requireSpace(0, files);
     const key = newKey();
     const outset = await outsetOf(pausing?.writers);
     const file = join(scratch, `cloned.${sources.length}`);
-    const cloned = canClone ? await cloneTree(volume, { key, file, work, outset }) : undefined;
+    const cloned = hasReflinks(scratch) ? await cloneTree(volume, { key, file, work, outset }) : undefined;
     if (cloned === undefined) {
-      neededBytes += usedBytes;
-      work.requireSpace(neededBytes, files);
+      const bytes = (neededBytes.get(scratch) ?? 0) + usedBytes;
+      neededBytes.set(scratch, bytes);
+      work.requireSpace(bytes, files);
       await createDataDirectory(volume.to);
     }
-    sources.push(sourceOf(volume, { key, index: cloned && { ...cloned, file, outset } }, work));
+    sources.push(sourceOf(volume, { key, scratch, index: cloned && { ...cloned, file, outset } }, work));
   }
   return sources;
 }
@@ -163,10 +178,11 @@ function validate({ data, to }: LocalCopy): void {
 
 const sourceOf = (
   { data, to, exclude = [] }: LocalCopy,
-  { key, index }: Pick<Source, 'key' | 'index'>,
+  { key, scratch, index }: Pick<Source, 'key' | 'scratch' | 'index'>,
   work: Work,
 ): Source => ({
   data,
+  scratch,
   exclude,
   key,
   index,

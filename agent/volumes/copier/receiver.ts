@@ -11,7 +11,7 @@ import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { clockReading } from '../clocks.ts';
-import { isDirectory, removeAll } from '../directories.ts';
+import { isDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { Access } from './access.ts';
 import { Backlog } from './backlog.ts';
@@ -46,7 +46,7 @@ export interface Host {
   readonly onVerified?: (uid: string, damage: string | undefined) => void;
 }
 
-export interface Reception extends Transfer, Host {
+export interface Reception extends Omit<Transfer, 'directory'>, Host {
   readonly channel: Channel;
   readonly purpose: Purpose | undefined;
   readonly store: CopyStore;
@@ -90,7 +90,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
     if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
     throw error;
   } finally {
-    if (!store.owns(journal)) await removeAll(journal.path);
+    if (!store.owns(journal)) await journal.remove();
   }
 }
 
@@ -131,7 +131,7 @@ async function keepAsAsked(
 /** A damaged copy is marked, so that this transfer or a later one repairs it. */
 async function verify(uid: string, { store, work, onVerified }: Reception): Promise<string | undefined> {
   const { whole, isDamaged = false } = store.records.get(uid) ?? {};
-  const { data, index } = filesOf(store.directory, uid);
+  const { data, index } = filesOf(store.directoryOf(uid), uid);
   const earlier = isDamaged ? 'it was damaged, and had not been repaired yet' : undefined;
   const damage =
     whole === undefined
@@ -145,7 +145,8 @@ async function verify(uid: string, { store, work, onVerified }: Reception): Prom
 async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   const { store } = reception;
   const { name, uid, epoch } = offer;
-  const { home, data, index } = filesOf(store.directory, uid);
+  const directory = store.directoryOf(uid);
+  const { home, data, index } = filesOf(directory, uid);
   if (!isDirectory(data) && reception.isLegacy?.() !== true) await reuseKept(offer, store, reception.work);
   const record = isDirectory(data) ? store.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
@@ -161,7 +162,7 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   const backlog = store.backlogs.get(uid);
   if (store.isBehind(uid) && (backlog === undefined || record?.whole?.key !== offer.key))
     throw beingRead(name);
-  return new Incoming(offer, store.records.get(uid) ?? {}, reception, backlog);
+  return new Incoming(offer, store.records.get(uid) ?? {}, { ...reception, directory }, backlog);
 }
 
 /** Unless its passes can go to a backlog. */
@@ -185,7 +186,7 @@ function deferralOf(volume: Incoming, { store, access }: Reception): Commit[numb
   } = volume;
   if (volume.backlog === undefined && passes > 0 && access.isPinned(uid) && before && whole) {
     const base = { ...before, time: whole.generation.time };
-    store.backlogs.set(uid, new Backlog(filesOf(store.directory, uid).backlog, base, touched));
+    store.backlogs.set(uid, new Backlog(filesOf(store.directoryOf(uid), uid).backlog, base, touched));
   }
   return store.backlogs.get(uid)?.add(volume);
 }
@@ -231,17 +232,23 @@ async function commit(
     store.date(planned, uptimeMs);
     return;
   }
-  const total = (field: 'spaceBytes' | 'newFiles'): number =>
-    volumes.reduce((sum, volume) => sum + volume[field], 0);
-  const backlogBytes = Math.max(...volumes.map(({ backlog }) => backlog?.spaceBytes ?? 0));
-  journal.create();
+  const directories = uids.map((uid) => store.directoryOf(uid));
+  const needsIn = (directory: string): Needs =>
+    needsOf(volumes.filter((_, at) => directories[at] === directory));
+  for (const uid of uids) journal.create(uid);
   const followUps: (() => Promise<void>)[] = [];
   for (const [position, volume] of volumes.entries()) {
-    const hints = { ...message.volumes[position], spaceBytes: total('spaceBytes') };
+    const directory = store.directoryOf(volume.offer.uid);
+    work.writeTo(directory);
+    const hints = { ...message.volumes[position], spaceBytes: needsIn(directory).spaceBytes };
     followUps.push(await keepWhatItReplaces(volume, hints, reception));
   }
   await journal.sync();
-  if (total('spaceBytes') > 0) work.requireSpace(total('spaceBytes') + backlogBytes, total('newFiles'));
+  for (const directory of new Set(directories)) {
+    const { spaceBytes, backlogBytes, newFiles } = needsIn(directory);
+    work.writeTo(directory);
+    if (spaceBytes > 0) work.requireSpace(spaceBytes + backlogBytes, newFiles);
+  }
   admit();
   for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
   store.commit(
@@ -257,6 +264,15 @@ async function commit(
     );
   for (const followUp of followUps) await followUp();
 }
+
+type Needs = Record<'spaceBytes' | 'backlogBytes' | 'newFiles', number>;
+
+/** Of the volumes on one disk. */
+const needsOf = (volumes: readonly Incoming[]): Needs => ({
+  spaceBytes: volumes.reduce((sum, { spaceBytes }) => sum + spaceBytes, 0),
+  backlogBytes: Math.max(...volumes.map(({ backlog }) => backlog?.spaceBytes ?? 0)),
+  newFiles: volumes.reduce((sum, { newFiles }) => sum + newFiles, 0),
+});
 
 /** R3. Returns what to do after the commit. */
 async function keepWhatItReplaces(

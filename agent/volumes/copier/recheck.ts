@@ -7,9 +7,10 @@ import { filesOf, readRecord } from './records.ts';
 
 /** Only the time of a generation, and a commit whose journal is still to be applied, may be ahead of the disk. */
 export function recheck(store: CopyStore): void {
-  const { directory, records } = store;
+  const { records } = store;
   for (const [uid, { whole }] of records) {
     if (whole === undefined || !store.isSettled([uid])) continue;
+    const directory = store.directoryOf(uid);
     const stored = unlessUnreadable(() =>
       isDirectory(filesOf(directory, uid).data) ? readRecord(directory, uid) : undefined,
     );

@@ -28,18 +28,21 @@ export async function reuseKept(
   store: CopyStore,
   work: Work,
 ): Promise<void> {
-  const kept = store.keptDirectory;
+  const kept = store.keptOf(uid);
   const data = keptIn(kept).find((one) => one.uid === uid && one.isReusable)?.path;
   if (data === undefined || mountsWithin(data).length > 0) return;
   const entry = dirname(data);
   if (heirsOf(entry).some((id) => (readSeal(join(kept, id))?.key ?? key) !== key)) return;
   const file = join(entry, 'index.next');
+  work.writeTo(kept);
   const summary = await indexIfLarge(data, { key, file }, work);
   if (summary === undefined) return;
   // Its services may have left unwritten data.
   await syncFileSystem(data, work.signal);
   const reused = { key, digest: summary.digest };
-  const files = filesOf(store.directory, uid);
+  // The orders may have named another disk meanwhile.
+  if (store.keptOf(uid) !== kept) return;
+  const files = filesOf(store.directoryOf(uid), uid);
   fs.rmSync(join(entry, sealName), { force: true });
   makeThin(entry, { ...reused, file });
   store.add({ name, uid, epoch, reused }, () => {

@@ -4,7 +4,6 @@
 // generation of the volume's present epoch, so it is never listed as a copy.
 
 import { OrionError } from '../../../src/lib/errors.ts';
-import { removeAll } from '../directories.ts';
 import { type Change, spaceOf } from './changes.ts';
 import type { CopyStore } from './copy-store.ts';
 import { Incoming } from './incoming.ts';
@@ -33,7 +32,7 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
   if (record === undefined) throw new OrionError('NOT_FOUND', 'this node has lost its copy of the volume');
   const { name, epoch } = record;
   const volume = new Incoming({ name, uid, epoch, key }, record, {
-    directory: store.directory,
+    directory: store.directoryOf(uid),
     journal,
     work,
   });
@@ -48,7 +47,7 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
         return digest;
       });
     }
-    journal.create();
+    journal.create(uid);
     const { passes, touched, spaceBytes } = volume;
     const current = { ...before, time: store.generationOf(uid)?.time ?? new Date().toISOString() };
     const step = { name, uid, current, next: volume.after, touched, spaceBytes, exclude: [] };
@@ -62,7 +61,7 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
     store.commit(journal, [{ record: { name, uid, epoch, reused: { key, digest } }, passes }]);
     await store.settle([uid]);
   } finally {
-    if (!store.owns(journal)) await removeAll(journal.path);
+    if (!store.owns(journal)) await journal.remove();
   }
   if (store.records.get(uid)?.reused === undefined) throw new OrionError('CONFLICT', 'the copy was damaged');
   return { file: store.baseOf(uid).index, key, digest };

@@ -17,7 +17,7 @@ export async function keepForRollout(
   { rollout, time, ...rule }: Keep,
   store: CopyStore,
 ): Promise<void> {
-  const { directory, keptDirectory } = store;
+  const { directory, kept: keptDirectory } = store.shelves.of(uid);
   const { name = '', whole } = store.records.get(uid) ?? {};
   if (whole === undefined) throw new OrionError('CONFLICT', `its copy of ${name} is damaged`);
   const temporary = (): string => join(directory, `.entry.${randomHex(8)}`);

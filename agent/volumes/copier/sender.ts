@@ -3,7 +3,7 @@
 // All holders are served by the same passes, so the slowest sets the pace. One that fails is dropped, and catches up in a later push.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { assert, present } from '../../../src/lib/assert.ts';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations, type Numbered } from '../../../src/model/volumes/generations.ts';
@@ -83,6 +83,9 @@ export interface Pushed extends Captured {
 
 export class Sender {
   readonly #directory: string;
+  readonly #locate: (uid: string) => string;
+  /** By uid: the directory of its ledger at the last use. */
+  readonly #homes = new Map<string, string>();
   readonly #reserveBytes: number | undefined;
   readonly #ledgers = new Map<string, Ledger>();
   readonly #findings = new Map<string, Findings>();
@@ -101,10 +104,13 @@ export class Sender {
     readonly directory: string;
     readonly reserveBytes?: number | undefined;
     readonly main?: Sender;
+    /** The directory for a volume's ledger, on its disk. Default: in `directory`. */
+    readonly homeOf?: (uid: string) => string;
     readonly trackedEntriesMin?: number | undefined;
   }) {
     this.#trackedEntriesMin = options.trackedEntriesMin;
     this.#main = options.main;
+    this.#locate = options.homeOf ?? ((uid) => join(options.directory, uid));
     this.#directory = options.directory;
     this.#reserveBytes = options.reserveBytes;
   }
@@ -115,12 +121,25 @@ export class Sender {
     assert(push.holders.length > 0, 'a push has a holder');
     if (uids.some((uid) => this.#busy.has(uid)))
       throw new OrionError('BUSY', 'a copy is already in progress');
-    const scratch = this.#scratchOf(present(uids[0], 'a group has a volume'));
-    fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+    const homes = uids.map((uid) => this.#homeOf(uid));
+    // The volumes on one disk share one.
+    const scratches = homes.map((home) =>
+      join(homes.find((one) => dirname(one) === dirname(home)) ?? home, 'scratch'),
+    );
+    const scratchOf = (uid: string): string =>
+      present(scratches[uids.indexOf(uid)], 'each volume has a scratch directory');
+    const removeScratches = async (): Promise<void> => {
+      for (const home of homes) await removeAll(join(home, 'scratch'));
+    };
+    for (const home of homes) fs.mkdirSync(dirname(home), { recursive: true, mode: 0o700 });
     const ended = new AbortController();
     const abort = (): void => ended.abort(push.signal?.reason);
     const options = { ...push, signal: ended.signal, reserveBytes: this.#reserveBytes };
-    const work = new Work(this.#directory, options, copierLimits.ownerReserveBytes);
+    const work = new Work(
+      dirname(present(homes[0], 'a group has a volume')),
+      options,
+      copierLimits.ownerReserveBytes,
+    );
     const onFailure = (): void => {
       if (links.some(({ error }) => error === undefined)) return;
       ended.abort(
@@ -133,8 +152,8 @@ export class Sender {
     push.signal?.addEventListener('abort', abort);
     for (const uid of uids) this.#busy.add(uid);
     try {
-      for (const uid of uids) await removeAll(this.#scratchOf(uid));
-      return await this.#push(push, { links, work, scratch, signal: ended.signal });
+      await removeScratches();
+      return await this.#push(push, { links, work, scratchOf, signal: ended.signal });
     } catch (error) {
       // The next attempt sends whole blocks.
       if (push.signal?.aborted !== true && !isOrionError(error, 'TIMEOUT'))
@@ -145,7 +164,7 @@ export class Sender {
     } finally {
       push.signal?.removeEventListener('abort', abort);
       ended.abort();
-      await removeAll(scratch).finally(() => uids.forEach((uid) => this.#busy.delete(uid)));
+      await removeScratches().finally(() => uids.forEach((uid) => this.#busy.delete(uid)));
     }
   }
 
@@ -164,13 +183,13 @@ export class Sender {
   /** L3 of ledger.ts. After a push, and not during one. */
   async sync({ uid, data }: SentVolume): Promise<void> {
     const ledger = this.#ledgers.get(uid);
-    if (ledger !== undefined)
-      this.#ledgers.set(uid, await syncLedger(join(this.#directory, uid), ledger, data));
+    if (ledger !== undefined) this.#ledgers.set(uid, await syncLedger(this.#homeOf(uid), ledger, data));
   }
 
   findingsOf(uid: string): Findings {
     if (this.#main !== undefined) return this.#main.findingsOf(uid);
-    const findings = this.#findings.get(uid) ?? new Findings(join(this.#directory, uid));
+    const home = this.#homeOf(uid);
+    const findings = this.#findings.get(uid) ?? new Findings(home);
     this.#findings.set(uid, findings);
     return findings;
   }
@@ -178,7 +197,7 @@ export class Sender {
   /** Takes over the checksums of a copy that is about to become the volume. `isVerified`: it was read for this purpose. */
   async inherit(copy: OpenCopy, { isVerified }: { readonly isVerified: boolean }): Promise<void> {
     const { uid, generation, data } = copy;
-    const [directory, findings] = [join(this.#directory, uid), this.findingsOf(uid)];
+    const [directory, findings] = [this.#homeOf(uid), this.findingsOf(uid)];
     findings.inherit(generation, { isVerified });
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { file: from, key, digest } = copy.index;
@@ -227,7 +246,8 @@ export class Sender {
     this.#pageSums.delete(uid);
     this.#trackers.get(uid)?.close();
     this.#trackers.delete(uid);
-    return removeAll(join(this.#directory, uid));
+    this.#homes.delete(uid);
+    return removeAll(this.#locate(uid));
   }
 
   /** Stops tracking changes. */
@@ -237,17 +257,24 @@ export class Sender {
 
   async #push(
     push: Push,
-    run: { links: readonly HolderLink[]; work: Work; scratch: string; signal: AbortSignal },
+    run: {
+      links: readonly HolderLink[];
+      work: Work;
+      scratchOf: (uid: string) => string;
+      signal: AbortSignal;
+    },
   ): Promise<Pushed> {
-    const { links, work, scratch, signal } = run;
+    const { links, work, scratchOf, signal } = run;
     const volumes: (SentVolume & { readonly ledger: Ledger })[] = [];
     for (const volume of push.volumes)
       volumes.push({ ...volume, ledger: await this.#ledgerOf(volume.uid, volume.data, work) });
+    const first = present(volumes[0], 'a group has a volume').uid;
     const offersTo = ({ node }: HolderLink, position: number): Parameters<HolderLink['open']>[0] =>
       volumes.map(({ name, uid, epoch, descent, ledger: { key, index } }) => ({
         offer: { name, uid, epoch, key, digest: index?.digest, follows: descent?.follows(node) },
         own: index?.file ?? '',
-        theirs: join(scratch, `base.${position}.${uid}`),
+        // Located late, since its disk may go while the holder responds.
+        theirs: () => join(this.#homeOf(first), 'scratch', `base.${position}.${uid}`),
       }));
     await Promise.all(links.map((link, position) => link.open(offersTo(link, position))));
     for (const { uid, descent } of volumes)
@@ -269,7 +296,17 @@ export class Sender {
       if (push.purpose === 'verify') tracker.close();
       if (push.isMoving !== true) this.#pageSums.delete(uid);
       else if (!this.#pageSums.has(uid)) this.#pageSums.set(uid, new PageSums());
-      return { data, exclude, key, index, destinations, rot, tracker, pageSums: this.#pageSums.get(uid) };
+      return {
+        data,
+        scratch: scratchOf(uid),
+        exclude,
+        key,
+        index,
+        destinations,
+        rot,
+        tracker,
+        pageSums: this.#pageSums.get(uid),
+      };
     });
     // Only the first copy from this node is known to read everything.
     if (sources.some(({ index }) => index === undefined)) {
@@ -277,12 +314,10 @@ export class Sender {
       for (const source of sources) totalBytes += (await measure(source, work)).sizeBytes;
       work.totalBytes = totalBytes;
     }
-    const first = present(volumes[0], 'a group has a volume').uid;
     const pauseLengths = this.#pauseLengths.get(first) ?? {};
     this.#pauseLengths.set(first, pauseLengths);
     const { captured, indexes } = await capture(sources, {
       pausing: push,
-      scratch,
       work,
       pauseLengths,
       isAtRest: push.isFinal,
@@ -304,10 +339,7 @@ export class Sender {
         links.flatMap(({ node, error }) => (error === undefined ? node : [])),
         number,
       );
-      this.#ledgers.set(
-        uid,
-        await updateLedger(join(this.#directory, uid), ledger, { epoch, number }, index),
-      );
+      this.#ledgers.set(uid, await updateLedger(this.#homeOf(uid), ledger, { epoch, number }, index));
       commit.push({
         digest: index.digest,
         generation: { epoch, number, time: captured.time },
@@ -331,7 +363,8 @@ export class Sender {
 
   #ledgerOf(uid: string, data: string, work: Work): Promise<Ledger> {
     return this.#loading.take([uid], async () => {
-      const ledger = this.#ledgers.get(uid) ?? (await readLedger(join(this.#directory, uid), work));
+      const home = this.#homeOf(uid);
+      const ledger = this.#ledgers.get(uid) ?? (await readLedger(home, work));
       const { key, last, index, isUnstamped } = ledger;
       if (isUnstamped && last !== undefined && index !== undefined)
         return this.#stamp(uid, key, last, { data, from: index.file, promotedMs: index.outset.timeMs });
@@ -347,7 +380,7 @@ export class Sender {
     generation: Numbered,
     files: Omit<Parameters<typeof inheritIndex>[0], 'to'>,
   ): Promise<Ledger> {
-    const [directory, findings] = [join(this.#directory, uid), this.findingsOf(uid)];
+    const [directory, findings] = [this.#homeOf(uid), this.findingsOf(uid)];
     const work = new Work(directory, { reserveBytes: 0 });
     const { index, damaged } = await inheritIndex({ ...files, to: join(directory, 'index.stamped') }, work);
     findings.add(
@@ -368,8 +401,17 @@ export class Sender {
     return tracker;
   }
 
-  #scratchOf(uid: string): string {
-    return join(this.#directory, uid, 'scratch');
+  /** A restore may bring a volume to another disk. It keeps its key, with which the holders have indexed their data. */
+  #homeOf(uid: string): string {
+    const home = this.#locate(uid);
+    if ((this.#homes.get(uid) ?? home) !== home) {
+      const ledger = this.#ledgers.get(uid);
+      if (ledger !== undefined)
+        this.#ledgers.set(uid, { key: ledger.key, last: ledger.last, index: undefined });
+      this.#findings.delete(uid);
+    }
+    this.#homes.set(uid, home);
+    return home;
   }
 }
 

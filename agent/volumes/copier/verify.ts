@@ -16,7 +16,7 @@ import { isDamage, rateLimit, Work } from './work.ts';
 
 /** The part of `CopyStore` that a verification uses. */
 interface VerifiedStore {
-  readonly directory: string;
+  directoryOf(uid: string): string;
   readonly records: ReadonlyMap<string, CopyRecord>;
   settle(uids: readonly string[]): Promise<void>;
   isBehind(uid: string): boolean;
@@ -62,8 +62,8 @@ async function describeDamage(
 /** Marks a damaged copy, and describes the damage. */
 export async function verifyCopy(uid: string, options: VerifyOptions): Promise<string | undefined> {
   const { store, access, signal, bytesPerSecond } = options;
-  const { data, index } = filesOf(store.directory, uid);
-  const work = new Work(store.directory, { signal });
+  const { data, index } = filesOf(store.directoryOf(uid), uid);
+  const work = new Work(store.directoryOf(uid), { signal });
   const key = store.records.get(uid)?.whole?.key;
   if (key === undefined || store.isBehind(uid)) return undefined;
   const slowly = { data, index, key, only: undefined, limit: rateLimit(bytesPerSecond, signal), work };

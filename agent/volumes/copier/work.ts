@@ -30,7 +30,7 @@ const inMiB = (bytes: number): string => `${Math.ceil(bytes / MiB)} MiB`;
 export class Work {
   /** The bytes to read, if they are known. */
   totalBytes: number | undefined;
-  readonly #directory: string;
+  #directory: string;
   readonly #reserveBytesMax: number;
   readonly #options: CopyOptions;
   readonly #warnings = new Set<string>();
@@ -91,6 +91,11 @@ export class Work {
 
   countRead(bytes: number): void {
     this.#readBytes += bytes;
+  }
+
+  /** The following writes go to the file system of `directory`. The volumes of a group take turns. */
+  writeTo(directory: string): void {
+    if (directory !== this.#directory) [this.#directory, this.#grantedBytes] = [directory, 0];
   }
 
   /** Called before each write. Throws DISK_FULL. */

@@ -9,7 +9,8 @@ import { isErrno } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
-import { volumesDirectoryOf } from '../paths.ts';
+import { overlaps, volumesDirectoryOf } from '../paths.ts';
+import { diskRootsOf } from '../places/disk-records.ts';
 
 export type ImportSource = Extract<DataSource, { kind: 'path' | 'docker' }>;
 export type ImportEngine = Pick<Engine, 'ask'>;
@@ -59,7 +60,8 @@ export async function pathOf(
   if (isWithin(path, systemDirectories) && !isWithin(path, ['/run/media']))
     throw new Error(`${named} is a directory of the system`);
   const own = [agentDirectory, volumesDirectoryOf(agentDirectory)].flatMap((one) => resolved(one) ?? []);
-  const clash = own.find((one) => isWithin(path, [one]) || isWithin(one, [path])) ?? daemonAround(path);
+  const clash =
+    [...own, ...diskRootsOf(agentDirectory)].find((one) => overlaps(one, path)) ?? daemonAround(path);
   if (clash !== undefined)
     throw new Error(
       `${named} overlaps ${clash}, which belongs to orion: name the directory of the data alone`,
@@ -123,10 +125,13 @@ export function resolved(path: string): string | undefined {
 
 /** I1. The data directory of a peer or of another agent that `path` is in, or that it has within two levels. */
 function daemonAround(path: string): string | undefined {
-  const above = [path];
-  for (let at = path; at !== '/'; at = dirname(at)) above.push(dirname(at));
   const children = fs.statSync(path).isDirectory() ? subdirectoriesOf(path) : [];
-  return [...above, ...children, ...children.flatMap(subdirectoriesOf)].find(isOfDaemon);
+  return daemonAbove(path) ?? [...children, ...children.flatMap(subdirectoriesOf)].find(isOfDaemon);
+}
+
+export function daemonAbove(path: string): string | undefined {
+  if (isOfDaemon(path)) return path;
+  return path === '/' ? undefined : daemonAbove(dirname(path));
 }
 
 const isOfDaemon = (directory: string): boolean =>

@@ -52,7 +52,7 @@ export class KeptRemoval implements VolumeExtension {
     const { layout } = this.#host;
     try {
       const removals = choose(layout.kept()).map(async ({ id, path }) => {
-        passOn(dirname(path), layout.pathOf('kept'));
+        passOn(dirname(path), layout.keptNextTo(path));
         const files = layout.discard(dirname(path));
         this.#host.onChange();
         await files;

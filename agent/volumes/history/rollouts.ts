@@ -22,6 +22,7 @@ import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import { Turns } from '../../turns.ts';
 import { unlessUnreadable } from '../directories.ts';
+import { localCopyIn } from '../layout.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
@@ -141,7 +142,7 @@ export class RolloutKeeper implements VolumeExtension {
       host.onChange();
     };
     try {
-      await host.layout.withScratch(async (directory) => {
+      await host.layout.withScratchFor(volumes, async (directory) => {
         const work = { signal, onProgress };
         const request = {
           volumes,
@@ -164,7 +165,7 @@ export class RolloutKeeper implements VolumeExtension {
         const moment = host.layout.clock.translate(time); // The same for all, so that the history can match them.
         for (const { name, uid } of volumes.filter((one) => !others.has(one.uid))) {
           const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
-          host.layout.keep(join(directory, uid), {
+          host.layout.keep(localCopyIn(directory, uid), {
             name,
             uid,
             reason: 'rollout',

@@ -69,12 +69,17 @@ async function stageKept(
   const kept = host.layout.kept().find((one) => one.id === id && one.name === volume);
   if (kept?.isThin === true) {
     const { name, uid, path } = kept;
+    const { sites } = host.layout;
+    // A revert renames the copy.
+    const isOnOneDisk = [path, staging.data].every(
+      (one) => sites.around(one).disk === sites.ofCopy(uid).disk,
+    );
     const source = {
       name,
       uid,
       entry: dirname(path),
       to: staging.data,
-      mayRevert: uid === staging.volume.uid,
+      mayRevert: uid === staging.volume.uid && isOnOneDisk,
     };
     const { reverts, damage } = await host.run('stageThin', source, staging);
     if (reverts) stageRevert(dirname(staging.data), id);

@@ -1,6 +1,7 @@
 // The agent's view of its copier: its last state, the pauses that it has asked for, and the directories that it holds for readers.
 
 import { randomUUID } from 'node:crypto';
+import { dirname } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
@@ -105,11 +106,7 @@ export class CopierClient {
   #onExit(problem: string | undefined): void {
     this.#pauses.clear();
     this.#options.pausing.resumeAll();
-    const {
-      copies = recordedCopies(this.#options.directory),
-      directories = [],
-      notices = [],
-    } = this.state ?? {};
+    const { copies = recordedCopies(this.#options), directories = [], notices = [] } = this.state ?? {};
     this.state = copies && { copies, directories, progress: [], warnings: [], notices };
     this.problem = problem;
     this.#options.onChange();
@@ -117,11 +114,12 @@ export class CopierClient {
 }
 
 /** For a copier that has died before its first report: without these, a failover would pass this node over. */
-function recordedCopies(directory: string): CopierState['copies'] | undefined {
-  const layout = new VolumeLayout(directory);
+function recordedCopies({ directory, disks }: CopierClientOptions): CopierState['copies'] | undefined {
+  const layout = new VolumeLayout(directory, undefined, disks);
   try {
     return layout.entriesOf('copies').flatMap((uid) => {
-      const { name = '', whole } = unlessUnreadable(() => readRecord(layout.pathOf('copies'), uid)) ?? {};
+      const { name = '', whole } =
+        unlessUnreadable(() => readRecord(dirname(layout.pathOf('copies', uid)), uid)) ?? {};
       return whole === undefined ? [] : { name, uid, generation: whole.generation };
     });
   } catch {

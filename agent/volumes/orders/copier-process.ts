@@ -15,6 +15,7 @@ import { trySignal } from '../../../src/platform/process/signals.ts';
 import { readLock } from '../../lock.ts';
 import { identify, isAlive } from '../../runtimes/process/process-table.ts';
 import type { SharedParts } from '../../shared-parts.ts';
+import type { NamedDisks } from '../places/named-disks.ts';
 import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
@@ -30,6 +31,7 @@ const errorCharsMax = 2_000;
 
 export interface CopierProcessOptions extends Pick<SharedParts, 'directory' | 'nodeId' | 'log'> {
   readonly place: Pick<Place, 'lend'>;
+  readonly disks?: NamedDisks;
   readonly handlers: AgentCalls;
   /** `problem`: undefined if it was not needed any more. */
   readonly onExit: (problem: string | undefined) => void;
@@ -138,14 +140,18 @@ export class CopierProcess {
 
   /** Throws some errors, such as ENOMEM. The child emits the others. */
   #fork(): ChildProcess {
-    const { directory, nodeId, place } = this.#options;
+    const { directory, nodeId, place, disks } = this.#options;
     try {
-      return fork(helperPath('copier'), [directory, nodeId, place.lend() ?? ''], {
-        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-        env: { ...process.env, MALLOC_ARENA_MAX: '1' },
-        // Frees buffers early: a third less memory during a transfer.
-        execArgv: ['--max-semi-space-size=1'],
-      });
+      return fork(
+        helperPath('copier'),
+        [directory, nodeId, place.lend() ?? '', JSON.stringify(disks?.lend() ?? [])],
+        {
+          stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+          env: { ...process.env, MALLOC_ARENA_MAX: '1' },
+          // Frees buffers early: a third less memory during a transfer.
+          execArgv: ['--max-semi-space-size=1'],
+        },
+      );
     } catch (error) {
       this.#turn = this.#turn.then(() => this.#replace(messageOf(error), ''));
       throw error;

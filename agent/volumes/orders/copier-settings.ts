@@ -3,6 +3,7 @@
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import type { SharedParts } from '../../shared-parts.ts';
+import { placementsIn } from '../places/named-disks.ts';
 import type { VolumeParts } from './parts.ts';
 
 interface CopierIdentity extends Pick<SharedParts, 'nodeId' | 'credentials' | 'insecure'> {
@@ -11,7 +12,7 @@ interface CopierIdentity extends Pick<SharedParts, 'nodeId' | 'credentials' | 'i
 
 /** Returns whether the copier must run. */
 export function configureCopier(
-  { place, layout, directories, orders, ownership, faults, copier, sizes }: VolumeParts,
+  { place, disks, layout, directories, orders, ownership, faults, copier, sizes }: VolumeParts,
   { nodeId, credentials, members, insecure }: CopierIdentity,
 ): boolean {
   const { groups, discard } = orders.current;
@@ -23,7 +24,11 @@ export function configureCopier(
       takesCopies &&
       !volumes.some((one) => ownership.mayBecomeCopy(one)) &&
       owner !== nodeId &&
-      holders.some(({ node }) => node === nodeId),
+      holders.some(({ node }) => node === nodeId) &&
+      !volumes.some(
+        ({ uid, isCopied, operation }) =>
+          (isCopied || operation?.to === nodeId) && disks.isFaulty(layout.sites.ofCopy(uid)),
+      ),
   );
   const sent = owned.filter(({ holders }) => holders.length > 0);
   const hasFiles = layout.entriesOf('copies').length + layout.entriesOf('sending').length > 0;
@@ -34,6 +39,7 @@ export function configureCopier(
       owned,
       held,
       discard,
+      placements: placementsIn(orders.current).map(({ name, uid, disk }) => ({ name, uid, disk })),
       awaited: elsewhere.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
       stamps: Object.fromEntries(owned.flatMap((group) => Object.entries(faults.stampsOf(group) ?? {}))),
       handedOver: [

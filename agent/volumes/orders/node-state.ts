@@ -26,7 +26,8 @@ export function buildNodeState(
 ): VolumeState {
   const { desired, assigned } = host;
   const isKnown = recordsPlaces(host);
-  const { place, layout, directories, orders, ownership, faults } = parts;
+  const { place, disks, layout, directories, orders, ownership, faults } = parts;
+  const { sites } = layout;
   const { state: copier, problem } = parts.copier;
   const { missing, warnings } = ownership.state();
   const states: Partial<VolumeState>[] = [copier ?? {}, { warnings }, ...work];
@@ -49,8 +50,13 @@ export function buildNodeState(
     ...(copier?.port !== undefined && { port: copier.port }),
     directories: listed.map((directory) => describeDirectory(parts, directory, isKnown)),
     missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
-    ...(isKnown && { places: [place.report()], faults: faulty }),
-    copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
+    ...(isKnown && { places: [place, ...disks.places].map((one) => one.report()), faults: faulty }),
+    ...(isKnown && disks.places.length > 0 && { space: disks.space() }),
+    copies: (copier?.copies ?? []).flatMap((copy) => {
+      const { disk } = sites.ofCopy(copy.uid);
+      if (!copyEntries.includes(copy.uid) || disks.isFaulty({ disk })) return [];
+      return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
+    }),
     kept: kept.map(({ name, uid, id, reason, cause, time, path, isReusable }) => ({
       name,
       uid,
@@ -59,7 +65,12 @@ export function buildNodeState(
       time,
       path,
       cause: isKnown ? cause : undefined,
-      isReusable: (isKnown && isReusable) || undefined,
+      disk: isKnown ? sites.around(path).disk : undefined,
+      isReusable:
+        (isKnown &&
+          isReusable &&
+          (disks.ordered(uid) === undefined || sites.around(path).disk === sites.ofCopy(uid).disk)) ||
+        undefined,
     })),
     ...(isKnown && notices.length > 0 && { notices }),
     fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
@@ -70,17 +81,19 @@ export function buildNodeState(
 }
 
 function describeDirectory(
-  { ownership, faults, copier, sizes }: VolumeParts,
+  { layout, ownership, faults, copier, sizes }: VolumeParts,
   { name, uid, epoch, isNew }: VolumeMarker & VolumeId,
   isKnown: boolean,
 ): VolumeState['directories'][number] {
   const stats = copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
   const volume = { name, uid, epoch };
+  const { disk } = layout.sites.ofName(name);
   const hasLineage = isKnown && ownership.groupOf(uid) !== undefined;
   return {
     ...stats,
     ...sizes.of(uid),
     ...volume,
+    ...(isKnown && disk !== undefined && { disk }),
     ...(isNew !== undefined && { isNew }),
     ...(hasLineage && { lineage: faults.inspector.lineageOf(volume) }),
   };

@@ -228,7 +228,7 @@ export class Ownership {
     if (origin?.kind === 'directory') {
       directories.mark(name, marker);
     } else {
-      if (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
+      while (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
       if (origin?.kind === 'staged') takeOriginal(this.#sourceOf(volume));
       directories.install(name, this.#sourceOf(volume), marker);
     }
@@ -286,16 +286,18 @@ export class Ownership {
     const index = marker && recordedIndexIn(layout.pathOf('sending', marker.uid));
     if (index !== undefined) unlessUnreadable(() => writeSeal(path, index, index.outset));
     if (marker !== undefined && directories.hasData(name))
-      setHeirs(path, dependentsOf(layout.pathOf('kept'), marker.uid));
+      setHeirs(path, dependentsOf(layout.keptNextTo(path), marker.uid));
     if (marker !== undefined && hasMoved(marker, successor) && mounts.length === 0) {
-      passOn(path, layout.pathOf('kept'));
+      passOn(path, layout.keptNextTo(path));
       layout
         .discard(path)
         .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
+      directories.link(name);
       return log({ volume: name }, 'moved volume removed');
     }
     const record = this.#recordOf(successor, marker);
     layout.keep(path, record);
+    directories.link(name);
     log({ volume: name, reason: record.cause ?? record.reason }, 'volume directory set aside');
   }
 

@@ -3,6 +3,7 @@
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { Faults } from '../places/faults.ts';
+import type { NamedDisks } from '../places/named-disks.ts';
 import type { Place } from '../places/place.ts';
 import type { CopierClient } from './copier-client.ts';
 import type { Ownership } from './ownership.ts';
@@ -11,6 +12,7 @@ import type { Sizes } from './sizes.ts';
 
 export interface VolumeParts {
   readonly place: Place;
+  readonly disks: NamedDisks;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   readonly orders: SavedOrders;

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { localCopyIn } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { VolumeHost } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
@@ -34,7 +35,7 @@ export function createGenerationReader(
       .flatMap((group) => group.volumes)
       .filter((one) => volumes.some(({ uid }) => uid === one.uid));
     if (owned.length < volumes.length) return copier.borrow('hold', volumes, work, read);
-    return layout.withScratch(async (directory) => {
+    return layout.withScratchFor(volumes, async (directory) => {
       const outdated = owned.find((volume) => !ownership.has(volume));
       if (outdated !== undefined) throw new Error(`the data of ${outdated.name} is not on this node`);
       const { time } = await run('copyLocally', { volumes, directory }, work);
@@ -42,7 +43,7 @@ export function createGenerationReader(
       const held = owned.map(({ name, uid, epoch }) => ({
         name,
         uid,
-        data: join(directory, uid, dataName),
+        data: join(localCopyIn(directory, uid), dataName),
         generation: { epoch, number: 1, time },
       }));
       return read(held, work.signal);

@@ -10,7 +10,7 @@
 import { once } from 'node:events';
 import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { VolumeClaim, VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -24,6 +24,7 @@ import { volumesDirectoryOf } from '../paths.ts';
 import type { Pausing } from '../pausing/pausing.ts';
 import { Faults } from '../places/faults.ts';
 import { memoryDirectoryOf } from '../places/memory.ts';
+import { NamedDisks } from '../places/named-disks.ts';
 import { Place } from '../places/place.ts';
 import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts';
 import { CopierClient } from './copier-client.ts';
@@ -53,6 +54,7 @@ interface ReconcilerOptions extends ModuleHost {
 
 export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly place: Place;
+  readonly namedDisks: NamedDisks;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   readonly withGenerations: VolumeHost['withGenerations'];
@@ -87,10 +89,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       agentDirectory: directory,
       awaitsOrders: () => this.#phase === 'running' && this.#source === 'disk' && recordsPlaces(options),
     }));
-    this.layout = new VolumeLayout(directory, place);
-    this.directories = new VolumeDirectories(directory, place);
+    const disks = (this.namedDisks = new NamedDisks({ ...options, orders: () => this.orders() }));
+    this.layout = new VolumeLayout(directory, place, disks);
+    this.directories = new VolumeDirectories(directory, place, disks);
     this.#orders = new SavedOrders(directory);
-    this.#copier = new CopierClient({ ...options, place, onChange });
+    this.#copier = new CopierClient({ ...options, place, disks, onChange });
     this.#tasks = new Tasks(onChange, log);
     this.#sizes = new Sizes(this.directories, onChange);
     this.#reporter = new Reporter((state) =>
@@ -115,6 +118,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.#faults = this.#createFaults();
     this.#parts = {
       place,
+      disks,
       layout: this.layout,
       directories: this.directories,
       orders: this.#orders,
@@ -137,6 +141,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     const { directory, isUsed, onPlace, log } = this.#options;
     return new Faults({
       place,
+      disks: this.namedDisks,
       layout,
       directories,
       memory: memoryDirectoryOf(directory),
@@ -148,7 +153,10 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       copy: ({ volumes }, signal) =>
         this.#copier.process.call('copy', { volumes, isFinal: true }, { signal, onProgress: () => {} }),
       onPlaceChange: () => {
-        log(place.report(), 'the disk for volumes has changed');
+        log(
+          { ...place.report(), disks: this.namedDisks.places.map((one) => one.report()) },
+          'the disk for volumes has changed',
+        );
         this.#copier.forget();
         onPlace();
       },
@@ -203,6 +211,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.#source = 'session';
     this.#witnesses = witnesses;
     this.place.onOrders(places);
+    this.namedDisks.onOrders(places);
     this.#review();
     if (isFirst) this.#options.onPlace();
     for (const extension of this.#extensions) extension.onOrders?.(orders);
@@ -253,9 +262,21 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   /** Returns a path on each disk with volumes or copies. */
   disks(): readonly string[] {
     const { id, problem } = this.place.report();
-    if (id === undefined || problem?.kind === 'missing') return [];
+    const named = this.namedDisks.places.flatMap((one) => (one.obstacle() === undefined ? one.root : []));
+    if (id === undefined || problem?.kind === 'missing') return named;
     const volumes = this.#ownership.owned.flatMap((group) => group.volumes);
-    return [this.place.root, ...this.#faults.inspector.mountsOf(volumes)];
+    return [this.place.root, ...named, ...this.#faults.inspector.mountsOf(volumes)];
+  }
+
+  /** A replica or a copy has failed, so the disks get a test write. */
+  suspect(): void {
+    for (const place of [this.place, ...this.namedDisks.places]) place.suspect();
+  }
+
+  /** Returns what the creation of a volume must wait for, if anything. Its claim may arrive before the orders that name the disk. */
+  creationBlocker({ name, disk }: VolumeClaim): string | undefined {
+    if (!this.namedDisks.isFaulty({ disk })) return undefined;
+    return `the disk of its volume ${name}: ${this.layout.sites.named(disk).obstacle() ?? `the disk ${disk} is failing`}`;
   }
 
   /** Returns what a replica with this claim must wait for, if anything (C3, C4, C6). */
@@ -302,6 +323,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (layout.entriesOf('copies').includes(volume.uid)) await this.#copier.process.call('remove', volume);
     await layout.discard(layout.pathOf('filling', volume.uid));
     for (const { uid, path } of layout.kept()) if (uid === volume.uid) await layout.discard(dirname(path));
+    if (this.namedDisks.withholds(volume.uid)) throw new Error('a disk with its data is missing or failing');
     this.onChange();
   }
 
@@ -323,7 +345,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #follow(): void {
     const isConfirmed = this.#source === 'session' && this.#orders.isSaved;
     const { diskErrors = 0 } = this.#copier.state ?? {};
-    if (diskErrors > this.#diskErrors) this.place.suspect();
+    if (diskErrors > this.#diskErrors) this.suspect();
     this.#diskErrors = diskErrors;
     this.#faults.followPlace();
     if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
@@ -355,7 +377,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     };
     this.#tasks.want(this.orders().groups.flatMap((group) => tasksOf(group, context)));
     for (const path of abandonedStagings(this.layout, this.orders()))
-      this.#inBackground(this.layout.discard(path));
+      if (!this.namedDisks.isFaulty(this.layout.sites.around(path)))
+        this.#inBackground(this.layout.discard(path));
   }
 
   #inBackground(removal: Promise<void>): void {

@@ -25,7 +25,7 @@ export async function stage(
       throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
     await run(['sync', '-f', directory], { ...bulkTool, signal: staging.signal });
     layout.move(directory, 'staged', entry);
-  });
+  }, layout.sites.forNew(staging.volume.uid));
 }
 
 /** The staged data of operations that have ended without a commit. Its source still exists. */

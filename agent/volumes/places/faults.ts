@@ -14,6 +14,7 @@ import type { GroupOrder, VolumeFault, Witness } from '../../../src/protocol/age
 import { ownMountPoints } from '../../mounts/mount-points.ts';
 import { isCopiedRegularly } from '../replication/schedule.ts';
 import { type Inspection, Inspector, type InspectorOptions } from './inspector.ts';
+import type { NamedDisks } from './named-disks.ts';
 
 const pollMs = 1_000;
 /** Starts wait at most this long for the copier to ask the holders what they have (F3). */
@@ -22,6 +23,7 @@ const comparisonMs = 10_000;
 const lastCopyMs = 300_000;
 
 export interface FaultsOptions extends InspectorOptions {
+  readonly disks: NamedDisks;
   readonly owned: () => readonly GroupOrder[];
   /** Whether a promotion will bring the volume's directory. */
   readonly isComing: (volume: GroupOrder['volumes'][number]) => boolean;
@@ -46,6 +48,7 @@ export class Faults {
   /** F4, by uid: when its group last had a fault of its disk. */
   readonly #failedMs = new Map<string, number>();
   #place: { readonly stamp: string | undefined; readonly sinceMs: number } | undefined;
+  #disksStamp: string | undefined;
   #summary = '';
   #poll: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -57,7 +60,7 @@ export class Faults {
 
   /** Reads the files again. `isConfirmed`: the orders are those of the current leader. */
   review(isConfirmed = false): void {
-    const { place, owned, isComing, witnesses, onChange } = this.#options;
+    const { place, disks, layout, owned, isComing, witnesses, onChange } = this.#options;
     this.followPlace();
     const volumes = owned().flatMap((group) => group.volumes);
     const mountPoints = volumes.length === 0 ? new Set<string>() : ownMountPoints();
@@ -65,7 +68,12 @@ export class Faults {
     const report = place.report();
     this.#inspections = new Map(
       volumes
-        .filter((volume) => report.problem !== undefined || !isComing(volume))
+        .filter(
+          (volume) =>
+            report.problem !== undefined ||
+            !isComing(volume) ||
+            disks.isFaulty(layout.sites.ofVolume(volume.uid)),
+        )
         .map(({ name, uid, epoch }) => {
           const volume = { name, uid, epoch };
           return [uid, { volume, ...this.inspector.inspect(volume, mountPoints, heard) }];
@@ -77,14 +85,16 @@ export class Faults {
       if ((this.faultOf(group)?.kind ?? 'heldBack') === 'heldBack') continue;
       for (const { uid } of group.volumes) this.#failedMs.set(uid, performance.now());
     }
-    if ((report.id ?? report.problem) !== undefined) this.#schedulePoll();
-    const summary = JSON.stringify([report, this.#place?.stamp, [...this.#inspections.values()]]);
+    if ((report.id ?? report.problem) !== undefined || disks.places.length > 0) this.#schedulePoll();
+    const named = [disks.places.map((one) => one.report()), disks.space()];
+    const summary = JSON.stringify([report, named, this.#place?.stamp, [...this.#inspections.values()]]);
     if (summary !== this.#summary) onChange();
     this.#summary = summary;
   }
 
   /** The first step of {@link review}. */
   followPlace(): void {
+    this.#followDisks();
     const state = this.#options.place.state();
     const stamp = state.kind === 'present' ? state.stamp : state.kind;
     const last = this.#place;
@@ -145,6 +155,16 @@ export class Faults {
     });
   }
 
+  #followDisks(): void {
+    const { disks, onPlaceChange } = this.#options;
+    disks.review();
+    const last = this.#disksStamp;
+    this.#disksStamp = disks.stamp;
+    if (last === undefined || last === this.#disksStamp) return;
+    this.#place &&= { ...this.#place, sinceMs: performance.now() }; // F3
+    onPlaceChange();
+  }
+
   #faultsOf(volumes: readonly VolumeEpoch[]): VolumeFault[] {
     return volumes.flatMap(({ uid, epoch }) => {
       const { volume, fault } = this.#inspections.get(uid) ?? {};
@@ -176,11 +196,14 @@ export class Faults {
 
   /** The first calls wait for a disk that hangs without blocking the agent. */
   async #look(): Promise<void> {
-    const { place, onChange } = this.#options;
+    const { place, disks, onChange } = this.#options;
+    const places = [place, ...disks.places];
     try {
       const mounts = this.inspector.mountsOf([...this.#inspections.values()].map(({ volume }) => volume));
-      await Promise.allSettled([place.root, ...mounts].map((path) => fs.promises.stat(path)));
-      await place.maybeProbe();
+      await Promise.allSettled(
+        [...places.map(({ root }) => root), ...mounts].map((path) => fs.promises.stat(path)),
+      );
+      for (const one of places) await one.maybeProbe();
       this.#poll = undefined;
       if (!this.#isClosed) this.review();
     } catch {

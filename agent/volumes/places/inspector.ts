@@ -17,7 +17,8 @@ import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { DiskFailure } from './disk-errors.ts';
-import type { Place } from './place.ts';
+import type { NamedDisks } from './named-disks.ts';
+import type { Place, PlaceState } from './place.ts';
 import { hasSentFiles } from './sent-files.ts';
 import {
   failureIn,
@@ -47,6 +48,7 @@ export interface Inspection {
 
 export interface InspectorOptions {
   readonly place: Place;
+  readonly disks?: NamedDisks;
   readonly directories: VolumeDirectories;
   readonly layout: VolumeLayout;
   /** See places/memory.ts. */
@@ -109,8 +111,8 @@ export class Inspector {
 
   /** `volume` must not be waiting for its promotion. One without a directory has no fault, unless its disk is the cause. */
   inspect(volume: VolumeEpoch, mountPoints: ReadonlySet<string>, witnesses: readonly Witness[]): Inspection {
-    const { place, directories } = this.#options;
-    const state = place.state();
+    const { directories } = this.#options;
+    const state = this.#stateOf(volume);
     if (state.kind !== 'present') return { fault: state };
     if (state.failure?.isReadable === false) return { fault: failing(state.failure) };
     const { name, uid, epoch } = volume;
@@ -139,6 +141,15 @@ export class Inspector {
       return heldBack(`${join(directory, replaced.path)} is not the directory that orion last saw`);
     if (failure === undefined) this.#sights = { ...this.#sights, [uid]: { epoch, sights: found.sights } };
     return { fault: failure && failing(failure), stamp: stampOf(found.sights) };
+  }
+
+  /** Of the default place, or of its named disk if that is worse. */
+  #stateOf({ uid }: VolumeEpoch): PlaceState {
+    const { place, disks, layout } = this.#options;
+    const state = place.state();
+    if (state.kind !== 'present' || state.failure?.isReadable === false) return state;
+    const { disk } = layout.sites.ofVolume(uid);
+    return disk !== undefined && disks?.isFaulty({ disk }) === true ? disks.stateOf(disk) : state;
   }
 
   get #file(): string {

@@ -1,6 +1,6 @@
 // One place of this node (src/model/volumes/place-schema.ts): whether its directory is the right one, and whether its disk works.
 //
-// P1. It gets an identity before its first file. One that an earlier release has used gets it at once.
+// P1. It gets an identity before its first file. One that an earlier release has used gets it at once, and so does a named disk.
 // P2. The identity is remembered in the agent's directory and by the cluster, whose record wins. An agent that remembers none
 //     creates none before it has the orders of its leader: its whole directory may be an empty mount point.
 // P3. Each use reads the identity again. A result lasts only until the next `await`.
@@ -10,6 +10,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Place as PlaceReport } from '../../../src/model/volumes/place-schema.ts';
+import { placeText } from '../../../src/model/volumes/places.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
@@ -30,6 +31,8 @@ export interface PlaceOptions {
   readonly agentDirectory: string;
   /** P2. A leader that records places has yet to send its first orders. */
   readonly awaitsOrders: () => boolean;
+  /** Of a named disk: why its directory must not be used. `isNew`: it would be taken as it is. */
+  readonly refusal?: (isNew: boolean) => string | undefined;
 }
 
 export type PlaceState =
@@ -73,6 +76,12 @@ export class Place implements PlaceGuard {
     this.#state = undefined;
   }
 
+  /** It is no longer a place of this node. */
+  forget(): void {
+    this.#id = undefined;
+    this.#save();
+  }
+
   state(): PlaceState {
     if (this.#state === undefined) queueMicrotask(() => (this.#state = undefined)); // P3
     return (this.#state ??= this.#look());
@@ -92,7 +101,8 @@ export class Place implements PlaceGuard {
 
   obstacle(): string | undefined {
     const state = this.state();
-    if (state.kind !== 'present') return `the disk for volumes is ${state.kind}: ${state.message}`;
+    if (state.kind !== 'present')
+      return `the ${placeText(this.#options.name)} is ${state.kind}: ${state.message}`;
     return this.isUndecided ? 'the leader has yet to confirm the disk for volumes' : undefined;
   }
 
@@ -137,6 +147,8 @@ export class Place implements PlaceGuard {
 
   #look(): PlaceState {
     const { root } = this;
+    const refusal = this.#options.refusal?.(this.#id === undefined || this.#isGivenUp);
+    if (refusal !== undefined) return { kind: 'missing', message: refusal };
     const found = this.#adopt(findIdentity(root));
     this.#save();
     if (found.kind === 'unreadable') return { kind: 'failing', message: found.failure.message };
@@ -145,6 +157,10 @@ export class Place implements PlaceGuard {
       delete this.#probe.failure;
       return { kind: 'missing', message: absenceOf(root, found) };
     }
+    if (stamp === undefined && this.#options.refusal !== undefined)
+      return this.#options.awaitsOrders()
+        ? { kind: 'missing', message: absenceOf(root, found) }
+        : { kind: 'failing', message: `the agent cannot write to ${root}` };
     // A disk that the kernel calls read-only needs no test write.
     if (this.#probe.failure?.isReadable === true) delete this.#probe.failure;
     return {
@@ -158,7 +174,8 @@ export class Place implements PlaceGuard {
   #adopt(found: Found): Found {
     if (this.#id !== undefined && !this.#isGivenUp) return found;
     let adopted = found;
-    if (found.kind === 'anonymous' && (this.#isGivenUp || hasData(this.root))) {
+    const isDue = this.#options.refusal !== undefined && !this.#options.awaitsOrders();
+    if (found.kind === 'anonymous' && (isDue || this.#isGivenUp || hasData(this.root))) {
       unlessUnreadable(() => createIdentity(this.root)); // The next look tries again.
       adopted = findIdentity(this.root);
     }

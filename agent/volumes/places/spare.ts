@@ -8,28 +8,29 @@ import { copierLimits } from '../copier/limits.ts';
 import { readSent } from '../copier/lineage.ts';
 import { Sender } from '../copier/sender.ts';
 import { removeAll, unlessUnreadable } from '../directories.ts';
+import type { VolumeLayout } from '../layout.ts';
 import { findFailure } from './disk-errors.ts';
 import { identityFileOf } from './identity.ts';
 import { memoryDirectoryOf } from './memory.ts';
 
 export class Senders {
   readonly #own: Sender;
-  readonly #directory: string;
+  readonly #layout: VolumeLayout;
   /** The agent's directory may be on another disk. Memory is the last resort. */
   readonly #spares: readonly string[];
   /** By uid: its sender in a spare directory. */
   readonly #displaced = new Map<string, { readonly sender: Sender; readonly directory: string }>();
 
-  /** `directory` is that of `own`. */
-  constructor(own: Sender, directory: string, agentDirectory: string) {
+  constructor(own: Sender, layout: VolumeLayout, agentDirectory: string) {
     this.#own = own;
-    this.#directory = directory;
+    this.#layout = layout;
     this.#spares = [agentDirectory, memoryDirectoryOf(agentDirectory)].map((one) => join(one, 'spare'));
   }
 
   /** For the next push of a group. */
   async choose(uids: readonly string[]): Promise<Sender> {
-    const isOwnUsable = isUsable(this.#directory, identityFileOf(dirname(this.#directory)));
+    const roots = new Set(uids.map((uid) => this.#layout.sites.ofVolume(uid).root));
+    const isOwnUsable = [...roots].every((root) => isUsable(root, identityFileOf(root)));
     const directory = isOwnUsable ? undefined : this.#prepareSpare();
     const [first = ''] = uids;
     const last = this.#displaced.get(first);
@@ -43,7 +44,7 @@ export class Senders {
     if (directory === undefined) return this.#own;
     const displaced = { sender: new Sender({ directory, main: this.#own }), directory };
     for (const uid of uids) {
-      copyLedger(join(this.#directory, uid), join(directory, uid));
+      copyLedger(this.#layout.pathOf('sending', uid), join(directory, uid));
       this.#displaced.set(uid, displaced);
     }
     return displaced.sender;
@@ -52,6 +53,7 @@ export class Senders {
   async forget(uid: string): Promise<void> {
     await this.#dropSpare(uid);
     await this.#own.forget(uid);
+    for (const area of this.#layout.areasOf('sending')) await removeAll(join(area, uid));
   }
 
   #prepareSpare(): string | undefined {

@@ -12,6 +12,7 @@ import type {
 } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Pause } from '../copier/writers.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
+import type { Placement } from '../places/sites.ts';
 import type { JobName, Work } from './jobs.ts';
 
 export interface CopierConfig {
@@ -20,6 +21,8 @@ export interface CopierConfig {
   /** The groups of other nodes that this node receives. */
   readonly held: readonly GroupOrder[];
   readonly discard: VolumeOrders['discard'];
+  /** Of all volumes in the orders. An agent before 0.4.0 sends none. */
+  readonly placements?: readonly Placement[];
   /** The uids of the volumes in the orders, other than those of `owned`. */
   readonly awaited: readonly string[];
   /** By uid, for `owned`: the directories that the agent has seen (places/sights.ts). An agent before 0.4.0 sends none. */

@@ -68,6 +68,6 @@ export class Descents {
 
   #stampOf(name: string): string {
     const { directories } = this.#options;
-    return directories.obstacle() ?? stampOf(survey(directories.pathOf(name), ownMountPoints()).sights);
+    return directories.obstacle(name) ?? stampOf(survey(directories.pathOf(name), ownMountPoints()).sights);
   }
 }

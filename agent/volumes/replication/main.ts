@@ -1,5 +1,5 @@
 // The copier: the process that reads, sends and receives the data of volumes, so that the agent never waits for that work.
-// Arguments: the agent's directory, the node's name, and the stamp of the place. orders/copier-process.ts runs it.
+// Arguments: the agent's directory, the node's name, the stamp of the place, and the named disks. orders/copier-process.ts runs it.
 
 import type { Log } from '../../../src/lib/log.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
@@ -14,7 +14,9 @@ import type { HeldGeneration } from '../orders/extension.ts';
 import { volumesDirectoryOf } from '../paths.ts';
 import { isDiskError } from '../places/disk-errors.ts';
 import { guardOfCopier } from '../places/identity.ts';
+import { type LentDisk, shelvesOf, siteOfLent } from '../places/lent-disks.ts';
 import { memoryDirectoryOf } from '../places/memory.ts';
+import type { Disks } from '../places/sites.ts';
 import { Senders } from '../places/spare.ts';
 import type { AgentCalls, CopierCalls, CopierConfig, CopierState, Loan } from './calls.ts';
 import { Descents } from './descents.ts';
@@ -31,11 +33,15 @@ if (!process.connected) process.exit(1);
 /** How often it compares its records with the disk, besides at each use. */
 const recheckMs = 5_000;
 
-const [directory = '', nodeId = '', stamp = ''] = process.argv.slice(2);
+const [directory = '', nodeId = '', stamp = '', disksJson = '[]'] = process.argv.slice(2);
 // The agent starts another copier once the place is back.
 const place = guardOfCopier(volumesDirectoryOf(directory), stamp || undefined, () => process.exit(1));
-const layout = new VolumeLayout(directory, place);
-const directories = new VolumeDirectories(directory, place);
+const lent = JSON.parse(disksJson) as readonly LentDisk[];
+const named = lent.map((one) => siteOfLent(one, () => process.exit(1)));
+let placements: CopierConfig['placements'];
+const disks: Disks = { list: () => named, ordered: (uid) => placements?.find((one) => one.uid === uid) };
+const layout = new VolumeLayout(directory, place, disks);
+const directories = new VolumeDirectories(directory, place, disks);
 /** Messages wait here until the copies are loaded. */
 const early: unknown[] = [];
 const keepEarly = (message: unknown): void => void early.push(message);
@@ -43,9 +49,12 @@ process.on('message', keepEarly);
 
 const copies = await Copies.open({
   directory: layout.prepare('copies'),
-  keptDirectory: layout.pathOf('kept'),
+  shelves: shelvesOf(layout.sites, lent),
 });
-const sender = new Sender({ directory: layout.prepare('sending') });
+const sender = new Sender({
+  directory: layout.prepare('sending'),
+  homeOf: (uid) => layout.pathOf('sending', uid),
+});
 const log: Log = (fields, message) => tell('log', { fields, message });
 let heldUids: readonly string[] = [];
 let members: CopierConfig['members'];
@@ -63,7 +72,7 @@ const holding = new Holding({ nodeId, copies, place, onError, onChange, log });
 const owning = new Owning({
   nodeId,
   sender,
-  senders: new Senders(sender, layout.pathOf('sending'), directory),
+  senders: new Senders(sender, layout, directory),
   descents,
   onError,
   transport,
@@ -89,7 +98,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
     configure(config: CopierConfig) {
       const { credentials, insecure, held } = config;
       heldUids = held.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
-      ({ members } = config);
+      ({ members, placements } = config);
       transport.onMembers();
       void transport.configure({ credentials, insecure, listens: heldUids.length > 0 });
       holding.configure(config);

@@ -20,7 +20,7 @@ import { copyGeneration } from '../copier/local-copy.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import type { Push, Pushed, Sender } from '../copier/sender.ts';
 import type { VolumeDirectories } from '../directories.ts';
-import type { VolumeLayout } from '../layout.ts';
+import { localCopyIn, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Senders } from '../places/spare.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
@@ -240,13 +240,15 @@ export class Owning {
   async copyLocally(volumes: readonly VolumeId[], directory: string, work: Work): Promise<{ time: string }> {
     const order = this.#groupOf(volumes)?.order;
     const sources = volumes.map((volume) => {
-      mkdirSync(join(directory, volume.uid), { mode: 0o700 });
+      const home = localCopyIn(directory, volume.uid);
+      mkdirSync(home, { recursive: true, mode: 0o700 });
       const exclude = order?.volumes.find(({ uid }) => uid === volume.uid)?.exclude;
       return {
         data: this.#dataOf(volume),
-        to: join(directory, volume.uid, dataName),
+        to: join(home, dataName),
         exclude,
         isSealed: true,
+        disk: this.#options.layout.sites.around(home).disk,
       };
     });
     const { time } = await copyGeneration(sources, {

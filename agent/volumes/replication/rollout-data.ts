@@ -3,12 +3,14 @@
 // A small group gets a local copy, so that a restore leaves it on its node. The holders keep a large one as thin data. Without a
 // holder, a large volume is copied only with reflinks, or if its manifest asks for that.
 
+import { dirname } from 'node:path';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { hasReflinks } from '../copier/capture-methods.ts';
 import { areWithin, type Size } from '../copier/sizes.ts';
 import { Work } from '../copier/work.ts';
+import { localCopyIn } from '../layout.ts';
 import type { JobContext, RolloutData, RolloutRequest } from './jobs.ts';
 
 interface Ways extends Pick<JobContext, 'signal' | 'copyLocally'> {
@@ -48,7 +50,7 @@ export async function keepForRollout(
   for (const volume of volumes.filter((one) => !onHolders.includes(one))) {
     const isCopied =
       ordered(volume)?.isKeepRequired === true ||
-      hasReflinks(directory) ||
+      hasReflinks(dirname(localCopyIn(directory, volume.uid))) ||
       (await are('affordable', [volume]));
     (isCopied ? local : tooLarge).push(volume);
   }

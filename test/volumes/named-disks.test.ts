@@ -1,0 +1,304 @@
+// A group whose volumes are on two file systems, with real agents and mounts. It needs root.
+
+import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { diskProblem, mountProblem } from '../../agent/mounts/guard.ts';
+import { Copies } from '../../agent/volumes/copier/copies.ts';
+import { Journal } from '../../agent/volumes/copier/journal.ts';
+import { entriesIn } from '../../agent/volumes/directories.ts';
+import { keptIn } from '../../agent/volumes/layout.ts';
+import { withVolumePaths } from '../../agent/volumes/paths.ts';
+import { NamedDisks } from '../../agent/volumes/places/named-disks.ts';
+import { MiB } from '../../src/lib/limits.ts';
+import type { Node } from '../../src/model/objects.ts';
+import { placeOf } from '../../src/model/volumes/places.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { isRoot, Rig, TestHolder } from '../copier/rig.ts';
+import { journey } from '../journey.ts';
+import { notesService, VolumeRig } from './rig.ts';
+
+let rig: VolumeRig;
+let base: string;
+const mounted: string[] = [];
+
+const pathOf = (node: string): string => join(base, node);
+const rootOf = (node: string): string => join(pathOf(node), 'orion-volumes');
+const unmount = (node: string): void => void execFileSync('umount', ['--lazy', pathOf(node)]);
+
+/** The disk keeps its files while it is not mounted. */
+function mount(node: string): void {
+  const disk = `${pathOf(node)}.disk`;
+  if (!fs.existsSync(disk)) {
+    for (const path of [disk, pathOf(node)]) fs.mkdirSync(path);
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=400m', 'tmpfs', disk]);
+    mounted.push(disk, pathOf(node));
+  }
+  execFileSync('mount', ['--bind', disk, pathOf(node)]);
+}
+
+beforeAll(() => void (base = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'orion-named-disks-')))));
+afterAll(() => {
+  for (const path of mounted.toReversed()) spawnSync('umount', ['--lazy', path]);
+  fs.rmSync(base, { recursive: true, force: true });
+});
+
+async function succeeds(...args: string[]): Promise<void> {
+  const { exitCode, stderr } = await rig.cli(...args);
+  if (exitCode !== 0) throw new Error(stderr);
+}
+
+async function roles(): Promise<{ owner: string; holder: string }> {
+  await rig.untilCopied('db');
+  const { node = '', copies = [] } = (await rig.untilCopied('photos')).status;
+  return { owner: node, holder: copies[0]?.node ?? '' };
+}
+
+const untilDisk = (node: string, kind: string | undefined): Promise<unknown> =>
+  rig.cluster.until(`the disk of ${node} is ${kind ?? 'present'}`, async () => {
+    const place = placeOf((await rig.cluster.get<Node>(`/api/nodes/${node}`)).body, 'hdd');
+    return place !== undefined && place.problem?.kind === kind;
+  });
+
+async function deploy(version: string, disks: Record<string, string> = { photos: 'hdd' }): Promise<void> {
+  const service = notesService('photos', { mounts: [{ volume: 'photos' }, { volume: 'db' }] });
+  const volumes = ['photos', 'db'].map((name) => ({ name, disk: disks[name] }));
+  await rig.apply('photos', [{ ...service, env: { ...service.env, VERSION: version } }], {
+    volumes,
+    together: true,
+  });
+  await rig.cluster.until(`version ${version} runs`, async () =>
+    (await rig.cluster.running('photos')).some(({ spec }) => spec.workload.env['VERSION'] === version),
+  );
+}
+
+const keptOn = (node: string): ReturnType<typeof keptIn> => keptIn(join(rootOf(node), '.kept'));
+const inodeOf = (...path: string[]): number => fs.statSync(join(...path, 'data/library')).ino;
+const copyOn = async (node: string): Promise<string> =>
+  join(rootOf(node), '.copies', (await rig.volume('photos')).metadata.uid);
+
+describe.skipIf(!isRoot)('in a cluster', () => {
+  beforeAll(async () => void (rig = await VolumeRig.start()));
+  afterAll(() => rig.stop());
+
+  journey('a group spans two disks', (step) => {
+    step('each volume and its copy are created on their disk', async () => {
+      for (const { id } of rig.cluster.agents) {
+        mount(id);
+        await succeeds('node', 'disk', 'add', id, 'hdd', pathOf(id));
+        await untilDisk(id, undefined);
+      }
+      await deploy('1');
+      await rig.apply('other', [notesService('other')]);
+      await rig.addNote('photos', 'one');
+      const { owner, holder } = await roles();
+      fs.writeFileSync(join(rig.dataOf('db', owner), 'rows'), 'row');
+      await succeeds('volume', 'copy', 'photos');
+      for (const home of [join(rootOf(owner), 'photos'), await copyOn(holder)])
+        expect(fs.readFileSync(join(home, 'data/notes'), 'utf8')).toBe('one\n');
+      expect(entriesIn(join(rootOf(holder), '.copies'))).toHaveLength(1);
+      expect((await rig.volume('photos')).status.disk).toBe('hdd');
+      expect((await rig.volume('db')).status.disk).toBeUndefined();
+    });
+
+    step('a rollout keeps a small volume on its own disk', async () => {
+      await deploy('2');
+      expect(keptOn((await roles()).owner)).toMatchObject([{ name: 'photos', isThin: false }]);
+    });
+
+    step('a rollout keeps a library as thin data, and a restore turns the copy back', async () => {
+      const { owner, holder } = await roles();
+      fs.writeFileSync(join(rig.dataOf('photos', owner), 'library'), randomBytes(70 * MiB));
+      await deploy('3');
+      await rig.addNote('photos', 'undone');
+      await succeeds('volume', 'copy', 'photos');
+      expect(keptOn(holder)).toMatchObject([{ name: 'photos', isThin: true }]);
+      const inode = inodeOf(await copyOn(holder));
+      await succeeds('volume', 'restore', 'app/photos', '--at', keptOn(holder)[0]?.id ?? '', '--yes');
+      expect(await rig.notes('photos')).toEqual(['one']);
+      expect(inodeOf(rootOf(holder), 'photos')).toBe(inode);
+    });
+
+    step('a move turns the directory into the copy', async () => {
+      const { owner, holder } = await roles();
+      const inode = inodeOf(rootOf(owner), 'photos');
+      await rig.addNote('photos', 'two');
+      await rig.client.volume('photos').move(holder);
+      expect(await rig.notes('photos')).toEqual(['one', 'two']);
+      expect(await roles()).toEqual({ owner: holder, holder: owner });
+      expect(inodeOf(await copyOn(owner))).toBe(inode);
+    });
+
+    step('a node that returns after a failover reuses its files', async () => {
+      const { owner, holder } = await roles();
+      const inode = inodeOf(rootOf(owner), 'photos');
+      await rig.pullPlug(owner);
+      await rig.untilDown(owner);
+      await succeeds('volume', 'failover', 'photos', '--yes');
+      expect(await rig.notes('photos')).toEqual(['one', 'two']);
+      await rig.agent(owner).start();
+      expect(await roles()).toEqual({ owner: holder, holder: owner });
+      expect(inodeOf(await copyOn(owner))).toBe(inode);
+      expect(fs.readFileSync(join(rig.dataOf('db', holder), 'rows'), 'utf8')).toBe('row');
+    });
+
+    step('disks that are unmounted stop only their group, until they are back', async () => {
+      const nodes = Object.values(await roles());
+      for (const node of nodes) unmount(node);
+      for (const node of nodes) await untilDisk(node, 'missing');
+      await rig.cluster.until(
+        'it has stopped',
+        async () => (await rig.cluster.running('photos')).length === 0,
+      );
+      await rig.addNote('other', 'goes on');
+      await succeeds('volume', 'copy', 'other');
+      expect(nodes.flatMap((node) => fs.readdirSync(pathOf(node)))).toEqual([]);
+      for (const node of nodes) mount(node);
+      expect(await rig.addNote('photos', 'three')).toEqual(['one', 'two', 'three']);
+      await roles();
+      await succeeds('volume', 'verify', 'photos');
+    });
+
+    step('a disk that turns read-only sends a last copy', async () => {
+      const { owner, holder } = await roles();
+      const remount = (mode: string): boolean =>
+        spawnSync('mount', ['-o', `remount,${mode}`, `${pathOf(owner)}.disk`]).status === 0;
+      fs.writeFileSync(join(rig.dataOf('photos', owner), 'last'), '');
+      await rig.cluster.until('the disk is read-only', () => remount('ro'));
+      await untilDisk(owner, 'failing');
+      await rig.cluster.until('the holder has the last write', async () =>
+        fs.existsSync(join(await copyOn(holder), 'data/last')),
+      );
+      remount('rw');
+      await untilDisk(owner, undefined);
+      expect(await rig.notes('photos')).toEqual(['one', 'two', 'three']);
+    });
+
+    step('a changed disk moves no data, but a restore uses it', async () => {
+      const { holder } = await roles();
+      await deploy('4', { db: 'hdd' });
+      await rig.addNote('photos', 'undone');
+      await succeeds('volume', 'copy', 'photos');
+      expect((await rig.volume('photos')).status.disk).toBe('hdd');
+      await succeeds('volume', 'restore', 'app/photos', '--at', keptOn(holder)[0]?.id ?? '', '--yes');
+      expect(await rig.notes('photos')).toEqual(['one', 'two', 'three']);
+      await roles();
+      expect((await rig.volume('photos')).status.disk).toBeUndefined();
+      await succeeds('volume', 'verify', 'photos');
+    });
+
+    step('a deletion waits for the disk', async () => {
+      const { owner, holder } = await roles();
+      unmount(holder);
+      await untilDisk(holder, 'missing');
+      await succeeds('delete', 'app', 'photos', '--yes');
+      for (const name of ['photos', 'db']) await succeeds('delete', 'volume', name, '--yes');
+      await rig.cluster.until('the owner has removed its data', () => keptOn(owner).length === 0);
+      mount(holder);
+      await rig.cluster.until('the holder has removed its data', () =>
+        ['.kept', '.copies'].every((area) => entriesIn(join(rootOf(holder), area)).length === 0),
+      );
+    });
+  });
+});
+
+test.skipIf(!isRoot).each([
+  ['commit', 'old', 1],
+  ['apply', 'new', 2],
+  ['releaseKept', 'new', 2],
+] as const)(
+  'a crash at %s leaves the %s generation on both disks, also if one is absent at the restart',
+  async (method, content, number) => {
+    const engine = new Rig();
+    onTestFinished(() => engine.remove());
+    mount(method);
+    const main = { disk: undefined, directory: engine.place(), kept: engine.place() };
+    const hdd = {
+      disk: 'hdd',
+      directory: join(pathOf(method), 'copies'),
+      kept: join(pathOf(method), 'kept'),
+    };
+    const open = (...absent: string[]): Promise<Copies> =>
+      Copies.open({
+        directory: main.directory,
+        reserveBytes: 0,
+        shelves: {
+          main,
+          absent,
+          others: () => (absent.length > 0 ? [] : [hdd]),
+          of: (uid) => (uid === 'photos-uid' ? hdd : main),
+        },
+      });
+    const holder = new TestHolder('holder', main.directory, await open());
+    const volumes = ['db', 'photos'].map((name) => engine.volume(name, { file: 'old' }));
+    await engine.push(volumes, [holder]);
+    for (const { data } of volumes) fs.writeFileSync(join(data, 'file'), 'new');
+    const crashes = ([method, 'remove'] as const).map((name) =>
+      vi.spyOn(Journal.prototype, name).mockImplementation(() => {
+        throw new Error('crash');
+      }),
+    );
+    await expect(engine.push(volumes, [holder])).rejects.toThrow('crash');
+    for (const crash of crashes) crash.mockRestore();
+
+    unmount(method);
+    expect((await open('hdd')).list()).toMatchObject([{ name: 'db', generation: { number } }]);
+    expect(fs.readdirSync(pathOf(method))).toEqual([]);
+    mount(method);
+    const { copies } = await (await open()).pin(volumes.map(({ uid }) => uid));
+    for (const { data, generation } of copies)
+      expect([fs.readFileSync(join(data, 'file'), 'utf8'), generation.number]).toEqual([content, number]);
+    expect([main, hdd].flatMap(({ directory }) => fs.readdirSync(directory))).toEqual([
+      'db-uid',
+      'photos-uid',
+    ]);
+  },
+);
+
+/** Adds a disk to a new agent, whose directory is `agent` next to it. */
+function add(prepare: (path: string) => unknown): { top: string; root: string; problem: string | undefined } {
+  const top = fs.mkdtempSync(join(base, 'node-'));
+  const [directory, path] = [join(top, 'agent'), join(top, 'hdd')];
+  fs.mkdirSync(join(directory, 'volumes'), { recursive: true });
+  prepare(path);
+  const orders = { groups: [], discard: [], disks: [{ name: 'hdd', path }] };
+  const disks = new NamedDisks({ directory, nodeId: 'node', user: undefined, orders: () => orders });
+  disks.onOrders();
+  disks.review();
+  return { top, root: join(path, 'orion-volumes'), problem: disks.places[0]?.problem?.message };
+}
+
+test.each<[string, (path: string) => unknown]>([
+  ['does not exist', () => {}],
+  ['orion uses already', (path) => fs.symlinkSync('agent', path)],
+  ['has files, but no identity', (path) => fs.mkdirSync(join(path, 'orion-volumes/db'), { recursive: true })],
+  [
+    'is a symbolic link',
+    (path) => {
+      fs.mkdirSync(path);
+      fs.symlinkSync('.', join(path, 'orion-volumes'));
+    },
+  ],
+])('a disk is refused: %s', (message, prepare) => {
+  const { root, problem } = add(prepare);
+  expect(problem).toContain(message);
+  expect(fs.existsSync(join(root, '.place.json'))).toBe(false);
+});
+
+test('a developer reaches the root of a disk only through a volume', () => {
+  const { top, root } = add((path) => fs.mkdirSync(join(path, 'media'), { recursive: true }));
+  fs.mkdirSync(join(root, 'db/data'), { recursive: true });
+  for (const link of ['link', 'agent/volumes/db']) fs.symlinkSync(join(root, 'db'), join(top, link));
+  const replica = (workload: object): Assigned =>
+    withVolumePaths(join(top, 'agent'), { workload, mountRules: { directories: [top] } } as Assigned);
+  const mounting = (path: string): Assigned =>
+    replica({ mounts: [{ source: join(top, path), target: '/data', readOnly: true }] });
+  for (const path of ['hdd', 'hdd/orion-volumes', 'link'])
+    expect(mountProblem(mounting(path), [root])).toContain('named disk');
+  expect(diskProblem(mounting('link/new'), [root])).toContain('named disk');
+  expect(mountProblem(mounting('hdd/media'), [root])).toBeUndefined();
+  expect(mountProblem(replica({ volumes: [{ volume: 'db', target: '/data' }] }), [root])).toBeUndefined();
+});
