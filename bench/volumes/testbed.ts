@@ -1,4 +1,4 @@
-// A secure cluster of one peer and two nodes, with one service whose volume `db` is copied from one node to the other.
+// A secure cluster of one peer and two nodes, with one service whose volumes `db` and `photos` are copied from one node to the other.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
@@ -39,9 +39,27 @@ function mountVolumes({ cluster }: VolumeRig, fileSystem: FileSystem): void {
   }
 }
 
-export async function deploy(rig: VolumeRig, command: readonly string[], spec: VolumeSpec): Promise<void> {
-  const service = { name: 'db', path: '/', command, mounts: [{ volume: 'db' }], stop: { signal: 'SIGINT' } };
-  await rig.apply('db', [], { services: [service], volumes: [{ name: 'db', ...spec }] });
+export async function deploy(
+  rig: VolumeRig,
+  command: readonly string[],
+  spec: VolumeSpec,
+  env = {},
+): Promise<void> {
+  const service = {
+    name: 'db',
+    path: '/',
+    command,
+    env,
+    mounts: [{ volume: 'db' }, { volume: 'photos' }],
+    stop: { signal: 'SIGINT' },
+  };
+  await rig.apply('db', [], {
+    services: [service],
+    volumes: [
+      { name: 'db', ...spec },
+      { name: 'photos', ...spec },
+    ],
+  });
 }
 
 /** The pids of the copiers of both nodes. */
