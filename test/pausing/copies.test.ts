@@ -1,5 +1,5 @@
 // Copies of databases under load: an agent runs and pauses them, the copier sends them to a holder, and each copy is opened and
-// checked. COPIES sets their number.
+// checked. COPIES sets their number. Senders that track changes and send patches take turns with plain ones.
 
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -72,8 +72,9 @@ async function startCopying(make: (directory: string) => Database): Promise<Copy
   const holder = createServer((socket) => void copies.receive(socket, () => {}).catch(() => {})); // `push` reports it.
   await once(holder.listen(at('holder')), 'listening');
   onTestFinished(() => void holder.close());
-  const sender = new Sender({ directory: at('sending'), reserveBytes: 0 });
-  let copied = 0;
+  let sender: Sender | undefined;
+  onTestFinished(() => sender?.close());
+  let [copied, made] = [0, 0];
   return {
     writers: agent.pausing.writersOf([volume.name]),
     async next(writers) {
@@ -82,7 +83,17 @@ async function startCopying(make: (directory: string) => Database): Promise<Copy
         return count > copied && count;
       });
       copied = committed;
+      const isPlain = made % 8 >= 4;
+      if (made++ % 4 === 0 || sender === undefined) {
+        sender?.close();
+        sender = new Sender({
+          directory: at('sending'),
+          reserveBytes: 0,
+          trackedEntriesMin: isPlain ? Infinity : 0,
+        });
+      }
       await sender.push({
+        isMoving: !isPlain,
         volumes: [{ ...volume, data: at('agent/volumes/db/data'), exclude: [] }],
         holders: [{ node: 'node-2', connect: async () => connect(at('holder')) }],
         writers,
