@@ -27,7 +27,7 @@ export async function assertMachineOomIsReported(): Promise<void> {
   const before = await daemons();
   // The kernel grants a buffer that is just below the machine's memory, but cannot provide it.
   const kibibytes = Number(await first.root(`awk '/^MemTotal/ { print $2 - 4096 }' /proc/meminfo`));
-  const script = `trap "dd if=/dev/zero of=/dev/null bs=${kibibytes}k count=1; exit \\$?" USR1; while :; do sleep 1; done`;
+  const script = `trap "dd if=/dev/zero of=/dev/null bs=${kibibytes}k count=1; exit \\$?" USR1; while :; do sleep 1.01; done`;
   const container = {
     image: 'localhost/postgres',
     container: { pull: 'never' },
@@ -36,7 +36,13 @@ export async function assertMachineOomIsReported(): Promise<void> {
   for (const [name, runtime] of Object.entries({ 'greedy-process': {}, 'greedy-container': container })) {
     const service = { name, command: ['/bin/sh', '-c', script, name], ...runtime };
     await apply(service);
-    await first.root(`pkill -USR1 -f 'done ${name}$'`);
+    // Its loop shows that it has set its trap.
+    const shell = await until(`${name} waits for the signal`, () =>
+      first.root(
+        `for pid in $(pgrep -f 'done ${name}$'); do if pgrep -P $pid -xf 'sleep 1.01' > /dev/null; then echo $pid; fi; done | grep .`,
+      ),
+    );
+    await first.root(`kill -USR1 ${shell}`);
     await until(`an event reports the kill of ${name}`, async () => {
       assert.match(
         await first.type('orion get events'),
