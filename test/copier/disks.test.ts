@@ -197,7 +197,7 @@ describe.skipIf(!canMount('btrfs'))('on btrfs', () => {
     expect(differences(paused(), holder.dataOf(volume))).toEqual([]);
   });
 
-  test('a new volume is a subvolume, unless another image may still fill it', async () => {
+  test('a new volume is a subvolume, also if another image may still fill it', async () => {
     const directories = new VolumeDirectories(mountDisk('btrfs').path);
     const seederOf = (volume: string, service: string, files?: string[]): Seeder => {
       const runtime: Partial<Runtime> = {
@@ -227,7 +227,7 @@ describe.skipIf(!canMount('btrfs'))('on btrfs', () => {
     ] as const) {
       const seeder = seederOf(name, 'first', files && [...files]);
       await directories.create(name, async (staged) => ({ ...marker, ...(await seed(staged, seeder)) }));
-      expect(isSubvolume(directories.dataOf(name))).toBe(name !== 'empty');
+      expect(isSubvolume(directories.dataOf(name))).toBe(true);
     }
     for (const name of ['filled', 'empty'])
       expect(fs.statSync(directories.dataOf(name))).toMatchObject({ uid: 999, gid: 999, mode: 0o40750 });

@@ -230,7 +230,10 @@ class Story {
   }
 
   #expectMoment(copies: readonly string[], directories = this.#moment.directories): void {
-    expect(copies.flatMap((copy, at) => differences(directories[at] ?? '', copy))).toEqual([]);
+    const found = copies.flatMap((copy, at) => differences(directories[at] ?? '', copy));
+    // Kept data already has a further name of the files that a backlog will remove.
+    const isLinked = directories === this.#pin?.directories && this.#kept.length > 0;
+    expect(found.filter((line) => !isLinked || !line.endsWith(' names'))).toEqual([]);
   }
 
   #noteMoment(isFixed: boolean): void {

@@ -80,6 +80,27 @@ test.each(['an overflow of the queue', 'the death of the watcher'])(
   },
 );
 
+test('a write is found although its events have a name that the file has lost', async () => {
+  const { rig, copy, at } = await trackedLibrary();
+  const file = fs.openSync(at('upload'), 'w');
+  fs.linkSync(at('upload'), at('albums/new.jpg'));
+  fs.rmSync(at('upload'));
+  rig.writers.openInodes = async () => openInodesOf([process.pid]);
+  await copy();
+  fs.writeSync(file, 'photo');
+  fs.closeSync(file);
+  expect(await copy()).toEqual(['/albums/new.jpg']);
+});
+
+test('idle hard links are not visited, and a write through one name reaches the others', async () => {
+  const { copy, at } = await trackedLibrary();
+  fs.linkSync(at('albums/5/5.jpg'), at('best.jpg'));
+  await copy();
+  expect(await copy()).toEqual([]);
+  overwrite(at('best.jpg'), 0, 'PHOTO');
+  expect(await copy()).toEqual(['/albums/5/5.jpg', '/best.jpg']);
+});
+
 test('the slow check finds a write through a name outside the volume', async () => {
   const { rig, copy, at } = await trackedLibrary();
   const outside = rig.place();

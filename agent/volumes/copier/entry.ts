@@ -102,13 +102,15 @@ export const stampBytes = 16;
 export const fixedBytes = 55;
 
 /** Parts of the binary form. */
-export const partsOfEntry: Record<'inode' | 'size' | 'path' | 'hashes', (bytes: Buffer) => Buffer> = {
-  inode: (bytes) => bytes.subarray(0, 8),
-  size: (bytes) => bytes.subarray(35, 43),
-  path: (bytes) => bytes.subarray(fixedBytes, fixedBytes + bytes.readUInt32LE(43)),
-  hashes: (bytes) =>
-    bytes.subarray(fixedBytes + bytes.readUInt32LE(43) + bytes.readUInt32LE(47) + bytes.readUInt32LE(51)),
-};
+export const partsOfEntry: Record<'inode' | 'mtime' | 'size' | 'path' | 'hashes', (bytes: Buffer) => Buffer> =
+  {
+    inode: (bytes) => bytes.subarray(0, 8),
+    mtime: (bytes) => bytes.subarray(27, 35),
+    size: (bytes) => bytes.subarray(35, 43),
+    path: (bytes) => bytes.subarray(fixedBytes, fixedBytes + bytes.readUInt32LE(43)),
+    hashes: (bytes) =>
+      bytes.subarray(fixedBytes + bytes.readUInt32LE(43) + bytes.readUInt32LE(47) + bytes.readUInt32LE(51)),
+  };
 
 export function encodeEntry(entry: Entry): Buffer {
   const text = entry.path + entry.target + entry.attributes;

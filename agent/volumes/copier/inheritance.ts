@@ -6,7 +6,10 @@
 // The services wait only for a small index. A large one gets its stamps while they run: the index has the time of the promotion, so
 // a later stamp proves nothing (S1 of scan.ts), and only differences with an earlier one are damage.
 
-import { type Entry, isBelow, parentOf } from './entry.ts';
+import * as fs from 'node:fs';
+import { unlessUnreadable } from '../directories.ts';
+import { Catalog } from './catalog.ts';
+import { type Entry, hasSameContent, parentOf } from './entry.ts';
 import { IndexReader, writeIndex } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import type { Index } from './scan.ts';
@@ -32,67 +35,52 @@ export async function inheritIndex(
   work: Work,
 ): Promise<Inherited> {
   const outset = { timeMs: promotedMs ?? Date.now(), mapped: new Set<bigint>() };
-  const writes = new LaterWrites(promotedMs);
   const damaged: Entry[] = [];
-  const note = (entry: Entry): void =>
-    void (damaged.length < copierLimits.damagedFilesMax && damaged.push(entry));
-  const received = new IndexReader(from);
-  const summary = await writeIndex(to, work, (add) => {
+  const [tree, received] = [new Tree(data), new IndexReader(from)];
+  const looks = promotedMs === undefined ? undefined : new Catalog(from, 'looks');
+  const sinceNs = BigInt(outset.timeMs - copierLimits.tickMs) * 1_000_000n;
+  const note = (entry: Entry): void => {
+    if (damaged.length >= copierLimits.damagedFilesMax) return;
+    if (promotedMs === undefined || !mayBeWritten(tree, entry.path, sinceNs)) damaged.push(entry);
+  };
+  const summary = await writeIndex(to, work, async (add) => {
     const addBefore = async (path: string | undefined): Promise<void> => {
       for (let known = received.takeBefore(path); known !== undefined; known = received.takeBefore(path)) {
         add(unstamped(known));
-        if (!writes.mayHaveRemoved(known.path)) note(unstamped(known));
+        note(unstamped(known));
         if (work.isDue) await work.yield();
       }
     };
-    return Tree.with(data, async (tree) => {
-      for (const entry of tree.walk(new Set(), work)) {
-        if ((received.peek()?.path ?? entry.path) < entry.path) await addBefore(entry.path);
-        const known = received.take(entry.path);
-        const isLater = writes.visit(entry, known);
-        if (known === undefined) continue;
-        const isAlike =
-          known.kind === entry.kind && known.size === entry.size && known.target === entry.target;
-        add(
-          isAlike && !isLater
-            ? { ...entry, attributes: known.attributes, hashes: known.hashes }
-            : unstamped(known),
-        );
-        if (!isAlike && !isLater) note(entry);
-        if (work.isDue) await work.yield();
-      }
-      return addBefore(undefined);
-    });
-  }).finally(() => received.close());
+    await looks?.load(work);
+    for (const entry of tree.walk(new Set(), work)) {
+      if ((received.peek()?.path ?? entry.path) < entry.path) await addBefore(entry.path);
+      const known = received.take(entry.path);
+      if (known === undefined) continue;
+      const isAlike = known.kind === entry.kind && known.size === entry.size && known.target === entry.target;
+      const isSame =
+        isAlike && (looks === undefined || (entry.ctimeNs < sinceNs && isUnmistakable(entry, known, looks)));
+      add(isSame ? { ...entry, attributes: known.attributes, hashes: known.hashes } : unstamped(known));
+      if (!isAlike && (looks === undefined || entry.kind !== 'link')) note(entry);
+      if (work.isDue) await work.yield();
+    }
+    return addBefore(undefined);
+  }).finally(() => [tree, received, looks].forEach((one) => one?.close()));
   return { index: { ...summary, file: to, outset }, damaged };
 }
 
-/** Tells from the stamps of a walk what services may have changed since the promotion. */
-class LaterWrites {
-  readonly #sinceNs: bigint | undefined;
-  /** The directories whose names may have changed, and the entries that have replaced one. */
-  readonly #changed = new Set<string>();
-  /** A directory that may be another one than in the copy. A rename changes its stamp and that of its parent, but not those of its files. */
-  #renamed: string | undefined;
+/** A renamed directory brings its files to other paths without a change of their stamps. */
+function isUnmistakable(entry: Entry, known: Entry, looks: Catalog): boolean {
+  const twinsMax = 8;
+  const twins = entry.size === 0 ? [] : looks.find(entry, () => true, twinsMax);
+  return (
+    entry.mtimeUs === known.mtimeUs &&
+    twins.length < twinsMax &&
+    twins.every((twin) => hasSameContent(twin.entry, known))
+  );
+}
 
-  constructor(promotedMs: number | undefined) {
-    this.#sinceNs =
-      promotedMs === undefined ? undefined : BigInt(promotedMs - copierLimits.tickMs) * 1_000_000n;
-  }
-
-  visit({ path, kind, ctimeNs, mtimeUs }: Entry, known: Entry | undefined): boolean {
-    if (this.#sinceNs === undefined) return false;
-    if (kind === 'link' || (this.#renamed !== undefined && isBelow(path, this.#renamed))) return true;
-    if (ctimeNs < this.#sinceNs) return false;
-    if (known?.kind !== 'directory') return true;
-    // The promotion itself may have renamed the root.
-    if (path === '' && mtimeUs === known.mtimeUs) return true;
-    if (path !== '' && this.#changed.has(parentOf(path))) this.#renamed = path;
-    this.#changed.add(path);
-    return true;
-  }
-
-  mayHaveRemoved(path: string): boolean {
-    return path !== '' && (this.#changed.has(parentOf(path)) || this.mayHaveRemoved(parentOf(path)));
-  }
+/** Whether the entry or one of its parents has changed since `sinceNs`. */
+function mayBeWritten(tree: Tree, path: string, sinceNs: bigint): boolean {
+  const { ctimeNs = -1n } = unlessUnreadable(() => fs.lstatSync(tree.at(path), { bigint: true })) ?? {};
+  return ctimeNs >= sinceNs || (path !== '' && mayBeWritten(tree, parentOf(path), sinceNs));
 }

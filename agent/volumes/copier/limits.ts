@@ -12,6 +12,7 @@ export const copierLimits = {
   trackedEntriesMin: 4_000,
   /** With more changed paths between two copies, it is walked, too. */
   trackedChangesMax: 100_000,
+  trackedLinksMax: 200_000,
   trackedDirectoriesMax: 1_000_000,
   /** A tracked volume is walked after the longer of these times, which takes about 0.2 % of a core. */
   slowCheckMs: 600_000,

@@ -3,6 +3,7 @@
 // The checksums of pages are weak, and only in the owner's memory during a move. The holder hashes the whole block (I2 of incoming.ts).
 
 import { crc32 } from 'node:zlib';
+import { zeroHash } from './blocks.ts';
 import { copierLimits } from './limits.ts';
 
 const { blockBytes, pageBytes, pagedBlocksMax } = copierLimits;
@@ -32,7 +33,7 @@ export class PageSums {
   #sums: Uint32Array | undefined;
 
   add(hash: Buffer, data: Buffer): void {
-    if (data.length < blockBytes || this.#positions.has(keyOf(hash))) return;
+    if (data.length < blockBytes || hash.equals(zeroHash) || this.#positions.has(keyOf(hash))) return;
     if (this.#positions.size === pagedBlocksMax) this.#positions.clear();
     const position = this.#positions.size * pagesPerBlock;
     this.#sums ??= new Uint32Array(pagedBlocksMax * pagesPerBlock);

@@ -8,8 +8,8 @@
 
 import { readAttributes } from './attributes.ts';
 import { Catalog } from './catalog.ts';
-import { type Entry, hasSameStamp } from './entry.ts';
-import { IndexReader, type Summary } from './index-file.ts';
+import { blankEntry, type Entry, hasSameStamp } from './entry.ts';
+import { IndexReader, type Summary, writeIndex } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import type { Batches, Selection } from './tracking/selection.ts';
 import type { Tree, WalkOptions } from './tree.ts';
@@ -119,6 +119,20 @@ export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[],
 /** Adds the entries that the scan has not visited. */
 export const allEntries = (visited: Batches, { selection, previous, work }: Omit<Scan, 'tree'>): Batches =>
   (previous && selection?.complete(visited, previous.file, work)) ?? visited;
+
+/** The digest that the visited entries have in the previous index. */
+export async function previousDigestOf(scan: Scan): Promise<string | undefined> {
+  const { tree, excluded, selection, work } = scan;
+  if (selection === undefined) return scan.previous?.digest;
+  const previous = new Previous(scan);
+  const { digest } = await writeIndex(undefined, work, async (add) => {
+    for (const entry of tree.walk(excluded, work, scan)) {
+      add(previous.at(entry) ?? blankEntry);
+      if (work.isDue) await work.yield();
+    }
+  }).finally(() => previous.close());
+  return digest;
+}
 
 /** How many files a pass would read, at most. */
 export async function countChangedFiles(scan: Scan): Promise<number> {

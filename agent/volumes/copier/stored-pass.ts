@@ -30,8 +30,8 @@ function* changesIn(pass: string): Generator<Change, void> {
 }
 
 export async function applyStoredPass(pass: string, root: string, work: Work): Promise<void> {
-  if (!fs.existsSync(pass)) return;
   const [stash, taken, ready] = [stashOf(pass), `${pass}.taken`, `${pass}.ready`];
+  if (!fs.existsSync(pass)) return removeAll(ready);
   const advance = async (from: string, to: string): Promise<void> => {
     await syncFileSystem(from);
     fs.renameSync(from, to);

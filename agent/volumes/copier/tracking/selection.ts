@@ -54,6 +54,13 @@ export class Selection {
         this.add(entry.path);
   }
 
+  covers(path: string): boolean {
+    if (this.#names.has(path)) return true;
+    for (let above = path; this.hasTrees && above !== ''; above = parentOf(above))
+      if (this.#trees.has(above)) return true;
+    return false;
+  }
+
   /** In descending order. Undefined: all of the directory. */
   namesIn(path: string): string[] | undefined {
     return this.#trees.has(path) ? undefined : this.#names.get(path)?.toSorted((a, b) => (a < b ? 1 : -1));

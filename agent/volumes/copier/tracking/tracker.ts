@@ -5,14 +5,15 @@
 // Q1. Events only say where to look. Stamps and hashes still decide what has changed.
 // Q2. After any gap in the events, no earlier mark counts, and the next scan walks the whole tree. So does a regular slow check.
 // Q3. Writes through mmap or asynchronous I/O have no event until their file is closed. So files that are open for writing are always
-//     visited. They are listed before the events are taken.
-// Q4. An event names one path of a file. So files with several names are always visited, under all of them.
+//     visited. They are listed before the events are taken, and visited once more afterwards: their events may have a former name.
+// Q4. An event names one path of a file. So a file with several names is visited under all of them. While there are few, that
+//     happens each time, since some names may be outside the volume.
 
 import * as fs from 'node:fs';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { mountsWithin } from '../../../mounts/mount-points.ts';
 import { Catalog } from '../catalog.ts';
-import { pathFrom } from '../entry.ts';
+import { isBelow, pathFrom, separator } from '../entry.ts';
 import { copierLimits } from '../limits.ts';
 import type { Index, Scan } from '../scan.ts';
 import { Tree } from '../tree.ts';
@@ -22,6 +23,8 @@ import { isWatchable, Watches } from './watches.ts';
 
 /** Marks are unique in this process. */
 let lastMark = 0;
+
+const untracked = 'changes cannot be tracked, so each pause walks all files';
 
 type Scope = Omit<Scan, 'tree'>;
 
@@ -36,6 +39,10 @@ export class Tracker {
   /** By path: the mark of its last change. */
   readonly #entries = new Map<string, number>();
   readonly #trees = new Map<string, number>();
+  /** Q3. By inode: the mark up to which it is visited. */
+  readonly #open = new Map<bigint, number>();
+  /** Q4. By inode: all names that it has had since the last full walk. */
+  readonly #linked = new Map<bigint, string[]>();
   #known: { readonly of: string; readonly catalog: Catalog } | undefined;
   #failure: { readonly message: string; readonly atMs: number } | undefined;
 
@@ -48,23 +55,40 @@ export class Tracker {
   begin(index: Index | undefined): void {
     const { mark = lastMark, entries = 0 } = index ?? {};
     this.#complete.fromMark = Math.max(this.#complete.fromMark, mark);
-    for (const changes of [this.#entries, this.#trees])
-      for (const [path, changedAt] of changes) if (changedAt <= mark) changes.delete(path);
+    for (const changes of [this.#entries, this.#trees, this.#open] as Map<unknown, number>[])
+      for (const [key, changedAt] of changes) if (changedAt <= mark) changes.delete(key);
     const periodMs = Math.max(copierLimits.slowCheckMs, entries * copierLimits.slowCheckMsPerEntry);
     if (performance.now() - this.#complete.sinceMs > periodMs) this.close(); // Q2
   }
 
   /** Adds a mark to the scan of `data` that follows, and a selection if it can. */
   async narrow(scope: Scope, data: string, openInodes: () => Promise<ReadonlySet<bigint>>): Promise<Scope> {
-    const { previous, work } = scope;
+    const { previous, excluded, work } = scope;
     if (previous === undefined || previous.entries < this.#entriesMin) return scope;
-    const points = mountsWithin(data);
-    if (![data, ...points].every(isWatchable)) return scope;
+    const within = (point: string): string => pathFrom(point.slice(data.length));
+    const points = mountsWithin(data).filter(
+      (point) => ![...excluded].some((one) => one !== '' && isBelow(within(point) + separator, one)),
+    );
+    const foreign = [data, ...points].find((path) => !isWatchable(path));
+    if (foreign !== undefined) {
+      if (previous.entries > copierLimits.trackedChangesMax)
+        work.warn(`${untracked}: the file system of ${foreign} does not report them`);
+      return scope;
+    }
     const open = await openInodes(); // Q3
-    const mounts = points.map((point) => pathFrom(point.slice(data.length)));
+    const mounts = points.map(within);
     const mark = await this.#advance(scope, data, mounts);
     if (mark === undefined) return scope;
-    const onLinked = (path: string): void => this.#note(this.#entries, path, mark + 1); // Q4
+    for (const inode of open) this.#open.set(inode, mark + 1);
+    const onLinked = (path: string, inode: bigint): void => {
+      const names = this.#linked.get(inode) ?? [];
+      if (this.#linked.size < copierLimits.trackedLinksMax && !names.includes(path))
+        this.#linked.set(inode, names.concat(path));
+    };
+    if (this.#linked.size >= copierLimits.trackedLinksMax) {
+      work.warn(`${untracked}: it has too many hard links`);
+      return scope;
+    }
     const known = await this.#catalogOf(previous, work);
     const since = previous.mark ?? 0;
     if (since < this.#complete.fromMark) return { ...scope, mark, onLinked };
@@ -72,8 +96,8 @@ export class Tracker {
     for (const path of mounts) selection.add(path);
     for (const [path, changedAt] of this.#entries) if (changedAt > since) selection.add(path);
     for (const [path, changedAt] of this.#trees) if (changedAt > since) selection.addTree(path);
-    selection.addInodes(new Set([...open, ...scope.outset.mapped, ...previous.outset.mapped]));
-    await addOtherNames(selection, data, scope);
+    selection.addInodes(new Set([...this.#open.keys(), ...scope.outset.mapped, ...previous.outset.mapped]));
+    await this.#addOtherNames(selection, data, scope);
     return { ...scope, mark, onLinked, selection };
   }
 
@@ -82,6 +106,7 @@ export class Tracker {
     this.#watches?.close();
     this.#known?.catalog.close();
     [this.#watches, this.#known] = [undefined, undefined];
+    this.#linked.clear();
     this.#distrustBefore(Infinity);
   }
 
@@ -114,8 +139,31 @@ export class Tracker {
         this.#failure = { message: messageOf(error), atMs: performance.now() };
       }
     }
-    work.warn(`changes cannot be tracked, so each pause walks all files: ${this.#failure?.message}`);
+    work.warn(`${untracked}: ${this.#failure?.message}`);
     return undefined;
+  }
+
+  /** Q4. Also counts the entries. */
+  #addOtherNames(selection: Selection, data: string, { excluded, work }: Scope): Promise<void> {
+    return Tree.with(data, async (tree) => {
+      const inodes = new Set<bigint>();
+      const entries = tree.walk(excluded, work, {
+        selection,
+        onLinked: (_, inode) => void inodes.add(inode),
+      });
+      for (; entries.next().done !== true; selection.size++) if (work.isDue) await work.yield();
+      selection.addInodes(inodes);
+      const areFew = this.#linked.size < this.#entriesMin;
+      // An added name may have belonged to a further file before.
+      for (let isGrowing = true; isGrowing;) {
+        isGrowing = false;
+        for (const [inode, names] of this.#linked) {
+          if (!areFew && !inodes.has(inode) && !names.some((path) => selection.covers(path))) continue;
+          isGrowing ||= !names.every((path) => selection.covers(path));
+          for (const path of names) selection.add(path);
+        }
+      }
+    });
   }
 
   #note(changes: Map<string, number>, path: string, mark: number): void {
@@ -140,14 +188,4 @@ export class Tracker {
       throw error;
     });
   }
-}
-
-/** Q4, for files that have just got a second name. Also counts the entries. */
-function addOtherNames(selection: Selection, data: string, { excluded, work }: Scope): Promise<void> {
-  return Tree.with(data, async (tree) => {
-    const linked = new Set<bigint>();
-    const entries = tree.walk(excluded, work, { selection, onLinked: (_, inode) => void linked.add(inode) });
-    for (; entries.next().done !== true; selection.size++) if (work.isDue) await work.yield();
-    selection.addInodes(linked);
-  });
 }
