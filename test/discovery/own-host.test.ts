@@ -21,6 +21,8 @@ const wifi = on('b', '192.168.1.6', { hasDefaultRoute: true });
 const guestWifi = on('b', '192.168.9.6', { hasDefaultRoute: true });
 const bridge = on('c', '10.89.0.1');
 const vpn = on('d', '192.168.200.7', { bits: 16, isTunnel: true });
+const lowest = on('a', '192.168.1.1');
+const overlappingBridge = on('c', '192.168.0.1', { bits: 20 });
 const withPeer = on('e', '172.20.0.9');
 
 /** What the machine has, and the expected choice. */
@@ -57,6 +59,11 @@ test.each<[string, readonly Step[]]>([
       [[leased], leased],
       [[on('a', '192.168.1.3'), leased], leased],
     ],
+  ],
+  ['starts at the first address of its network, without a router', [[[bridge, vpn, lowest], lowest]]],
+  [
+    'avoids a bridge that overlaps its network',
+    [[[overlappingBridge, renumbered], renumbered], [[cable], cable], [[overlappingBridge]]],
   ],
   ['guesses at its start', [[[bridge, renumbered], renumbered]]],
   [

@@ -5,6 +5,7 @@
 // H3. An address of the device that last had one of these. The whole network has got a new range.
 // H4. Any other address of a LAN or with a default route. That is a guess, so it waits for `ownAddressPatienceMs` if the device
 //     is known: its link may only be down for a moment.
+// H5. After the same wait, the first address of the configured network. It looks like a bridge's, but a LAN may have no router.
 
 import { isIPv4 } from 'node:net';
 import { isLoopback } from '../../lib/address.ts';
@@ -54,7 +55,8 @@ export class OwnHost {
       return best.address;
     }
     if (last !== undefined && atMs - last.atMs < discoveryLimits.ownAddressPatienceMs) return undefined;
-    return all.find((one) => isOnLan(one) || one.hasDefaultRoute)?.address; // H4
+    const guess = all.find((one) => isOnLan(one) || one.hasDefaultRoute); // H4
+    return (guess ?? all.find((one) => !one.isTunnel && isNeighbour(one, configured)))?.address; // H5
   }
 
   /** A further address on the same device is no reason to move. */
