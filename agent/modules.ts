@@ -48,7 +48,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     isUsed: (name) => volumes.isUsed(name),
     onPlace: () => volumes.onPlace(),
   });
-  const volumes = new Volumes({ ...host, orders: reconciler, pausing });
+  const volumes = new Volumes({ ...host, orders: reconciler });
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
   const builds = new Builds(host);

@@ -5,7 +5,7 @@
 // S2. Device files are dropped: they would give processes the disks of the node.
 // S3. Services that share a volume start in any order. So while it is empty, the image of each gets one chance to fill it, as with
 //     Docker. The copy is complete and durable before its first file moves in, and the next start finishes an interrupted move.
-// S4. No file can be renamed into a btrfs subvolume. It gets reflinks, while its services are paused: they could redirect those with links.
+// S4. No file can be renamed into a btrfs subvolume, so that gets clones.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,15 +16,11 @@ import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
 import type { SystemUser } from '../users/users.ts';
+import { clone, pathIn } from './cloning.ts';
 import { createDataDirectory, isOnBtrfs, isSubvolume } from './copier/subvolumes.ts';
-import { toolHandlePath } from './copier/tools.ts';
-import { handlePath } from './copier/tree.ts';
-import type { Writers } from './copier/writers.ts';
 import { removeDeviceFiles } from './device-files.ts';
 import { isDirectory, isEmpty, removeAll, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
-
-const cloneMs = 120_000;
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
@@ -35,14 +31,10 @@ export interface Seeder {
   readonly runtime: Runtime;
   /** The user of processes, if it is not the agent's. */
   readonly user: SystemUser | undefined;
-  readonly writers: Pick<Writers, 'pause'>;
 }
 
 /** Creates `data` in the empty `directory`. Returns what the marker must record. */
-export async function seed(
-  directory: string,
-  seeder: Omit<Seeder, 'writers'>,
-): Promise<Pick<VolumeMarker, 'emptyFor'>> {
+export async function seed(directory: string, seeder: Seeder): Promise<Pick<VolumeMarker, 'emptyFor'>> {
   const { assigned, runtime, user } = seeder;
   const data = join(directory, dataName);
   if (runtime.copyFromImage === undefined) {
@@ -66,10 +58,7 @@ async function recreate(directory: string): Promise<void> {
 }
 
 /** S1, S2. Fills `data` in `staged`. False if the image has nothing for it. */
-export async function copyImage(
-  { assigned, mount, runtime }: Omit<Seeder, 'writers'>,
-  staged: string,
-): Promise<boolean> {
+export async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): Promise<boolean> {
   const directory = join(staged, dataName);
   if (mount.target === undefined || mount.subPath !== undefined) return false;
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
@@ -103,7 +92,7 @@ export async function seedLate(
     });
   }
   if (isDirectory(incoming)) {
-    if (isSubvolume(data)) await cloneInto(data, incoming, seeder);
+    if (isSubvolume(data)) await cloneInto(data, incoming);
     else moveInto(data, incoming);
     fsyncDirectorySync(data);
     await removeAll(incoming);
@@ -117,31 +106,18 @@ function moveInto(data: string, incoming: string): void {
   fs.chownSync(data, uid, gid);
   fs.chmodSync(data, mode);
   for (const name of fs.readdirSync(incoming, 'buffer')) {
-    const within = (directory: string): Buffer => Buffer.concat([Buffer.from(`${directory}/`), name]);
-    if (fs.lstatSync(within(data), { throwIfNoEntry: false }) === undefined)
-      fs.renameSync(within(incoming), within(data));
+    if (fs.lstatSync(pathIn(data, name), { throwIfNoEntry: false }) === undefined)
+      fs.renameSync(pathIn(incoming, name), pathIn(data, name));
   }
 }
 
-/** S4. cp is killed before the pause can end by itself. */
-async function cloneInto(data: string, incoming: string, { writers }: Seeder): Promise<void> {
-  const { O_DIRECTORY, O_NOFOLLOW } = fs.constants;
+/** S4. */
+async function cloneInto(data: string, incoming: string): Promise<void> {
   const inner = join(data, '.orion-incoming');
-  const pause = await writers.pause(2 * cloneMs);
-  try {
-    await removeAll(inner);
-    fs.mkdirSync(inner, 0o700);
-    const handle = fs.openSync(inner, O_DIRECTORY | O_NOFOLLOW);
-    try {
-      const options = { ...bulkTool, timeoutMs: cloneMs, descriptors: [handle] };
-      await run(['cp', '-a', '--reflink=auto', incoming, `${toolHandlePath(0)}/files`], options);
-      await run(['sync', '-f', data], bulkTool);
-      moveInto(data, `${handlePath(handle)}/files`);
-    } finally {
-      fs.closeSync(handle);
-      await removeAll(inner);
-    }
-  } finally {
-    await pause.resume();
-  }
+  await removeAll(inner);
+  await clone(incoming, inner, async (directory) => {
+    await run(['sync', '-f', data], bulkTool);
+    moveInto(data, directory);
+  });
+  await removeAll(inner);
 }

@@ -34,7 +34,6 @@ import { Turns } from '../turns.ts';
 import { isEmpty, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
 import { markerName } from './paths.ts';
-import type { Pausing } from './pausing/pausing.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
 /** How often a waiting replica looks at its assignment. */
@@ -42,7 +41,6 @@ const pollMs = 50;
 
 interface VolumesOptions extends ModuleHost {
   readonly orders: VolumeReconciler;
-  readonly pausing: Pausing;
 }
 
 export class Volumes implements Lifecycle {
@@ -228,13 +226,12 @@ export class Volumes implements Lifecycle {
   async #provide(launch: Launch, mount: VolumeMount): Promise<string | undefined> {
     const { volume: name } = mount;
     const { assigned } = launch.replica;
-    const { runtimes, user, pausing } = this.#options;
+    const { runtimes, user } = this.#options;
     const seeder: Seeder = {
       assigned,
       mount,
       runtime: runtimes[assigned.workload.runtime],
       user,
-      writers: pausing.writersOf([name]),
     };
     const claimNow = (): VolumeClaim | undefined => launch.latest().volumes?.find((one) => one.name === name);
     const waitWhile = async (holds: () => boolean): Promise<void> => {

@@ -29,7 +29,7 @@ import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import type { PageSums } from './pages.ts';
 import { inputOf, type RotPolicy, runPass } from './pass.ts';
-import { compareStamps, type Index, type Outset, type Scan } from './scan.ts';
+import { compareStamps, type Index, type Outset, previousDigestOf, type Scan, scanEntries } from './scan.ts';
 import { syncFileSystem } from './tools.ts';
 import type { Tracker } from './tracking/tracker.ts';
 import { Tree } from './tree.ts';
@@ -219,9 +219,12 @@ class Capture {
   async #confirm(volume: Volume, scope: Scope, stamps: 'same' | 'young' | 'mapped'): Promise<boolean> {
     const index = present(volume.index, 'a volume that was sent has an index');
     if (stamps === 'young' && volume.hasPasses && this.#options.isAtRest === true) return true;
-    const reread = (scan: Scan): Promise<Summary> =>
-      runPass(inputOf(scan), { key: volume.key, targets: [], file: undefined, work: this.#work });
-    if (stamps !== 'same' && (await scanning(volume, scope, reread)).digest !== index.digest) return false;
+    const isEqual = async (scan: Scan): Promise<boolean> => {
+      const visited = { ...inputOf(scan), batches: scanEntries(scan) };
+      const { digest } = await runPass(visited, { key: volume.key, targets: [], file: undefined, work: scope.work });
+      return digest === (await previousDigestOf(scan));
+    };
+    if (stamps !== 'same' && !(await scanning(volume, scope, isEqual))) return false;
     volume.index = { ...index, mark: scope.mark, outset: stamps === 'same' ? index.outset : scope.outset };
     return true;
   }
