@@ -38,6 +38,8 @@ const keptRecordSchema = z.object({
   rollout: z.iso.datetime().optional(),
   /** With the reason `replaced`, of a volume's own directory: its epoch. */
   epoch: z.int().optional(),
+  /** With the reason `rollout`, on a holder: the epoch of its generation. */
+  copyEpoch: z.int().optional(),
   /** The restore or import that has replaced it. */
   operation: z.string().optional(),
   /** The volume collapsed after this generation. */

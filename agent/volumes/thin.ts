@@ -15,10 +15,21 @@ import { z } from 'zod';
 import { randomHex } from '../../src/lib/hash.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { entriesIn, unlessUnreadable } from './directories.ts';
-import { keptIn, moveDurably } from './layout.ts';
+import { type KeptEntry, keptIn, moveDurably } from './layout.ts';
 import { dataName } from './paths.ts';
 
 const heirsName = 'heirs.json';
+
+/** See X1 of copier/thin-data.ts. */
+export const exposedFileOf = (entry: string): string => join(entry, 'exposed');
+
+export const exposureWarnings = (kept: readonly KeptEntry[]): { uid: string; message: string }[] =>
+  kept
+    .filter(({ path, isThin }) => isThin && fs.existsSync(exposedFileOf(dirname(path))))
+    .map(({ name, uid, id }) => ({
+      uid,
+      message: `the kept data ${id} shares files with the live volume, for lack of time or space, and may be incomplete: restore it \`--as\` another volume now if you need it, or run \`orion volume forget ${name} ${id}\``,
+    }));
 
 const basesIn = (entry: string): string[] =>
   entriesIn(join(entry, 'bases')).map((name) => join(entry, 'bases', name));

@@ -6,7 +6,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
-import { writeKeptRecord } from '../../agent/volumes/layout.ts';
+import { keptIn, writeKeptRecord } from '../../agent/volumes/layout.ts';
+import { exposureWarnings } from '../../agent/volumes/thin.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
 import {
@@ -17,6 +18,7 @@ import {
   keeping,
   newRig,
   overwrite,
+  rot,
   stampsOf,
   type TestHolder,
 } from './rig.ts';
@@ -32,7 +34,7 @@ async function library() {
   const limits = { ...copierLimits };
   Object.assign(copierLimits, {
     smallBytes: MiB,
-    affordableBytes: MiB,
+    affordableBytes: 3 * MiB,
     backlogBytes: 512 * KiB,
     inheritBytes: 0,
   });
@@ -86,6 +88,28 @@ test('retention removes the data of earlier rollouts', async () => {
   const { holder, push } = await library();
   for (const rollout of [1, 2, 2, 3]) await push(keeping(rollout, 2));
   expect(holder.kept().map(({ time }) => Date.parse(time))).toEqual([2_000, 3_000]);
+});
+
+test('a new owner does not replace the data from before the same rollout', async () => {
+  const { rig, volume, holder, push, at, expectKept } = await library();
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  await rig.push([{ ...volume, epoch: 2 }], [holder], keeping(1));
+  await expectKept();
+});
+
+test('kept data is exposed if a failover has no space for it, and a rotten copy is not turned back', async () => {
+  const { rig, volume, holder, push, at } = await library();
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  await push();
+  const entry = present(holder.kept()[0], 'it is kept').home;
+  rot(holder.dataOf(volume), 'upload/1.jpg');
+  const source = { uid: volume.uid, entry, to: rig.place(), mayRevert: true };
+  expect((await holder.copies.stageThin(source, [], {})).damage).toContain('upload/1.jpg');
+  await holder.restart(Number.MAX_SAFE_INTEGER);
+  await holder.copies.take(volume.uid, ({ data }) => fs.renameSync(data, rig.place()));
+  expect(exposureWarnings(keptIn(`${holder.directory}.kept`))).toHaveLength(1);
 });
 
 test('kept data outlasts an owner that has lost its key', async () => {

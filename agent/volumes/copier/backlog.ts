@@ -84,7 +84,10 @@ export function defer(passes: readonly string[], directory: string, { first, isR
 
 /** B1. Can be repeated. The caller removes the directory. */
 export async function applyBacklog(directory: string, work: Work): Promise<void> {
-  const numbers = fs.readdirSync(directory).map((name) => Number.parseInt(name, 10)).filter(Number.isInteger);
+  const numbers = fs
+    .readdirSync(directory)
+    .map((name) => Number.parseInt(name, 10))
+    .filter(Number.isInteger);
   for (const number of numbers.sort((a, b) => a - b))
     await applyStoredPass(join(directory, String(number)), join(dirname(directory), dataName), work);
 }

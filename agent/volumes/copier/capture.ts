@@ -57,7 +57,7 @@ export interface Source {
   readonly index: Index | undefined;
   readonly destinations: readonly Destination[];
   readonly rot?: RotPolicy;
-  readonly tracker?: Tracker;
+  readonly tracking?: { readonly tracker: Tracker; readonly openInodes: () => Promise<ReadonlySet<bigint>> };
   readonly pageSums?: PageSums | undefined;
 }
 
@@ -149,7 +149,7 @@ class Capture {
   }
 
   async reachMoment(): Promise<Moment> {
-    for (const { tracker, index } of this.volumes) tracker?.begin(index);
+    for (const { tracking, index } of this.volumes) tracking?.tracker.begin(index);
     const { outset, changed } = await this.#check();
     if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
     const { pausing, pauseLengths = {} } = this.#options;
@@ -221,7 +221,12 @@ class Capture {
     if (stamps === 'young' && volume.hasPasses && this.#options.isAtRest === true) return true;
     const isEqual = async (scan: Scan): Promise<boolean> => {
       const visited = { ...inputOf(scan), batches: scanEntries(scan) };
-      const { digest } = await runPass(visited, { key: volume.key, targets: [], file: undefined, work: scope.work });
+      const { digest } = await runPass(visited, {
+        key: volume.key,
+        targets: [],
+        file: undefined,
+        work: scope.work,
+      });
       return digest === (await previousDigestOf(scan));
     };
     if (stamps !== 'same' && !(await scanning(volume, scope, isEqual))) return false;
@@ -315,7 +320,7 @@ class Capture {
     return this.volumes.reduce((sum, { visits }) => sum + visits, 0);
   }
 
-  async #scopeOf({ data, exclude, index, destinations, tracker }: Volume, outset: Outset): Promise<Scope> {
+  async #scopeOf({ data, exclude, index, destinations, tracking }: Volume, outset: Outset): Promise<Scope> {
     const followsMoves = destinations.every(({ takesMoves }) => takesMoves === true);
     const scope = {
       excluded: new Set(exclude.map(pathFrom)),
@@ -324,8 +329,7 @@ class Capture {
       followsMoves,
       work: this.#work,
     };
-    const { writers } = this.#options.pausing ?? {};
-    return (writers && (await tracker?.narrow(scope, data, () => writers.openInodes()))) ?? scope;
+    return (await tracking?.tracker.narrow(scope, data, tracking.openInodes)) ?? scope;
   }
 
   get #scratches(): string[] {

@@ -178,16 +178,22 @@ export class Copies {
     options: CopyOptions,
   ): Promise<{ readonly damage: string | undefined; readonly reverts: boolean }> {
     const release = await this.#freeze([uid], false);
-    const copy = this.#store.baseOf(uid);
-    const { whole, reused } = this.#store.records.get(uid) ?? {};
-    const work = new Work(dirname(to), { reserveBytes: this.#options.reserveBytes, ...options });
-    return withThin(entry, [copy, ...live], work, async (remains) => {
-      const reverts =
-        mayRevert &&
-        (whole ?? reused)?.key === remains.options.generation.key &&
-        !(await isIndexWithin('small', copy.index, work));
-      return { reverts, damage: await (reverts ? tryRevert(remains, copy.index) : copyThin(remains, to)) };
-    }).finally(release);
+    // Transfers replace the index of the copy meanwhile.
+    const [{ data, index }, file] = [this.#store.baseOf(uid), `${to}.index`];
+    try {
+      const { whole, reused } = this.#store.records.get(uid) ?? {};
+      const known = mayRevert ? (this.#store.backlogs.get(uid)?.base ?? whole ?? reused) : undefined;
+      if (known !== undefined) fs.linkSync(index, file);
+      const work = new Work(dirname(to), { reserveBytes: this.#options.reserveBytes, ...options });
+      return await withThin(entry, [{ data, index: known ? file : index }, ...live], work, async (remains) =>
+        known?.key === remains.options.generation.key && !(await isIndexWithin('small', file, work))
+          ? { reverts: true, damage: await tryRevert(remains, data, { ...known, file }) }
+          : { reverts: false, damage: await copyThin(remains, to) },
+      );
+    } finally {
+      release();
+      fs.rmSync(file, { force: true });
+    }
   }
 
   /** Gives a copy the files of thin kept data, and then works like {@link take}. */

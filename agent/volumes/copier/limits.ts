@@ -84,7 +84,7 @@ export const copierLimits = {
   /** A larger index gets its stamps only after the promotion (inheritance.ts). */
   inheritBytes: 2 * MiB,
   /** How long a failover saves the files that kept data shares with the copy (thin-data.ts). */
-  detachMs: 20_000,
+  detachMs: 60_000,
   /** The directories in which a holder saves parts of the earlier generations of one copy. */
   erasMax: 64,
 } as const;

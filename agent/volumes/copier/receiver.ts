@@ -20,6 +20,7 @@ import type { Channel, MessageOf, Offer, Purpose } from './channel.ts';
 import type { CopyStore } from './copy-store.ts';
 import { readFrames } from './frames.ts';
 import { Incoming, type Transfer } from './incoming.ts';
+import { summarize } from './index-file.ts';
 import type { Commit } from './journal.ts';
 import { beingRead } from './keeper.ts';
 import { copierLimits } from './limits.ts';
@@ -88,6 +89,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
     }
   } catch (error) {
     if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
+    if (isOrionError(error, 'DISK_FULL')) await giveUpReuse(volumes, reception);
     throw error;
   } finally {
     if (!store.owns(journal)) await journal.remove();
@@ -108,6 +110,19 @@ async function sendBase(
   if (digest === volume.offer.digest) return;
   for (const body of readFrames(file)) await channel.sendData(body);
   await channel.send({ kind: 'end', digest });
+}
+
+/** Changes take their space twice, and a first copy once. The kept data gets its files back. */
+async function giveUpReuse(volumes: readonly Incoming[], { store, access, work }: Reception): Promise<void> {
+  for (const {
+    offer: { uid },
+    before,
+    spaceBytes,
+  } of volumes) {
+    if (before === undefined || store.records.get(uid)?.reused === undefined || access.isPinned(uid))
+      continue;
+    if (spaceBytes > (await summarize(before.file, work)).sizeBytes / 2) await store.remove(uid);
+  }
 }
 
 /** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */

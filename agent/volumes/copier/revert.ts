@@ -10,18 +10,19 @@ import { Incoming } from './incoming.ts';
 import type { Sealed } from './records.ts';
 import type { Remains } from './remains.ts';
 import { sendThin } from './thin-data.ts';
+import { findDamage } from './verify.ts';
 
-/** Reads what a revert would write, and describes its damage. Throws DISK_FULL. `base`: the index of the copy's files. */
-export async function tryRevert(remains: Remains, base: string): Promise<string | undefined> {
+/** Reads the copy and what a revert would write, and describes their damage. Throws DISK_FULL. */
+export async function tryRevert(remains: Remains, data: string, index: Sealed): Promise<string | undefined> {
   let bytes = 0;
   const damage = await sendThin(remains, {
-    base,
+    base: index.file,
     takesMoves: true,
     send: (change) => void (bytes += spaceOf(change)),
   });
   // Once in the journal, and once in the copy or with the data that it replaces.
   remains.options.work.requireSpace(2 * bytes);
-  return damage;
+  return damage ?? findDamage(data, index, remains.options.work);
 }
 
 /** Can be repeated. Returns the index of the copy. */
@@ -63,6 +64,7 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
   } finally {
     if (!store.owns(journal)) await journal.remove();
   }
-  if (store.records.get(uid)?.reused === undefined) throw new OrionError('CONFLICT', 'the copy was damaged');
+  if (store.records.get(uid)?.reused === undefined)
+    throw new OrionError('BUSY', 'the copy was damaged, and is repaired');
   return { file: store.baseOf(uid).index, key, digest };
 }

@@ -22,7 +22,10 @@ export async function keepForRollout(
   if (whole === undefined) throw new OrionError('CONFLICT', `its copy of ${name} is damaged`);
   const temporary = (): string => join(directory, `.entry.${randomHex(8)}`);
   const earlier = keptIn(keptDirectory).filter((one) => one.uid === uid && one.rollout === rollout);
-  const record: KeptRecord = { name, uid, reason: 'rollout', time, rollout };
+  const copyEpoch = whole.generation.epoch;
+  // The rollout may have changed the data on a former owner.
+  if (earlier.some((one) => one.copyEpoch !== copyEpoch)) return;
+  const record: KeptRecord = { name, uid, reason: 'rollout', time, rollout, copyEpoch };
   const entry = temporary();
   makeThin(entry, { ...whole, file: store.baseOf(uid).index });
   writeKeptRecord(entry, record);

@@ -286,7 +286,7 @@ export class Sender {
         if (verified) push.onVerified?.({ node, uid, damage: verified.damage });
     signal.throwIfAborted();
 
-    const sources = volumes.map(({ uid, epoch, data, exclude, ledger: { key, index } }) => {
+    const sources = volumes.map(({ name, uid, epoch, data, exclude, ledger: { key, index } }) => {
       const destinations = links.flatMap((link) => link.destinationOf(uid) ?? []);
       const rot: RotPolicy = {
         hasAllHolders: () => push.hasOtherHolders !== true && links.every(({ error }) => error === undefined),
@@ -304,7 +304,7 @@ export class Sender {
         index,
         destinations,
         rot,
-        tracker,
+        tracking: { tracker, openInodes: () => push.writers.openInodes(name) },
         pageSums: this.#pageSums.get(uid),
       };
     });

@@ -2,7 +2,8 @@
 //
 // X1. Nothing saves what services overwrite. So before a copy becomes the volume, the entries that need it are *detached*: they get
 //     their own blocks, as far as the disk has the space. Of a large volume, they get only the directories in which files have been
-//     overwritten since, as a database does. The rest of a library is still shared, and a restore verifies it.
+//     overwritten since, as a database does. The rest of a library is still shared, and a restore verifies it. An entry
+//     that has not got all this is *exposed*, which is a warning of its volume.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +11,7 @@ import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { isDirectory } from '../directories.ts';
 import { changedName, dataName } from '../paths.ts';
-import { inheritedBaseOf } from '../thin.ts';
+import { exposedFileOf, inheritedBaseOf } from '../thin.ts';
 import { applyPass, claiming } from './applier.ts';
 import type { Target } from './differ.ts';
 import { type Entry, namesOf, parentOf } from './entry.ts';
@@ -93,25 +94,46 @@ export async function detach(
   copy: Base & { readonly index: string },
   { work, sparesIdle = false }: { readonly work: Work; readonly sparesIdle?: boolean },
 ): Promise<void> {
-  const complete = (entry: string, isWanted: (file: Entry) => boolean): Promise<void> =>
-    withThin(entry, [copy], work, async (remains) => {
-      for await (const { entry: file, whole } of entriesOf(remains, copy.index, isWanted))
-        if (file.size > 0 && whole === undefined) await remains.complete(file);
-    }).catch((error: unknown) => {
-      if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
-    });
-  const busy = entries.filter((entry) => fs.existsSync(savedIn(entry, anyBusy, 'busy')));
-  let hasWritten = false;
-  try {
-    for (const entry of new Set([...busy, ...(sparesIdle ? [] : entries)])) {
-      const isAffordable = await isIndexWithin('affordable', join(entry, 'index'), work);
-      if (!isAffordable && !busy.includes(entry)) continue;
-      hasWritten = true;
-      await complete(entry, isAffordable ? () => true : busyFilterOf(entry));
-    }
-  } finally {
-    if (hasWritten) await syncFileSystem(copy.data);
+  const due: { readonly entry: string; readonly isAffordable: boolean }[] = [];
+  // The oldest first: after several attempts at a migration, that one has the good data.
+  for (const entry of entries.toReversed()) {
+    const isAffordable = await isIndexWithin('affordable', join(entry, 'index'), work).catch(() => false);
+    if (!fs.existsSync(savedIn(entry, anyBusy, 'busy')) && (sparesIdle || !isAffordable)) continue;
+    fs.writeFileSync(exposedFileOf(entry), '');
+    due.push({ entry, isAffordable });
   }
+  for (const { entry, isAffordable } of due) {
+    const isWanted = isAffordable ? undefined : busyFilterOf(entry);
+    const isDone = await withThin(entry, [copy], work, (remains) =>
+      completeFiles(remains, copy.index, isWanted),
+    )
+      .catch((error: unknown) => {
+        if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
+        return false;
+      })
+      .finally(() => syncFileSystem(copy.data));
+    if (isDone) fs.rmSync(exposedFileOf(entry));
+  }
+}
+
+/** Files that were never overwritten count against a budget: they may be a library next to a database. False if that was not enough. */
+async function completeFiles(
+  remains: Remains,
+  index: string,
+  isWanted?: (file: Entry) => boolean,
+): Promise<boolean> {
+  let budgetBytes: number = copierLimits.affordableBytes;
+  let isDone = true;
+  for await (const { entry, whole } of entriesOf(remains, index, isWanted)) {
+    if (entry.size === 0 || whole !== undefined) continue;
+    const costBytes = fs.existsSync(remains.placeOf(entry)) ? -entry.size : entry.size;
+    if (costBytes > budgetBytes) isDone = false;
+    else {
+      budgetBytes -= costBytes;
+      await remains.complete(entry);
+    }
+  }
+  return isDone;
 }
 
 function busyFilterOf(entry: string): (file: Entry) => boolean {

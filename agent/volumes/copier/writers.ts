@@ -11,8 +11,8 @@ export interface Pause {
 export interface Writers {
   /** The inodes of files that are mapped shared and writable. Writes to them change no time stamp. */
   mappedInodes(): Promise<ReadonlySet<bigint>>;
-  /** Those, and the inodes of the files that are open for writing. */
-  openInodes(): Promise<ReadonlySet<bigint>>;
+  /** Those, and the inodes of the files that are open for writing, of the programs that use this volume. */
+  openInodes(volume: string): Promise<ReadonlySet<bigint>>;
   /** Resolves once all programs stand still. They continue after `maxMs`, even if this process dies. Rejects if one cannot be paused. */
   pause(maxMs: number): Promise<Pause>;
 }

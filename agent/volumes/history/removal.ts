@@ -8,9 +8,10 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
-import { unlessUnreadable } from '../directories.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import { pendingRevertOf } from '../orders/moved-original.ts';
 import { passOn } from '../thin.ts';
 import { expiredOf, isAging } from './retention.ts';
 
@@ -47,17 +48,24 @@ export class KeptRemoval implements VolumeExtension {
     void this.remove((kept) => kept.filter((one) => one.name === name && one.id === id));
   }
 
-  /** The chosen entries leave the history at once; the promise is for their files. Never rejects. */
+  /** The chosen entries leave the history at once, except one that is being restored; the promise is for their files. Never rejects. */
   async remove(choose: (kept: readonly KeptEntry[]) => readonly KeptEntry[]): Promise<void> {
     const { layout } = this.#host;
     try {
-      const removals = choose(layout.kept()).map(async ({ id, path }) => {
-        passOn(dirname(path), layout.keptNextTo(path));
-        const files = layout.discard(dirname(path));
-        this.#host.onChange();
-        await files;
-        this.#log({ id }, 'kept data removed');
-      });
+      const restored = new Set(
+        layout
+          .areasOf('staged')
+          .flatMap((area) => entriesIn(area).map((one) => pendingRevertOf(join(area, one)))),
+      );
+      const removals = choose(layout.kept())
+        .filter(({ id }) => !restored.has(id))
+        .map(async ({ id, path }) => {
+          passOn(dirname(path), layout.keptNextTo(path));
+          const files = layout.discard(dirname(path));
+          this.#host.onChange();
+          await files;
+          this.#log({ id }, 'kept data removed');
+        });
       await Promise.all(removals);
     } catch (error) {
       this.#log({ error: messageOf(error) }, 'failed to remove kept data');

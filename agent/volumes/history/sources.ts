@@ -82,6 +82,7 @@ async function stageKept(
       mayRevert: uid === staging.volume.uid && isOnOneDisk,
     };
     const { reverts, damage } = await host.run('stageThin', source, staging);
+    if (!existsSync(path)) throw new Error(`the kept data ${id} was removed`);
     if (reverts) stageRevert(dirname(staging.data), id);
     return damage;
   }

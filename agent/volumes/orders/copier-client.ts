@@ -74,7 +74,7 @@ export class CopierClient {
       log: ({ fields, message }) => log(fields, message),
       read: ({ id, held }, { signal }) => present(this.#readers.get(id), 'a hold has a reader')(held, signal),
       mappedInodes: async (volumes) => [...(await pausing.writersOf(volumes).mappedInodes())].map(String),
-      openInodes: async (volumes) => [...(await pausing.writersOf(volumes).openInodes())].map(String),
+      openInodes: async (volume) => [...(await pausing.writersOf([volume]).openInodes(volume))].map(String),
       pause: async ({ volumes, maxMs }, { signal }) => {
         const pause = await pausing.writersOf(volumes).pause(maxMs);
         const id = randomUUID();

@@ -13,6 +13,8 @@ const revertName = 'revert';
 export const stageRevert = (directory: string, id: string): void =>
   writeDurably(join(directory, revertName), id);
 
+export const cancelRevert = (directory: string): void => fs.rmSync(join(directory, revertName));
+
 /** The id of the kept data to which the copier must still turn the copy back. */
 export function pendingRevertOf(directory: string): string | undefined {
   const file = join(directory, revertName);

@@ -12,6 +12,7 @@ import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume
 import type { ModuleHost } from '../../module.ts';
 import { hasProc } from '../../runtimes/process/process-table.ts';
 import { collapseNotices } from '../history/collapses.ts';
+import { exposureWarnings } from '../thin.ts';
 import type { ExtensionState } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
@@ -42,6 +43,7 @@ export function buildNodeState(
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
   const listed = directories.list().filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
   const kept = layout.kept();
+  states.push({ warnings: exposureWarnings(kept.filter(({ uid }) => ownership.groupOf(uid) !== undefined)) });
   const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
   states.push({
     warnings: notices.filter(({ kind }) => kind !== 'repair').map(({ uid, message }) => ({ uid, message })),

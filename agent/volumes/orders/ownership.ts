@@ -11,7 +11,7 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
@@ -26,7 +26,7 @@ import { type KeptRecord, keptRecordOf, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { CopierCalls, Generations } from '../replication/calls.ts';
 import { dependentsOf, passOn, setHeirs } from '../thin.ts';
-import { hasStagedData, pendingRevertOf, takeOriginal } from './moved-original.ts';
+import { cancelRevert, hasStagedData, pendingRevertOf, takeOriginal } from './moved-original.ts';
 
 const retryMs = 2_000;
 
@@ -204,8 +204,15 @@ export class Ownership {
     const id = pendingRevertOf(source);
     if (id === undefined) return this.#promote(volume);
     const { name, uid, epoch } = volume;
-    if (mayRetry)
-      this.#await([volume], this.#options.revert({ name, uid, epoch, id, to: join(source, dataName) }));
+    if (!mayRetry) return;
+    const reverting = this.#options
+      .revert({ name, uid, epoch, id, to: join(source, dataName) })
+      .catch((error: unknown) => {
+        // No retry helps. The volume is then missing, so a user can restore another entry.
+        if (isOrionError(error, 'NOT_FOUND', 'CONFLICT')) cancelRevert(source);
+        throw error;
+      });
+    this.#await([volume], reverting);
   }
 
   /** Leaves the volumes alone until the copier has done its part of their promotion. */

@@ -80,7 +80,12 @@ export class Pausing implements Lifecycle {
   writersOf(volumes: readonly string[]): Writers {
     return {
       mappedInodes: async () => mappedInodesOf(this.#pidsOf(volumes)),
-      openInodes: async () => openInodesOf(this.#pidsOf(volumes)),
+      openInodes: async (volume) =>
+        openInodesOf(
+          this.#searchFor([volume])
+            .next()
+            .map(({ pid }) => pid),
+        ),
       pause: (maxMs) => this.#pause(volumes, maxMs),
     };
   }

@@ -97,7 +97,7 @@ export interface AgentCalls {
   read(request: { readonly id: string; readonly held: readonly HeldGeneration[] }, work: Work): Promise<void>;
   /** The methods of `Writers`, for volumes by name. A pause has an id. */
   mappedInodes(volumes: readonly string[]): Promise<string[]>;
-  openInodes(volumes: readonly string[]): Promise<string[]>;
+  openInodes(volume: string): Promise<string[]>;
   pause(
     request: { readonly volumes: readonly string[]; readonly maxMs: number },
     work: Work,

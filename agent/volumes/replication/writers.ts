@@ -23,7 +23,7 @@ export function writersThrough(
   return {
     pausedMs: () => pausedMs,
     mappedInodes: async () => new Set((await link.call('mappedInodes', volumes)).map(BigInt)),
-    openInodes: async () => new Set((await link.call('openInodes', volumes)).map(BigInt)),
+    openInodes: async (volume) => new Set((await link.call('openInodes', volume)).map(BigInt)),
     async pause(maxMs) {
       const id = await link.call('pause', { volumes, maxMs });
       let ended: ReturnType<typeof end> | undefined;
