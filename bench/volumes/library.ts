@@ -45,9 +45,13 @@ export function benchLibrary(files: number, copies: number): Promise<Row> {
     };
     const photos = async (name: string): Promise<string> =>
       join(rig.dataOf('photos', await ownerOf(rig)), name);
-    const underLoad = (work: () => Promise<void>): Promise<void> => {
+    const underLoad = async (work: () => Promise<void>): Promise<void> => {
       const stopLoad = database.load();
-      return work().finally(stopLoad);
+      try {
+        await work();
+      } finally {
+        await stopLoad();
+      }
     };
     await underLoad(async () => {
       await start(rig, database);

@@ -47,6 +47,7 @@ function formerOwner(mount: string): { layout: VolumeLayout; ownership: Ownershi
     copies: () => [],
     take: () => Promise.resolve(),
     adopt: () => Promise.resolve(),
+    revert: async () => {},
     onChange: () => {},
     log: () => {},
   });

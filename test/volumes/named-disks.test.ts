@@ -139,7 +139,7 @@ describe.skipIf(!isRoot)('in a cluster', () => {
       await rig.untilDown(owner);
       await succeeds('volume', 'failover', 'photos', '--yes');
       expect(await rig.notes('photos')).toEqual(['one', 'two']);
-      await rig.agent(owner).start();
+      rig.agent(owner).start();
       expect(await roles()).toEqual({ owner: holder, holder: owner });
       expect(inodeOf(await copyOn(owner))).toBe(inode);
       expect(fs.readFileSync(join(rig.dataOf('db', holder), 'rows'), 'utf8')).toBe('row');

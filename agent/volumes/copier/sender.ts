@@ -202,8 +202,10 @@ export class Sender {
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { file: from, key, digest } = copy.index;
     return this.#loading.take([uid], async () => {
-      if (fs.statSync(from).size <= copierLimits.inheritBytes)
-        return void (await this.#stamp(uid, key, generation, { data, from }));
+      if (fs.statSync(from).size <= copierLimits.inheritBytes) {
+        await this.#stamp(uid, key, generation, { data, from });
+        return;
+      }
       const file = join(directory, 'index.inherited');
       fs.rmSync(file, { force: true });
       fs.linkSync(from, file);

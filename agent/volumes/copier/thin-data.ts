@@ -106,12 +106,11 @@ export async function detach(
     const isWanted = isAffordable ? undefined : busyFilterOf(entry);
     const isDone = await withThin(entry, [copy], work, (remains) =>
       completeFiles(remains, copy.index, isWanted),
-    )
-      .catch((error: unknown) => {
-        if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
-        return false;
-      })
-      .finally(() => syncFileSystem(copy.data));
+    ).catch((error: unknown) => {
+      if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
+      return false;
+    });
+    await syncFileSystem(copy.data);
     if (isDone) fs.rmSync(exposedFileOf(entry));
   }
 }

@@ -1,6 +1,7 @@
 // The copier: the process that reads, sends and receives the data of volumes, so that the agent never waits for that work.
 // Arguments: the agent's directory, the node's name, the stamp of the place, and the named disks. orders/copier-process.ts runs it.
 
+import { setFlagsFromString } from 'node:v8';
 import type { Log } from '../../../src/lib/log.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
@@ -29,6 +30,9 @@ import { writersThrough } from './writers.ts';
 // All its work is crash-safe, and must not outlast the agent that checks its orders.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 if (!process.connected) process.exit(1);
+
+// By default, the garbage of one pass over a large index doubles its memory.
+setFlagsFromString('--heap-growing-percent=20');
 
 /** How often it compares its records with the disk, besides at each use. */
 const recheckMs = 5_000;
