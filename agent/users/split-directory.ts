@@ -28,7 +28,7 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
   makeDirectory(dataDirectory);
   const path = fs.realpathSync(dataDirectory);
   const names = fs.readdirSync(path);
-  const isUnused = names.every((name) => name === 'volumes'); // `orion uninstall --data` keeps them.
+  const isUnused = names.every((name) => ['volumes', 'disks.json'].includes(name)); // `orion uninstall --data` keeps them.
   if (!isUnused && !names.some((name) => /^(replicas|credentials\.json|lost\+found)$/.test(name))) {
     throw invalid(`${path} contains other files, and --run-as changes their owner; use an empty directory`);
   }

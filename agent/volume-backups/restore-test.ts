@@ -33,11 +33,14 @@ export async function testRestore(parts: TestParts, order: TestOrder, work: Work
     .orders()
     .groups.flatMap(({ volumes }) => volumes)
     .find((one) => one.disk !== undefined && sources.some(({ name }) => name === one.name))?.disk;
-  await layout.withScratch(async (directory) => {
-    for (const { name, repository, snapshot } of sources)
-      await restoreSnapshot(repository, { snapshot, data: placeVolume(directory, name) }, work);
-    await runTrial(parts, { services: servicesOf(order), directory, signal, onActivity });
-  }, layout.sites.named(disk));
+  await layout.withScratch(
+    async (directory) => {
+      for (const { name, repository, snapshot } of sources)
+        await restoreSnapshot(repository, { snapshot, data: placeVolume(directory, name) }, work);
+      await runTrial(parts, { services: servicesOf(order), directory, signal, onActivity });
+    },
+    layout.sites.present().find((site) => site.disk === disk),
+  );
 }
 
 const servicesOf = ({ app, service, command }: TestOrder): readonly TrialService[] =>

@@ -18,6 +18,8 @@ export async function stage(
 ): Promise<void> {
   const entry = layout.stagedEntryOf(staging.volume, operation);
   if (existsSync(layout.pathOf('staged', entry))) return;
+  // The promotion must set the present directory aside, which may be on another disk.
+  layout.sites.ofName(staging.volume.name).use();
   await layout.withScratch(async (directory) => {
     const data = join(directory, dataName);
     for (const extension of extensions) await extension.stage?.({ ...staging, data });

@@ -1,9 +1,10 @@
 // Decides whether a directory may be the root of a named disk. Developers may have written there before it became one.
 
 import * as fs from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import { absentMountPointOf } from '../../mounts/mount-points.ts';
+import type { SystemUser } from '../../users/users.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { daemonAbove } from '../history/import-source.ts';
 import { overlaps, realPathOf, volumesDirectoryOf } from '../paths.ts';
@@ -24,13 +25,32 @@ const systemDirectories = [
 ];
 
 /** Before each use. */
-export function refusalOfRoot(root: string): string | undefined {
+export function refusalOfRoot(root: string, user?: SystemUser): string | undefined {
   if (realPathOf(dirname(root)) !== dirname(root))
     return `${dirname(root)} now leads through a symbolic link`;
+  const open = user && writableFrom(dirname(root), user);
+  if (open !== undefined) return `services can change ${open}: give it to root, with the mode 755`;
   const stats = unlessUnreadable(() => fs.lstatSync(root));
   if (stats === undefined) return undefined;
   if (!stats.isDirectory()) return `${root} is a symbolic link or a file: remove it`;
   return stats.uid === process.getuid?.() ? undefined : `${root} belongs to another user than the agent`;
+}
+
+/** The directory or a parent, if the user could replace its entries. */
+function writableFrom(path: string, user: SystemUser): string | undefined {
+  const { uid, gid, mode = 0 } = unlessUnreadable(() => fs.statSync(path)) ?? {};
+  const isSticky = (mode & 0o1000) !== 0;
+  if (uid === user.uid || (!isSticky && (mode & (gid === user.gid ? 0o022 : 0o002)) !== 0)) return path;
+  return path === '/' ? undefined : writableFrom(dirname(path), user);
+}
+
+/** For a root that neither this agent nor its cluster has used. Planted links or journals there would act as root. */
+export function refusalOfStrange(root: string, consent: string): string | undefined {
+  const isIdentity = (name: string): boolean =>
+    name.includes(basename(identityFileOf(root))) &&
+    unlessUnreadable(() => fs.lstatSync(join(root, name)).isFile()) === true;
+  if (entriesIn(root).every(isIdentity) || fs.existsSync(consent)) return undefined;
+  return `${root} has files that this node has not written: move them away, or run \`touch ${consent}\` if only orion has written them`;
 }
 
 /** Before the first use. `others`: the roots of the other disks. */

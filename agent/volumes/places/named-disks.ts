@@ -18,7 +18,7 @@ import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { keptIn } from '../layout.ts';
 import { markerName, realPathOf } from '../paths.ts';
 import { spareBytesOf } from '../space.ts';
-import { refusalOfNew, refusalOfRoot } from './disk-checks.ts';
+import { refusalOfNew, refusalOfRoot, refusalOfStrange } from './disk-checks.ts';
 import { type DiskRecord, readDiskRecords, writeDiskRecords } from './disk-records.ts';
 import { findIdentity } from './identity.ts';
 import type { LentDisk } from './lent-disks.ts';
@@ -158,6 +158,14 @@ export class NamedDisks implements Disks {
     const { record, place } = this.#disks.get(name) ?? {};
     const isGivenUp = this.#identities?.some((one) => one.name === name && one.isGivenUp) === true;
     if (record?.path === path && record.isUsed && !isGivenUp) return;
+    // N1: a restored cluster may have an older path.
+    if (
+      record !== undefined &&
+      record.path !== path &&
+      place?.problem === undefined &&
+      record.uids.length + record.otherUids.length > 0
+    )
+      return;
     const root = join(realPathOf(path), diskDirectory);
     if (record?.path === path && record.root === root) return;
     if (record?.path !== path) place?.forget();
@@ -175,8 +183,11 @@ export class NamedDisks implements Disks {
       agentDirectory,
       awaitsOrders: () => this.#identities === undefined,
       refusal: (isNew) =>
-        refusalOfRoot(root) ??
-        (isNew || !record.isUsed ? refusalOfNew(root, agentDirectory, others()) : undefined),
+        refusalOfRoot(root, this.#options.user) ??
+        (isNew || !record.isUsed ? refusalOfNew(root, agentDirectory, others()) : undefined) ??
+        (record.isUsed || this.#identities?.some((one) => one.name === name && !one.isGivenUp) === true
+          ? undefined
+          : refusalOfStrange(root, join(agentDirectory, `adopt-disk-${name}`))),
     });
     place.onOrders(this.#identities);
     this.#disks.set(name, { record, place });

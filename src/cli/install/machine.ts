@@ -14,6 +14,7 @@
 
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readDiskRecords } from '../../../agent/volumes/places/disk-records.ts';
 import { formatAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
@@ -151,24 +152,31 @@ export const finishMachine = (directory: string): void => rmSync(beginningFile(d
 /** Only `orion uninstall --volumes` removes it (agent/volumes/directories.ts). */
 export const volumesDirectory = (directory: string): string => join(agentDirectory(directory), 'volumes');
 
+/** With those on named disks. */
+export const volumeRoots = (directory: string): readonly string[] => [
+  volumesDirectory(directory),
+  ...readDiskRecords(agentDirectory(directory)).flatMap(({ root, isUsed }) => (isUsed ? root : [])),
+];
+
 const visibleIn = (path: string): readonly string[] =>
   existsSync(path) ? readdirSync(path).filter((name) => !name.startsWith('.')) : [];
 
 /** Also those of which the machine has only a copy or kept data: that may be all that is left (agent/volumes/layout.ts). */
-export function volumesIn(directory: string): readonly string[] {
-  const root = volumesDirectory(directory);
+export const volumesIn = (directory: string): readonly string[] => [
+  ...new Set(volumeRoots(directory).flatMap(volumesAt)),
+];
+
+function volumesAt(root: string): readonly string[] {
   const namesIn = (area: string, record: string): string[] =>
     visibleIn(join(root, area)).map(
       (entry) => /"name": ?"([^"]+)"/.exec(readOr(join(root, area, entry, record)))?.[1] ?? entry,
     );
-  return [
-    ...new Set([...visibleIn(root), ...namesIn('.copies', 'copy.json'), ...namesIn('.kept', 'kept.json')]),
-  ];
+  return [...visibleIn(root), ...namesIn('.copies', 'copy.json'), ...namesIn('.kept', 'kept.json')];
 }
 
 const entriesBesideVolumes = (path: string): readonly string[] =>
   readdirSync(path)
-    .filter((name) => name !== 'volumes')
+    .filter((name) => !['volumes', 'disks.json'].includes(name))
     .map((name) => join(path, name));
 
 /** The agent's directory, or if it has volumes, everything else in it. */

@@ -18,7 +18,7 @@ import {
   keptBackupsDirectory,
   locateMachine,
   variablesFile,
-  volumesDirectory,
+  volumeRoots,
   volumesIn,
 } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
@@ -94,7 +94,7 @@ export class UninstallCommand extends MachineCommand {
       homeDirectory(directory),
       joiningKeysFile(directory),
       ...(hasBackups ? [backups] : []),
-      ...(hasVolumes ? [agentDirectory(directory)] : agentFiles(directory)),
+      ...(hasVolumes ? [...volumeRoots(directory), agentDirectory(directory)] : agentFiles(directory)),
     );
     clearMachine(directory);
     if (readdirSync(directory).length === 0) rmdirSync(directory);
@@ -102,7 +102,9 @@ export class UninstallCommand extends MachineCommand {
     if (existsSync(backups)) this.say(`the backups of the state are kept in ${backups}; ${removal}`);
     const keepsVolumes = volumes.length > 0 && !hasVolumes;
     if (keepsVolumes)
-      this.say(`the volumes ${volumes.join(', ')} are kept in ${volumesDirectory(directory)}; ${removal}`);
+      this.say(
+        `the volumes ${volumes.join(', ')} are kept in ${volumeRoots(directory).join(', ')}; ${removal}`,
+      );
     try {
       // The files in volumes belong to these users.
       if (this.system.isRoot && !keepsVolumes) removeAccounts(directory, this.system);

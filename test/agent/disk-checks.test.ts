@@ -1,0 +1,28 @@
+// What developers may have done to the path of a named disk before it became one.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { SystemUser } from '../../agent/users/users.ts';
+import { refusalOfRoot, refusalOfStrange } from '../../agent/volumes/places/disk-checks.ts';
+import { createIdentity } from '../../agent/volumes/places/identity.ts';
+import { temporaryDirectory } from './rig.ts';
+
+test('a root with files of unknown origin needs the consent of the machine', () => {
+  const [root, consent] = [temporaryDirectory(), join(temporaryDirectory(), 'consent')];
+  createIdentity(root);
+  expect(refusalOfStrange(root, consent)).toBeUndefined();
+  fs.symlinkSync(temporaryDirectory(), join(root, '.copies'));
+  expect(refusalOfStrange(root, consent)).toContain(`touch ${consent}`);
+  fs.writeFileSync(consent, '');
+  expect(refusalOfStrange(root, consent)).toBeUndefined();
+});
+
+test('a root that services could replace is refused', () => {
+  const path = fs.realpathSync(temporaryDirectory());
+  const refusal = () =>
+    refusalOfRoot(join(path, 'orion-volumes'), { uid: 64_123, gid: 64_123 } as SystemUser);
+  expect(refusal()).toBeUndefined();
+  fs.chmodSync(path, 0o777);
+  expect(refusal()).toContain(`services can change ${path}`);
+});
