@@ -54,7 +54,7 @@ async function push(sent: readonly SentVolume[]): Promise<void> {
 
 try {
   if (volumes === undefined) {
-    const copies = await Copies.open({ directory, reserveBytes: 0 });
+    const copies = await Copies.open({ directory, keptDirectory: `${directory}.kept`, reserveBytes: 0 });
     const { release } = await copies.pin(pinned);
     await copies.receive(stream, () => {}).finally(release);
   } else await push(volumes);

@@ -93,7 +93,8 @@ class Group {
     const found = this.volumes.flatMap((volume, at) =>
       differences(isOld ? (this.#old.directories[at] ?? '') : volume.data, this.holder.dataOf(volume)),
     );
-    expect(found).toEqual([]);
+    // Until a promotion, kept data may have a name of the file that the failed transfer would have removed.
+    expect(found.filter((line) => !isOld || !/\/log: .* names$/.test(line))).toEqual([]);
     expect(fs.readdirSync(this.holder.directory)).toEqual(['one', 'two']);
     return isOld ? 'old' : 'new';
   }

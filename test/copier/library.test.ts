@@ -128,6 +128,10 @@ test('after a failover, kept data has its own database, and notices a lost photo
   await push(keeping(1));
   overwrite(at('db/hot'), 0, 'migrated');
   await push();
+  fs.rmSync(at('upload/2.jpg'));
+  holder.admit = () =>
+    expect(fs.statSync(join(holder.dataOf(volume), 'upload/2.jpg')).nlink, 'failing').toBe(1);
+  await expect(push()).rejects.toThrow('failing');
   const live = rig.place();
   await holder.copies.take(volume.uid, ({ data }) => fs.renameSync(data, live));
   expect(execFileSync('find', [live, '-type', 'f', '-links', '+1'], { encoding: 'utf8' })).toBe('');

@@ -26,6 +26,7 @@ import { revert, tryRevert } from './revert.ts';
 import type { Sender } from './sender.ts';
 import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
+import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
 import { copyThin, detach, withThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
@@ -207,7 +208,7 @@ export class Copies {
       const copy = this.#store.baseOf(uid);
       const work = new Work(this.#store.directoryOf(uid), { reserveBytes: 0 });
       const index = await withThin(entry, [copy], work, (remains) => revert(uid, remains, this.#store));
-      await this.#store.keeper.forget(uid);
+      await this.#unshare(uid);
       await this.#detach(uid, { sparesIdle: true });
       await use({ data: copy.data, index });
       await this.#store.remove(uid);
@@ -219,7 +220,7 @@ export class Copies {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
-      await this.#store.keeper.forget(uid);
+      await this.#unshare(uid);
       await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
       await use(copy);
       await this.#store.remove(uid);
@@ -300,6 +301,14 @@ export class Copies {
     } finally {
       this.#verifications.delete(verification);
     }
+  }
+
+  /** Ends all hard links to the files of a copy that becomes the volume. */
+  async #unshare(uid: string): Promise<void> {
+    const { data } = this.#store.baseOf(uid);
+    await this.#store.keeper.forget(uid);
+    for (const entry of dependentsOf(this.#store.keptOf(uid), uid))
+      await removeStaleLinks(entry, data, new Work(data, {}));
   }
 
   /** X1 of thin-data.ts, once for each entry. A failure keeps no service down. */

@@ -30,6 +30,7 @@ import { Salvage, type Salvaged } from './salvage.ts';
 import { readSeal, writeSeal } from './seals.ts';
 import type { Shelves } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
+import { linkMarkOf } from './stale-links.ts';
 import type { causeToKeep } from './succession.ts';
 import { makeThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
@@ -97,7 +98,9 @@ export class Keeper {
     const eras = peaks.eras();
     const thin = dependentsOf(this.#shelves.of(uid).kept, uid).flatMap((era): Salvaged[] => {
       const generation = readSeal(era);
-      return generation === undefined ? [] : [{ generation, era, role: 'thin' }];
+      return generation === undefined
+        ? []
+        : [{ generation, era, role: 'thin', mark: linkMarkOf(era, step.next.digest) }];
     });
     const orphans = thin.filter(
       ({ generation }) => generation.key !== step.next.key || generation.key !== step.current.key,
@@ -118,6 +121,7 @@ export class Keeper {
       );
       return () => {
         this.#refused.delete(uid);
+        for (const { era } of thin) fs.rmSync(linkMarkOf(era, step.next.digest), { force: true });
         if (last !== undefined) this.#lastKept.set(uid, { ...last, atMs: performance.now() });
         return peaks.retain(keeps.length > 0 ? [] : staying.filter(({ key }) => key === step.next.key));
       };

@@ -52,15 +52,18 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
     const { passes, touched, spaceBytes } = volume;
     const current = { ...before, time: store.generationOf(uid)?.time ?? new Date().toISOString() };
     const step = { name, uid, current, next: volume.after, touched, spaceBytes, exclude: [] };
-    if (passes > 0)
-      await store.keeper.prepare(
-        { ...step, cause: 'superseded', isOnlyBase: record.reused !== undefined },
-        journal,
-        work,
-      );
+    const followUp =
+      passes === 0
+        ? undefined
+        : await store.keeper.prepare(
+            { ...step, cause: 'superseded', isOnlyBase: record.reused !== undefined },
+            journal,
+            work,
+          );
     await journal.sync();
     store.commit(journal, [{ record: { name, uid, epoch, reused: { key, digest } }, passes }]);
     await store.settle([uid]);
+    await followUp?.();
   } finally {
     if (!store.owns(journal)) await journal.remove();
   }

@@ -26,6 +26,8 @@ export interface Salvaged {
   readonly era: string;
   /** `older`: a later peak saves all that this one has at the same paths. */
   readonly role: 'newest' | 'older' | 'thin';
+  /** The file that precedes each hard link (stale-links.ts). */
+  readonly mark?: string;
 }
 
 /** Shows that a thin entry has directories in which files are overwritten. Each of those has such a file, too. */
@@ -97,6 +99,7 @@ export class Salvage {
 
   /** False if its blocks must be copied. No hard link leaves a btrfs subvolume, but a reflink does. */
   #link({ path }: Entry, to: string): boolean {
+    if (this.#salvaged.mark !== undefined) fs.writeFileSync(this.#salvaged.mark, '');
     try {
       fs.linkSync(this.#copy.at(path), to);
       return true;

@@ -22,7 +22,6 @@ export function configureCopier(
   const held = groups.filter(
     ({ owner, holders, volumes }) =>
       takesCopies &&
-      !volumes.some((one) => ownership.mayBecomeCopy(one)) &&
       owner !== nodeId &&
       holders.some(({ node }) => node === nodeId) &&
       !volumes.some(
@@ -39,6 +38,9 @@ export function configureCopier(
       owned,
       held,
       discard,
+      unready: held.flatMap(({ volumes }) =>
+        volumes.flatMap((one) => (ownership.mayBecomeCopy(one) ? one.uid : [])),
+      ),
       placements: placementsIn(orders.current).map(({ name, uid, disk }) => ({ name, uid, disk })),
       awaited: elsewhere.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
       stamps: Object.fromEntries(owned.flatMap((group) => Object.entries(faults.stampsOf(group) ?? {}))),

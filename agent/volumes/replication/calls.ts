@@ -20,6 +20,8 @@ export interface CopierConfig {
   readonly owned: readonly GroupOrder[];
   /** The groups of other nodes that this node receives. */
   readonly held: readonly GroupOrder[];
+  /** The uids in `held` whose former directories may become their copies. An agent before 0.4.0 sends none. */
+  readonly unready?: readonly string[];
   readonly discard: VolumeOrders['discard'];
   /** Of all volumes in the orders. An agent before 0.4.0 sends none. */
   readonly placements?: readonly Placement[];

@@ -43,6 +43,7 @@ interface HoldingOptions {
 export class Holding {
   readonly #options: HoldingOptions;
   #held: CopierConfig['held'] = [];
+  #unready: readonly string[] = [];
   readonly #loans = new Map<AbortController, readonly string[]>();
   readonly #discarding = new Set<string>();
   /** By uid: the last damage. It stays after its repair, so that the leader gets to see it. */
@@ -59,9 +60,10 @@ export class Holding {
     void this.#verifyRegularly();
   }
 
-  configure({ owned, held, discard, awaited }: CopierConfig): void {
+  configure({ owned, held, discard, awaited, unready = [] }: CopierConfig): void {
     const { copies } = this.#options;
     this.#held = held;
+    this.#unready = unready;
     const stored = copies.stored();
     for (const { uid } of held.flatMap(({ volumes }) => volumes)) {
       const move = this.#moveOf(uid);
@@ -269,6 +271,8 @@ export class Holding {
     );
     if (group === undefined || group.owner !== (from ?? group.owner))
       throw new OrionError('CONFLICT', `it has no order to take ${name} from this node`);
+    if (this.#unready.includes(uid))
+      throw new OrionError('BUSY', `it still has its former directory of ${name}`);
   }
 
   /** Aborts the readers of a copy that is needed at once (L2). */
