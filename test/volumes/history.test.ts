@@ -209,13 +209,15 @@ journey('data is kept, restored, imported and exported', (step) => {
       await apply(2, {});
       await succeeds('rollout', 'status', 'big');
       await rig.untilVolume('big', 'has a warning', ({ warnings }) =>
-        /rollout went on.*space/.test(`${warnings?.[0]}`),
+        /rollout went on.*too large/.test(`${warnings?.[0]}`),
       );
-      for (const args of [
-        ['export', 'big'],
-        ['import', 'big', '--from', `${agent.id}:${source}`],
-      ])
-        expect((await rig.cli('volume', ...args)).stderr).toContain('not enough space');
+      const imported = await rig.cli('volume', 'import', 'big', '--from', `${agent.id}:${source}`);
+      expect(imported.stderr).toContain('not enough space');
+      const exported = await rig.cluster.until('the volume has settled, and is read in place', async () => {
+        const { exitCode, stdout } = await rig.cli('volume', 'export', 'big');
+        return exitCode === 0 && stdout;
+      });
+      expect(exported.includes('version 2')).toBe(true);
 
       const running = await rig.cluster.running('big');
       await apply(3, { keepBeforeRollout: 1 });
