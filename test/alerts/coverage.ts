@@ -153,7 +153,7 @@ export const coverage: readonly Entry[] = [
     'It is a fact, and neither good nor bad.',
     `Service.observedGeneration Service.revision Service.commit Service.commit.message Service.desired Service.nodes.name
      Service.nodes.index Service.bindings Service.appNode Service.appNode.reason Service.networkNames Service.pushedImage
-     Service.volumes Service.running Service.ready Service.rollout Service.hooks.reason
+     Service.volumes Service.disks.name Service.disks.exceptOn Service.running Service.ready Service.rollout Service.hooks.reason
      Node.address Node.capacity Node.allocated Node.runtimes Node.git Node.runtimeVersions Node.arch Node.disks
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt
      Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp
@@ -162,7 +162,7 @@ export const coverage: readonly Entry[] = [
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
      Service.fallback.revision Repository.deployments.files Repository.deployments.accepted
      Event.count Event.firstSeen Event.lastSeen
-     Job.runs Job.active Job.lastRun.name Job.lastRun.createdAt Job.lastSuccess Job.bindings Job.volumes Job.appNode
+     Job.runs Job.active Job.lastRun.name Job.lastRun.createdAt Job.lastSuccess Job.bindings Job.volumes Job.disks.name Job.disks.exceptOn Job.appNode
      Job.appNode.reason Job.pushedImage Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick
      Job.missed.since Job.missedCount Job.settled Job.succeeded
      Run.exitCode Run.startedAt Run.finishedAt Run.attempts Run.durationSeconds Run.lastLines Run.output
@@ -183,6 +183,6 @@ export const coverage: readonly Entry[] = [
      Upgrade.done Upgrade.current
      Volume.node Volume.epoch Volume.usedBy Volume.abandonedEpoch Volume.fromImage Volume.origin Volume.original
      Volume.fence Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
-     Volume.bytesPerDay Volume.pause Volume.groupedWith`,
+     Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk`,
   ),
 ];
