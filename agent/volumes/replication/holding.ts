@@ -26,6 +26,8 @@ import type { Work } from './jobs.ts';
 
 const verification = { firstMs: 3_600_000, everyMs: 86_400_000, bytesPerSecond: 20_000_000 };
 const progressMs = 1_000;
+/** The owner may have a small copy read for a move before its holder has the orders of that move. */
+const lateOrdersMs = 10_000;
 
 /** `isVerified`: it was read for the move that ends now. */
 type Taker = (copies: readonly (OpenCopy & { readonly isVerified: boolean })[]) => Promise<void>;
@@ -50,6 +52,7 @@ export class Holding {
   readonly #damage = new Map<string, { readonly id: string; readonly text: string }>();
   /** By uid: the move to this node for which the copy was read. */
   readonly #verifiedFor = new Map<string, string>();
+  readonly #verifiedMs = new Map<string, number>();
   /** The uids of copies that exist only for a move. */
   readonly #arriving = new Set<string>();
   /** One for each transfer: the bytes that it has read. The leader ends a move that shows no progress. */
@@ -67,6 +70,8 @@ export class Holding {
     const stored = copies.stored();
     for (const { uid } of held.flatMap(({ volumes }) => volumes)) {
       const move = this.#moveOf(uid);
+      const isJustRead = performance.now() - (this.#verifiedMs.get(uid) ?? -Infinity) < lateOrdersMs;
+      if (move !== undefined && isJustRead) this.#verifiedFor.set(uid, move);
       if (this.#verifiedFor.get(uid) !== move) this.#verifiedFor.delete(uid);
       if (move === undefined) this.#arriving.delete(uid);
       else if (!stored.some((copy) => copy.uid === uid)) this.#arriving.add(uid);
@@ -145,6 +150,7 @@ export class Holding {
           onVerified: (uid, damage) => {
             const move = this.#moveOf(uid);
             if (move !== undefined) this.#verifiedFor.set(uid, move);
+            this.#verifiedMs.set(uid, performance.now());
             this.#noteDamage(uid, damage);
           },
           onProgress: (doneBytes) => {
@@ -250,7 +256,8 @@ export class Holding {
   }
 
   #forget(uid: string): void {
-    for (const memory of [this.#damage, this.#verifiedFor, this.#arriving]) memory.delete(uid);
+    for (const memory of [this.#damage, this.#verifiedFor, this.#verifiedMs, this.#arriving])
+      memory.delete(uid);
   }
 
   #ordered(uid: string): GroupOrder['volumes'][number] | undefined {
