@@ -24,12 +24,14 @@ export const deferralSchema = z.object({ first: z.int(), isReplacing: z.boolean(
 
 type Deferral = z.infer<typeof deferralSchema>;
 
-/** What the process that has begun a backlog knows about it. The next one applies it when it starts. */
+/** The state of a backlog in memory. A copier that starts applies each backlog that it finds. */
 export class Backlog {
   /** The generation that the files show. */
   readonly base: Sealed & { readonly time: string };
   /** See `Incoming`. It covers all passes. */
   readonly touched: PathFilter;
+  /** The most space that applying it takes, since each pass frees its own. */
+  spaceBytes = 0;
   #next = 0;
   /** Since the last transfer from `base`, which had `firstBytes`. */
   #growth: { firstBytes: number; bytes: number; passes: number } | undefined;
@@ -47,9 +49,6 @@ export class Backlog {
     const { firstBytes = 0, bytes = 0, passes = 0 } = this.#growth ?? {};
     return bytes > firstBytes + copierLimits.backlogBytes || passes > copierLimits.backlogPassesMax;
   }
-
-  /** The most space that applying it takes, since each pass frees its own. */
-  spaceBytes = 0;
 
   add({
     passes,

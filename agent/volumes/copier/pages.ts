@@ -41,7 +41,7 @@ export class PageSums {
     this.#positions.set(keyOf(hash), position);
   }
 
-  /** What turns the block with the hash `from` into `data`, whose hash is `to`. Undefined unless both were added. */
+  /** The patch that turns the block with the hash `from` into `data`, whose hash is `to`. Undefined unless both were added. */
   patchOf(from: Buffer, to: Buffer, data: Buffer): Patch | undefined {
     const [before, after] = [from, to].map((hash) => this.#positions.get(keyOf(hash)));
     if (before === undefined || after === undefined) return undefined;

@@ -28,7 +28,7 @@ import { assertDescends } from './lineage.ts';
 import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
 import { reuseKept } from './reuse.ts';
-import { keepForRollout } from './rollout-entries.ts';
+import { addRolloutEntry } from './rollout-entries.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { causeToKeep } from './succession.ts';
 import { findDamage } from './verify.ts';
@@ -139,7 +139,7 @@ async function keepAsAsked(
       await access.released(uid);
     }
     await store.catchUp(uid);
-    await keepForRollout(uid, keep, store);
+    await addRolloutEntry(uid, keep, store);
   }
 }
 

@@ -12,7 +12,7 @@ import type { CopyStore } from './copy-store.ts';
 import { makeThin } from './thin-data.ts';
 
 /** Replaces an earlier entry of the same rollout, and removes those that retention gives up. */
-export async function keepForRollout(
+export async function addRolloutEntry(
   uid: string,
   { rollout, time, ...rule }: Keep,
   store: CopyStore,

@@ -32,7 +32,7 @@ type Scope = Omit<Scan, 'tree'>;
 export class Tracker {
   readonly #entriesMin: number;
   #watches: Watches | undefined;
-  /** What the watches were set for. */
+  /** The root, mounts and excluded paths for which the watches were set. */
   #setting = '';
   /** Q2. */
   #complete = { fromMark: Infinity, sinceMs: 0 };
