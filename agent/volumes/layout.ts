@@ -21,7 +21,7 @@ import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
 import { entriesIn, removeAll } from './directories.ts';
-import { changedName, dataName, markerName } from './paths.ts';
+import { changedName, dataName, markerName, sealName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
 
@@ -51,7 +51,7 @@ export type KeptRecord = z.infer<typeof keptRecordSchema>;
 export type KeptEntry = Kept &
   KeptRecord & {
     readonly isThin: boolean;
-    /** It was the directory of the volume, and can become its copy (copier/reuse.ts). */
+    /** It was the directory of the volume, and can become its copy (copier/reuse.ts). An entry of 0.3.0 has no seal, and stays whole. */
     readonly isReusable: boolean;
   };
 
@@ -216,7 +216,13 @@ function entryIn(directory: string): KeptEntry[] {
     const isThin = !has(dataName) && has('saved');
     const path = join(directory, isThin ? changedName : dataName);
     return [
-      { ...record, id: basename(directory), path, isThin, isReusable: has(dataName) && has(markerName) },
+      {
+        ...record,
+        id: basename(directory),
+        path,
+        isThin,
+        isReusable: [dataName, markerName, sealName].every(has),
+      },
     ];
   } catch {
     return [];

@@ -41,6 +41,9 @@ export const markerName = 'volume.json';
 /** The part of a volume's directory that services see. */
 export const dataName = 'data';
 
+/** The record of the checksums of kept data (copier/seals.ts). */
+export const sealName = 'seal.json';
+
 /** The part of thin kept data that users see (thin.ts). */
 export const changedName = 'changed';
 

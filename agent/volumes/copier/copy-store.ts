@@ -8,12 +8,13 @@ import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { entriesIn, isDirectory, removeAll } from '../directories.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
+import { sealName } from '../paths.ts';
 import { dependentsOf, passOn, setHeirs } from '../thin.ts';
 import { applyBacklog, type Backlog } from './backlog.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
-import { sealName, writeSeal } from './seals.ts';
+import { writeSeal } from './seals.ts';
 import type { Shelves } from './shelves.ts';
 import { isDamage, Work } from './work.ts';
 

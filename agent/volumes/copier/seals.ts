@@ -5,15 +5,13 @@ import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { readWhole, writeWhole } from '../../files.ts';
 import { unlessUnreadable } from '../directories.ts';
-import { dataName } from '../paths.ts';
+import { dataName, sealName } from '../paths.ts';
 import { namesOf } from './entry.ts';
 import { keySchema, readRecord, type Sealed } from './records.ts';
 import type { Outset } from './scan.ts';
 import { scrub } from './scrub.ts';
 import { findDamage } from './verify.ts';
 import { type CopyOptions, Damage, Work } from './work.ts';
-
-export const sealName = 'seal.json';
 
 const sealSchema = z.object({
   key: keySchema,
