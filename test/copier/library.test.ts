@@ -144,6 +144,29 @@ test('after a failover, kept data has its own database, and notices a lost photo
   );
 });
 
+test.each([true, false])(
+  'after a move, a holder keeps the files that kept data shares: %s',
+  async (isShared) => {
+    const { rig, volume, holder, push, expectKept } = await library();
+    const other = await rig.holder();
+    await push(isShared ? keeping(1) : {});
+    await push({}, other);
+    const next = { ...volume, epoch: 2, data: rig.place() };
+    await holder.copies.take(volume.uid, async (copy) => {
+      await rig.sender.inherit(copy, { ...copy, isVerified: true });
+      fs.renameSync(copy.data, next.data);
+      other.host = {
+        termsOf: () => ({ origin: { kind: 'copy', generation: copy.generation }, exclude: [] }),
+      };
+    });
+    rig.sender.findingsOf(volume.uid).endVerification({ isComplete: true });
+    fs.rmSync(join(next.data, 'upload/1.jpg'));
+    await rig.push([next], [other]);
+    expect([other.kept().length, usedMiB(other)]).toEqual([Number(isShared), 20]);
+    if (isShared) await expectKept(other);
+  },
+);
+
 test('a returning node gets only the differences, and keeps the writes that only it has', async () => {
   const { rig, volume, holder, push, at, expectKept } = await library();
   const entry = join(`${holder.directory}.kept`, 'aside');
@@ -153,6 +176,8 @@ test('a returning node gets only the differences, and keeps the writes that only
   overwrite(join(data, 'db/hot'), 0, 'lost row');
   fs.writeFileSync(join(entry, 'volume.json'), '{}');
   writeKeptRecord(entry, { ...volume, reason: 'failover', time: new Date().toISOString() });
+  expect(keptIn(`${holder.directory}.kept`), 'as 0.3.0 has left it').toMatchObject([{ isReusable: false }]);
+  fs.writeFileSync(join(entry, 'seal.json'), '{}');
   const before = duplicate(data, rig.place());
   overwrite(at('db/hot'), MiB, 'new row');
   expect(await push()).toBeLessThan(132 * KiB);

@@ -28,7 +28,7 @@ import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
-import { copyThin, detach, withThin } from './thin-data.ts';
+import { copyThin, detach, isShared, withThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
@@ -216,13 +216,16 @@ export class Copies {
   }
 
   /** Waits for the pins, lets `use` move `data` or its parent away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
-  take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
+  take(
+    uid: string,
+    use: (copy: OpenCopy & { readonly isShared: boolean }) => Promise<void> | void,
+  ): Promise<void> {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       await this.#unshare(uid);
       await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
-      await use(copy);
+      await use({ ...copy, isShared: await isShared(this.#store.keptOf(uid), uid, new Work(copy.data, {})) });
       await this.#store.remove(uid);
     });
   }

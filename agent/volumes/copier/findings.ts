@@ -28,6 +28,8 @@ const recordSchema = z.object({
   doubt: doubtSchema.optional(),
   /** The data came from a copy that was not read. */
   isUnverified: z.literal(true).optional(),
+  /** The doubt outlasts the verification (X2 of thin-data.ts). */
+  isShared: z.literal(true).optional(),
 });
 
 type FindingsRecord = z.infer<typeof recordSchema>;
@@ -36,6 +38,14 @@ export interface DamagedFile {
   readonly entry: Pick<Entry, 'path' | 'inode' | 'ctimeNs' | 'hashes'>;
   /** F2. `entry` has the hashes of the intact content. */
   readonly isGuarded: boolean;
+}
+
+/** Of a copy that becomes the volume. */
+export interface Heritage {
+  /** It was read for the move that ends now. */
+  readonly isVerified: boolean;
+  /** Kept data on this node needs some of its files. */
+  readonly isShared?: boolean;
 }
 
 const none: FindingsRecord = { epoch: 0, files: [] };
@@ -77,10 +87,16 @@ export class Findings {
   }
 
   /** The volume continues from a copy of `generation`. */
-  inherit({ epoch, number }: Numbered, { isVerified }: { readonly isVerified: boolean }): void {
-    this.#save(
-      isVerified ? none : { ...none, epoch, doubt: { epoch, number, cause: 'spare' }, isUnverified: true },
-    );
+  inherit({ epoch, number }: Numbered, { isVerified, isShared = false }: Heritage): void {
+    if (isVerified && !isShared) return this.#save(none);
+    const doubt = { epoch, number, cause: 'spare' } as const;
+    this.#save({
+      ...none,
+      epoch,
+      doubt,
+      ...(!isVerified && { isUnverified: true }),
+      ...(isShared && { isShared }),
+    });
   }
 
   /** The volume has got other data in `epoch`. */
@@ -111,7 +127,7 @@ export class Findings {
   /** `isComplete`: all of the inherited data was compared, so the other copies of it are not needed. */
   endVerification({ isComplete }: { readonly isComplete: boolean }): void {
     const { isUnverified: _isUnverified, doubt, ...rest } = this.#record;
-    const stays = doubt !== undefined && (doubt.cause === 'damage' || !isComplete);
+    const stays = doubt !== undefined && (doubt.cause === 'damage' || rest.isShared === true || !isComplete);
     this.#save({ ...rest, ...(stays && { doubt }) });
   }
 

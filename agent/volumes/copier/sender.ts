@@ -14,7 +14,7 @@ import type { PauseLengths } from './capture-methods.ts';
 import { capture, type Captured, outsetOf } from './capture.ts';
 import type { Keep, MessageOf, Purpose } from './channel.ts';
 import { pathFrom } from './entry.ts';
-import { Findings } from './findings.ts';
+import { Findings, type Heritage } from './findings.ts';
 import { type Holder, HolderLink } from './holder-link.ts';
 import { inheritIndex } from './inheritance.ts';
 import { type Ledger, readLedger, syncLedger, updateLedger } from './ledger.ts';
@@ -194,11 +194,11 @@ export class Sender {
     return findings;
   }
 
-  /** Takes over the checksums of a copy that is about to become the volume. `isVerified`: it was read for this purpose. */
-  async inherit(copy: OpenCopy, { isVerified }: { readonly isVerified: boolean }): Promise<void> {
+  /** Takes over the checksums of a copy that is about to become the volume. */
+  async inherit(copy: OpenCopy, heritage: Heritage): Promise<void> {
     const { uid, generation, data } = copy;
     const [directory, findings] = [this.#homeOf(uid), this.findingsOf(uid)];
-    findings.inherit(generation, { isVerified });
+    findings.inherit(generation, heritage);
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { file: from, key, digest } = copy.index;
     return this.#loading.take([uid], async () => {

@@ -4,14 +4,16 @@
 //     their own blocks, as far as the disk has the space. Of a large volume, they get only the directories in which files have been
 //     overwritten since, as a database does. The rest of a library is still shared, and a restore verifies it. An entry
 //     that has not got all this is *exposed*, which is a warning of its volume.
+// X2. If an entry still shares files, the holders keep the generation that becomes the volume as a spare, which has all of them.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { isDirectory } from '../directories.ts';
+import { keptIn } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
-import { exposedFileOf, inheritedBaseOf } from '../thin.ts';
+import { dependentsOf, exposedFileOf, inheritedBaseOf } from '../thin.ts';
 import { applyPass, claiming } from './applier.ts';
 import type { Target } from './differ.ts';
 import { type Entry, namesOf, parentOf } from './entry.ts';
@@ -97,7 +99,7 @@ export async function detach(
   const due: { readonly entry: string; readonly isAffordable: boolean }[] = [];
   // The oldest first: after several attempts at a migration, that one has the good data.
   for (const entry of entries.toReversed()) {
-    const isAffordable = await isIndexWithin('affordable', join(entry, 'index'), work).catch(() => false);
+    const isAffordable = await canAfford(entry, work);
     if (!fs.existsSync(savedIn(entry, anyBusy, 'busy')) && (sparesIdle || !isAffordable)) continue;
     fs.writeFileSync(exposedFileOf(entry), '');
     due.push({ entry, isAffordable });
@@ -114,6 +116,17 @@ export async function detach(
     if (isDone) fs.rmSync(exposedFileOf(entry));
   }
 }
+
+/** X2, after {@link detach}. A spare has saved what was lost so far, and needs no further one. `kept`: the area. */
+export async function isShared(kept: string, uid: string, work: Work): Promise<boolean> {
+  const spares = new Set(keptIn(kept).flatMap(({ id, cause }) => (cause === 'spare' ? join(kept, id) : [])));
+  for (const entry of dependentsOf(kept, uid).filter((one) => !spares.has(one)))
+    if (fs.existsSync(exposedFileOf(entry)) || !(await canAfford(entry, work))) return true;
+  return false;
+}
+
+const canAfford = (entry: string, work: Work): Promise<boolean> =>
+  isIndexWithin('affordable', join(entry, 'index'), work).catch(() => false);
 
 /** Files that were never overwritten count against a budget: they may be a library next to a database. False if that was not enough. */
 async function completeFiles(

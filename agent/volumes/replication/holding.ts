@@ -16,6 +16,7 @@ import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Copies, ThinSource } from '../copier/copies.ts';
+import type { Heritage } from '../copier/findings.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import type { Base } from '../copier/remains.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
@@ -29,8 +30,7 @@ const progressMs = 1_000;
 /** The owner may have a small copy read for a move before its holder has the orders of that move. */
 const lateOrdersMs = 10_000;
 
-/** `isVerified`: it was read for the move that ends now. */
-type Taker = (copies: readonly (OpenCopy & { readonly isVerified: boolean })[]) => Promise<void>;
+type Taker = (copies: readonly (OpenCopy & Heritage)[]) => Promise<void>;
 type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise<void>;
 
 interface HoldingOptions {
@@ -189,7 +189,7 @@ export class Holding {
   /** The copies that `use` does not move away stay. */
   async take(volumes: readonly VolumeId[], use: Taker): Promise<void> {
     const { copies, onChange } = this.#options;
-    const taken: (OpenCopy & { readonly isVerified: boolean })[] = [];
+    const taken: (OpenCopy & Heritage)[] = [];
     const unused = new OrionError('CONFLICT', 'the copies were not used');
     const takeAll = async ([next, ...rest]: readonly VolumeId[]): Promise<void> => {
       if (next === undefined) {

@@ -16,6 +16,7 @@ import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
 import { Turns } from '../../turns.ts';
+import type { Heritage } from '../copier/findings.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import type { Push, Pushed, Sender } from '../copier/sender.ts';
@@ -213,10 +214,7 @@ export class Owning {
   }
 
   /** Runs `promote` after the sender has taken over the checksums of `copies`. A failure of that does not keep the services down. */
-  async inherit(
-    copies: readonly (OpenCopy & { readonly isVerified: boolean })[],
-    promote: () => Promise<void>,
-  ): Promise<void> {
+  async inherit(copies: readonly (OpenCopy & Heritage)[], promote: () => Promise<void>): Promise<void> {
     const { sender, log } = this.#options;
     for (const { uid } of copies) this.#inheriting.add(uid);
     try {

@@ -146,10 +146,12 @@ function assertWithGroup(volume: Volume, entry: Restorable, facts: VolumeFacts):
   const { name } = volume.metadata;
   const app = groupNameOf(group, name);
   const all =
-    app === name ? '' : ` \`orion volume restore ${app} --at ${entry.id}\` restores all its volumes.`;
+    app === name
+      ? ''
+      : `restore all its volumes with \`orion volume restore ${app} --at ${entry.id}\`. For this one alone, `;
   throw new OrionError(
     'CONFLICT',
-    `This data is on ${entry.node}, and the group of "${name}" is on ${group.node}: run \`orion volume move ${name} ${entry.node}\`, and then \`orion volume restore ${name} --at ${entry.id}\`.${all}`,
+    `This data is on ${entry.node}, and the group of "${name}" is on ${group.node}: ${all}run \`orion volume move ${name} ${entry.node}\`, and then \`orion volume restore ${name} --at ${entry.id}\`.`,
   );
 }
 
