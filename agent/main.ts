@@ -86,6 +86,7 @@ async function shutDown({ modules, departure, supervisor, masking, session }: Co
   await masking.flush();
   await announced;
   await copied;
+  await reconciler.synchronous.devices?.shutDown();
   await session.stop();
   await git.finished();
 }

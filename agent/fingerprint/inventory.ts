@@ -9,6 +9,7 @@ import { isFirstRuntime } from '../../src/model/services/runtime-names.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
 import type { SharedParts } from '../shared-parts.ts';
+import { findSyncProblem } from '../volumes/devices/support.ts';
 
 interface InventoryOptions extends Pick<SharedParts, 'machine' | 'runtimes' | 'timing'> {
   /** The features that the agent cannot offer without root. Absent if it is root. */
@@ -22,6 +23,7 @@ interface InventoryOptions extends Pick<SharedParts, 'machine' | 'runtimes' | 't
 export class Inventory {
   readonly #options: InventoryOptions;
   #installed: readonly RuntimeName[] = [];
+  #syncProblem: string | undefined;
   /** In the last hello. */
   #reported = '';
   #reportedDevices: readonly string[] = [];
@@ -49,7 +51,12 @@ export class Inventory {
     const { devices = [], git: _git, ...older } = this.#facts;
     this.#reportedDevices = devices;
     if (!known.has('level2')) return { runtimes: this.#installed.filter(isFirstRuntime) };
-    return { runtimes: [...this.#installed], facts: known.has('level3') ? this.#facts : older };
+    const problem = this.#syncProblem;
+    const sync = known.has('level4') && { sync: problem === undefined ? {} : { problem } };
+    return {
+      runtimes: [...this.#installed],
+      facts: known.has('level3') ? { ...this.#facts, ...sync } : older,
+    };
   }
 
   get #facts(): MachineFacts {
@@ -79,12 +86,13 @@ export class Inventory {
   async #look(): Promise<void> {
     const { machine, runtimes } = this.#options;
     await machine.look();
+    this.#syncProblem = findSyncProblem();
     this.#installed = await findInstalled(runtimes);
   }
 
   /** The facts that placement depends on. A disk or device that comes and goes is no reason for a new session. */
   get #current(): string {
     const { disks: _disks, devices: _devices, ...facts } = this.#facts;
-    return JSON.stringify([this.#installed, facts]);
+    return JSON.stringify([this.#installed, facts, this.#syncProblem]);
   }
 }

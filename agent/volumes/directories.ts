@@ -18,7 +18,7 @@ import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { bulkTool, run, tryRun } from '../../src/platform/process/run.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import { dataName, linkedDirectoryOf, markerName } from './paths.ts';
+import { dataName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
@@ -47,6 +47,11 @@ export class VolumeDirectories {
 
   hasData(name: string): boolean {
     return this.obstacle(name) === undefined && isDirectory(this.dataOf(name));
+  }
+
+  /** Whether `data` is only the mount point for the files of a synchronous volume. */
+  isOnDevice(name: string): boolean {
+    return fs.existsSync(join(this.pathOf(name), onDeviceName));
   }
 
   /** Throws CONFIG_INVALID if it is damaged. */
@@ -80,7 +85,7 @@ export class VolumeDirectories {
     this.#moveIn(name, directory);
     fsyncDirectorySync(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
-      if (entry !== dataName && entry !== markerName)
+      if (![dataName, markerName, onDeviceName].includes(entry))
         fs.rmSync(join(this.pathOf(name), entry), { recursive: true });
   }
 

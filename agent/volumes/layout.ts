@@ -5,6 +5,7 @@
 //   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
 //   .filling/UID/          the unfinished copy of a conversion (copier/mirror.ts)
+//   .devices/UID/          the image of a synchronous volume (devices/record.ts)
 //   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside.
 //                          Large data is thin, and has no data/ (thin.ts)
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
@@ -25,7 +26,7 @@ import { changedName, dataName, markerName, sealName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
 
-export type Area = 'copies' | 'sending' | 'staged' | 'filling' | 'kept' | 'scratch';
+export type Area = 'copies' | 'sending' | 'staged' | 'filling' | 'devices' | 'kept' | 'scratch';
 
 const keptName = 'kept.json';
 

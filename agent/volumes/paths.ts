@@ -41,6 +41,9 @@ export const markerName = 'volume.json';
 /** The part of a volume's directory that services see. */
 export const dataName = 'data';
 
+/** Next to the marker, while the files are in an image (devices/record.ts). */
+export const onDeviceName = 'on-device';
+
 /** The record of the checksums of kept data (copier/seals.ts). */
 export const sealName = 'seal.json';
 

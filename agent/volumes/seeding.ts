@@ -5,7 +5,7 @@
 // S2. Device files are dropped: they would give processes the disks of the node.
 // S3. Services that share a volume start in any order. So while it is empty, the image of each gets one chance to fill it, as with
 //     Docker. The copy is complete and durable before its first file moves in, and the next start finishes an interrupted move.
-// S4. No file can be renamed into a btrfs subvolume, so that gets clones.
+// S4. No file can be renamed into a btrfs subvolume or onto a device, so these get clones.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -80,7 +80,7 @@ export async function seedLate(
   const data = directories.dataOf(mount.volume);
   const incoming = join(dirname(data), 'incoming');
   if (!isDirectory(incoming)) {
-    if (!isEmpty(data)) return filled;
+    if (await hasEntries(data)) return filled;
     const mayFill =
       runtime.copyFromImage !== undefined && mount.subPath === undefined && mount.readOnly !== true;
     if (!mayFill || emptyFor.includes(assigned.service)) return marker;
@@ -92,12 +92,18 @@ export async function seedLate(
     });
   }
   if (isDirectory(incoming)) {
-    if (isSubvolume(data)) await cloneInto(data, incoming);
+    if (isSubvolume(data) || directories.isOnDevice(mount.volume)) await cloneInto(data, incoming);
     else moveInto(data, incoming);
     fsyncDirectorySync(data);
     await removeAll(incoming);
   }
-  return isEmpty(data) ? { ...marker, emptyFor: [...emptyFor, assigned.service] } : filled;
+  return (await hasEntries(data)) ? filled : { ...marker, emptyFor: [...emptyFor, assigned.service] };
+}
+
+/** Without blocking the agent (D1 of devices/device.ts). */
+async function hasEntries(path: string): Promise<boolean> {
+  const directory = await fs.promises.opendir(path);
+  return (await directory.read().finally(() => directory.close())) !== null;
 }
 
 /** `data` must stay the same directory, because other containers may have mounted it. A rename follows no link. */

@@ -241,7 +241,10 @@ export class Volumes implements Lifecycle {
       const claim = claimNow();
       if (claim === undefined)
         return `the volume ${name} was deleted, or is on another node: apply the manifest again to create a deleted one`;
-      const { isNew, disk, ...volume } = claim;
+      const { isNew, disk, isSync, ...volume } = claim;
+      // A new volume gets its device only now.
+      if (isSync === true) await this.#untilAllowed(launch, mount);
+      if (!launch.isWanted()) return undefined;
       if (isNew === undefined)
         return (
           this.#options.orders.startError(volume) ??
@@ -316,7 +319,8 @@ export class Volumes implements Lifecycle {
     directories.link(name);
     if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
     const path = join(directories.dataOf(name), mount.subPath ?? '');
-    if (!fs.existsSync(path)) await runtime.createMountSource(assigned, path);
+    // A device may freeze (D1 of devices/device.ts). The kernel has the path in memory afterwards.
+    await fs.promises.access(path).catch(() => runtime.createMountSource(assigned, path));
     return undefined;
   }
 
@@ -341,6 +345,7 @@ export class Volumes implements Lifecycle {
   async #remove(volume: VolumeId): Promise<boolean> {
     const fields = { volume: volume.name, uid: volume.uid };
     try {
+      await this.#options.orders.synchronous.remove(volume.uid);
       await this.#turns.take([volume.name], () => this.#directories.retire(volume));
       await this.#directories.purge(volume);
       await this.#options.orders.remove(volume);

@@ -24,7 +24,12 @@ import {
   networksSchema,
 } from './network/shared-network-schema.ts';
 import { appNodeSchema } from './scheduling/app-schema.ts';
-import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
+import {
+  diskFactsSchema,
+  gpuSchema,
+  runtimeVersionSchema,
+  syncSupportSchema,
+} from './scheduling/machine-facts.ts';
 import { nodePathsSchema } from './scheduling/path-schema.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
 import { keyLimitsSchema } from './security/key-limits.ts';
@@ -57,6 +62,7 @@ import { imageVariantSchema, pushedImageSchema } from './services/stored-image.t
 import {
   deletedVolumesSchema,
   neededDisksSchema,
+  needsSyncSchema,
   placedVolumesSchema,
   volumeClaimsSchema,
   volumeMountSchema,
@@ -323,6 +329,7 @@ export const serviceSchema = z.strictObject({
       pushedImage: pushedImageSchema,
       volumes: placedVolumesSchema,
       disks: neededDisksSchema,
+      needsSync: needsSyncSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
       rollout: z
@@ -402,6 +409,9 @@ const nodeSchema = z.strictObject({
         .optional()
         .describe('Features that its agent cannot offer, because it is not root.'),
       git: z.boolean().optional().describe('Whether git is installed, for followed repositories.'),
+      sync: syncSupportSchema
+        .optional()
+        .describe('Whether it can have synchronous volumes. Absent: an agent before 0.4.0.'),
       engineProblem: z
         .string()
         .optional()

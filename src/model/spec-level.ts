@@ -70,7 +70,7 @@ const scheduleLevel = ({ schedule = [] }: JobSpec): number => (schedule.some(isI
 /** Of `orion restart --pull`. */
 const pullLevel = 3;
 
-const volumeLevels = { manyWriters: 4, disk: 4 } as const;
+const volumeLevels = { manyWriters: 4, disk: 4, sync: 4, size: 4 } as const;
 
 const backupLevel = ({ backup }: ListedVolume): number =>
   typeof backup === 'object' && backup.keep === 'off' ? 4 : firstLevel;

@@ -16,6 +16,7 @@ export const helperPrograms = {
   gitRemote: 'agent/git/remote-main.js',
   imageBuilder: 'agent/builds/build-main.js',
   lagRecorder: 'agent/runtimes/process/lag-recorder.cjs',
+  mirrorTunnel: 'agent/volumes/devices/tunnel-main.js',
   nameLookup: 'src/platform/resolver/lookup-main.js',
   networkProbe: 'agent/network/data-path/probe-main.js',
   notifier: 'src/features/plugins/notify/main.js',

@@ -48,7 +48,9 @@ export interface Staging extends Work {
   readonly data: string;
 }
 
-export type ExtensionState = Partial<Pick<VolumeState, 'progress' | 'warnings' | 'notices' | 'results'>>;
+export type ExtensionState = Partial<
+  Pick<VolumeState, 'progress' | 'warnings' | 'notices' | 'results' | 'devices'>
+>;
 
 export interface VolumeExtension {
   /** Returns undefined for a source that is not its own. Rejects with a message for the user. */

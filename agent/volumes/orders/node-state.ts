@@ -43,6 +43,7 @@ export function buildNodeState(
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
   const listed = directories.list().filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
   const kept = layout.kept();
+  const devices = work.flatMap((one) => one.devices ?? []);
   states.push({ warnings: exposureWarnings(kept.filter(({ uid }) => ownership.groupOf(uid) !== undefined)) });
   const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
   states.push({
@@ -75,6 +76,7 @@ export function buildNodeState(
         undefined,
     })),
     ...(isKnown && notices.length > 0 && { notices }),
+    ...(isKnown && devices.length > 0 && { devices }),
     fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
     progress: states.flatMap((one) => one.progress ?? []),
     warnings: states.flatMap((one) => one.warnings ?? []),

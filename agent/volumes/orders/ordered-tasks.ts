@@ -22,6 +22,8 @@ export interface TaskContext {
   readonly extensions: readonly VolumeExtension[];
   readonly isUsed: (name: string) => boolean;
   readonly copy: (request: CopyRequest, work: Work) => Promise<Generations>;
+  /** Writes out what its services have not synced. */
+  readonly flush: (volume: VolumeId, signal: AbortSignal) => Promise<void>;
   readonly verify: (volumes: readonly VolumeId[], work: Work) => Promise<void>;
 }
 
@@ -61,9 +63,15 @@ function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
   const operation = volumes.find((volume) => volume.operation?.kind === 'move')?.operation;
   if (operation === undefined) return [];
   const { id, to, step } = operation;
+  const copied = volumes.filter((volume) => volume.operation?.isSwap !== true);
+  const send = async (request: CopyRequest, work: Work): Promise<Generations> => {
+    for (const volume of volumes.filter((one) => !copied.includes(one)))
+      await context.flush(volume, work.signal);
+    return copied.length === 0 ? {} : copy(request, work, context);
+  };
   // The target reads its copy now, while the services run. A pause that was too long does not matter: the last copy needs none.
   const prepare = (work: Work): Promise<Generations> =>
-    copy({ volumes, to, verifies: true }, work, context).catch((error: unknown) => {
+    send({ volumes, to, verifies: true }, work).catch((error: unknown) => {
       if (isOrionError(error, 'TIMEOUT')) return {};
       throw error;
     });
@@ -71,9 +79,9 @@ function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
   // The orders hold new starts back, so a volume without users stays so.
   if (step === 'stopping' || volumes.some(({ name }) => context.isUsed(name))) return [];
   const run = async (work: Work): Promise<Generations> => {
-    const generations = await copy({ volumes, to, isFinal: true }, work, context);
+    const generations = await send({ volumes, to, isFinal: true }, work);
     work.signal.throwIfAborted();
-    context.ownership.handOver(volumes, id, generations);
+    context.ownership.handOver(copied, id, generations);
     return generations;
   };
   return [{ id, step, volumes, run }];

@@ -8,6 +8,7 @@
 //     A directory that contains a mount is always kept: the new owner may use the same share, which a removal would empty.
 // W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
 //     ended without a commit.
+// W5. A directory whose files are in an image stays, until they are back in it or belong to a mirror (devices/contents.ts).
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -21,6 +22,7 @@ import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protoco
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { writeSeal } from '../copier/seals.ts';
+import { readImageRecord, stageMountPoint } from '../devices/record.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import { type KeptRecord, keptRecordOf, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
@@ -165,13 +167,22 @@ export class Ownership {
   }
 
   /** Whether no program or promotion uses the directory, so that it may be moved (W1). */
-  #isFree({ name, uid }: Ordered): boolean {
-    return !this.#promoting.has(uid) && !this.#options.isUsed(name);
+  #isFree({ name, uid, origin }: Ordered): boolean {
+    const { isUsed, directories } = this.#options;
+    return (
+      !this.#promoting.has(uid) &&
+      !isUsed(name) &&
+      (origin?.kind === 'directory' || !directories.isOnDevice(name))
+    ); // W5
   }
 
   #hasOrigin(volume: Ordered): boolean {
     const { name, uid, origin } = volume;
     if (origin?.kind === 'directory') return this.has({ name, uid, epoch: origin.epoch });
+    if (origin?.kind === 'mirror') {
+      const image = readImageRecord(this.#options.layout.pathOf('devices', uid));
+      return image?.isWhole === true && image.id === origin.device;
+    }
     if (!hasStagedData(this.#sourceOf(volume))) return false;
     const copies = this.#options.copies();
     if (!isFromCopy(volume) || copies === undefined) return true;
@@ -181,6 +192,7 @@ export class Ownership {
   /** The directory whose `data` is the staged or copied origin. */
   #sourceOf(volume: Ordered): string {
     const { layout } = this.#options;
+    if (volume.origin?.kind === 'mirror') return join(layout.pathOf('devices', volume.uid), 'next');
     return volume.origin?.kind === 'staged'
       ? layout.pathOf('staged', layout.stagedEntryOf(volume, volume.origin.operation))
       : layout.pathOf('copies', volume.uid);
@@ -237,6 +249,7 @@ export class Ownership {
     } else {
       while (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
       if (origin?.kind === 'staged') takeOriginal(this.#sourceOf(volume));
+      if (origin?.kind === 'mirror') stageMountPoint(this.#sourceOf(volume));
       directories.install(name, this.#sourceOf(volume), marker);
     }
     log({ volume: name, uid, epoch, origin }, 'volume promoted');
@@ -255,7 +268,7 @@ export class Ownership {
     const { orders, isUsed, copies, directories } = this.#options;
     const volume = this.ordered(directory.uid);
     if (volume === undefined || volume.epoch <= directory.epoch || isUsed(directory.name)) return;
-    if (this.#adoptions.get(keyOf(directory)) === 'running') return;
+    if (this.#adoptions.get(keyOf(directory)) === 'running' || directories.isOnDevice(directory.name)) return; // W5
     const group = orders().groups.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
     if (group?.owner === this.#options.nodeId) return;
     const awaitsCopy =

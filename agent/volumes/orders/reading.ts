@@ -10,7 +10,7 @@ import type { VolumeParts } from './parts.ts';
 
 /** Reads the files again, and throws CONFLICT for a fault. `mustWrite`: a move also marks the directory. */
 export function assertReadable(
-  { place, ownership, faults }: VolumeParts,
+  { place, directories, ownership, faults }: VolumeParts,
   volumes: readonly VolumeId[],
   mustWrite = false,
 ): void {
@@ -20,6 +20,11 @@ export function assertReadable(
     const fault = faults.faultOf(group);
     if (fault !== undefined && (mustWrite || faults.stampsOf(group) === undefined))
       throw new OrionError('CONFLICT', `${fault.message}: see \`orion describe volume ${fault.name}\``);
+    if (
+      faults.stampsOf(group) === undefined &&
+      group.volumes.some(({ name }) => directories.isOnDevice(name))
+    )
+      throw new OrionError('CONFLICT', 'a synchronous volume of its group is not mounted yet');
   }
 }
 

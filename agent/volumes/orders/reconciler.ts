@@ -13,6 +13,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeClaim, VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
+import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
@@ -39,6 +40,7 @@ import { Reporter } from './reporter.ts';
 import { SavedOrders } from './saved-orders.ts';
 import { Sizes } from './sizes.ts';
 import { abandonedStagings } from './staging.ts';
+import { Synchronous } from './synchronous.ts';
 import { Tasks } from './tasks.ts';
 
 const retryMs = 1_000;
@@ -57,6 +59,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly namedDisks: NamedDisks;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
+  readonly synchronous: Synchronous;
   readonly withGenerations: VolumeHost['withGenerations'];
   readonly #options: ReconcilerOptions;
   readonly #faults: Faults;
@@ -130,6 +133,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.withGenerations = createGenerationReader(this.#parts, (name, input, work) =>
       this.run(name, input, work),
     );
+    this.synchronous = new Synchronous(this.#parts, {
+      ...options,
+      onChange,
+      run: (...call) => this.run(...call),
+    });
     options.credentials.onChange(onChange);
     options.on('volumes.orders', (message) => this.#onOrders(message));
     for (const entry of this.layout.entriesOf('scratch'))
@@ -150,6 +158,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       witnesses: () => [...this.#witnesses, ...(this.#copier.state?.witnesses ?? [])],
       isCompared: (uid) => this.#copier.state?.compared?.includes(uid) === true,
       isUsed,
+      deviceFailureOf: (uid, isMounted) => this.synchronous.devices?.failureOf(uid, isMounted),
       copy: ({ volumes }, signal) =>
         this.#copier.process.call('copy', { volumes, isFinal: true }, { signal, onProgress: () => {} }),
       onPlaceChange: () => {
@@ -170,6 +179,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   start(): void {
     this.#phase = 'running';
+    this.extend(this.synchronous); // Last, since it checks what the others have staged.
     this.#review();
   }
 
@@ -203,13 +213,14 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   /** Returns a reason to close the session, if any. */
   #onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>): string | undefined {
     const clusterId = this.#options.clusterId() ?? '';
-    const { type: _type, version, wallMs, places, witnesses = [], ...orders } = message;
+    const { type: _type, version, wallMs, places, witnesses = [], devices = [], ...orders } = message;
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
     const isFirst = this.#source === 'disk';
     this.layout.clock.onLeaderTime(wallMs);
     this.#source = 'session';
     this.#witnesses = witnesses;
+    this.synchronous.orders = devices;
     this.place.onOrders(places);
     this.namedDisks.onOrders(places);
     this.#review();
@@ -280,7 +291,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   }
 
   /** Returns what a replica with this claim must wait for, if anything (C3, C4, C6). */
-  startBlocker(claim: VolumeEpoch): string | undefined {
+  startBlocker(claim: VolumeClaim): string | undefined {
     const { name, uid, epoch } = claim;
     const ownership = this.#ownership;
     if (this.startError(claim) !== undefined) return undefined;
@@ -291,6 +302,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (volume !== undefined && ownership.isComing(volume)) return `the data of its volume ${name}`;
     if (volume?.operation !== undefined && volume.operation.step !== 'preparing')
       return `the ${volume.operation.kind} of its volume ${name}`;
+    if (ownership.has(claim) && !this.synchronous.isReadyFor(claim))
+      return `the device of its volume ${name}`;
     const mayGetOrders = performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs;
     // The first orders of a session may name a copy that is ahead.
     const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces(this.#options));
@@ -350,10 +363,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.#faults.followPlace();
     if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
     this.#faults.review(isConfirmed);
+    this.synchronous.review();
     const isCopierWanted = configureCopier(this.#parts, this.#options);
     if (this.#source !== 'disk') this.#followTasks(); // C2
     const isKnown = this.#copier.state !== undefined || !isCopierWanted; // C5
-    if (!isKnown) return;
+    if (!isKnown || this.synchronous.isLoading) return;
     const work = [this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})];
     this.#reporter.report(buildNodeState(this.#parts, work, this.#options));
   }
@@ -369,6 +383,10 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
         assertReadable(this.#parts, request.volumes, request.to !== undefined);
         configureCopier(this.#parts, this.#options);
         return this.#copier.process.call('copy', request, work);
+      },
+      flush: async (volume, signal) => {
+        assertReadable(this.#parts, [volume]);
+        await run(['sync', '-f', this.directories.dataOf(volume.name)], { ...bulkTool, signal });
       },
       verify: async (volumes, work) => {
         assertReadable(this.#parts, volumes);

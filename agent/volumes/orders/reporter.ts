@@ -10,7 +10,15 @@ const listMax = 4_096;
 const messageCharsMax = 4_096;
 const activityCharsMax = 200;
 
-const measurements = new Set(['time', 'uptimeMs', 'sizeBytes', 'bytesPerDay', 'pause', 'progress']);
+const measurements = new Set([
+  'time',
+  'uptimeMs',
+  'sizeBytes',
+  'usedPercent',
+  'bytesPerDay',
+  'pause',
+  'progress',
+]);
 
 export class Reporter {
   readonly #send: (state: VolumeState) => void;

@@ -116,6 +116,10 @@ export class Faults {
     return this.#faultsOf(volumes)[0];
   }
 
+  isHeldBack(uid: string): boolean {
+    return this.#inspections.get(uid)?.fault?.kind === 'heldBack';
+  }
+
   /** F2. By uid, the stamps of the directories that the copier may read. Undefined if it must leave the group alone. */
   stampsOf({ volumes }: GroupOrder): Record<string, string> | undefined {
     const stamps = volumes.flatMap(({ uid }) => {

@@ -27,6 +27,7 @@ import {
   type Sight,
   sightSchema,
   stampOf,
+  type Survey,
   survey,
 } from './sights.ts';
 
@@ -53,6 +54,7 @@ export interface InspectorOptions {
   readonly layout: VolumeLayout;
   /** See places/memory.ts. */
   readonly memory: string;
+  readonly deviceFailureOf?: (uid: string, isMounted: boolean) => string | undefined;
 }
 
 export class Inspector {
@@ -117,6 +119,9 @@ export class Inspector {
     if (state.failure?.isReadable === false) return { fault: failing(state.failure) };
     const { name, uid, epoch } = volume;
     const directory = directories.pathOf(name);
+    const isOnDevice = directories.isOnDevice(name);
+    if (isOnDevice)
+      this.#sights = Object.fromEntries(Object.entries(this.#sights).filter(([key]) => key !== uid));
     const known = this.#known(volume);
     const found = survey(directory, mountPoints);
     const failure = failureIn(known ?? [], found) ?? state.failure;
@@ -136,11 +141,20 @@ export class Inspector {
       return heldBack(`${directory} is from before its last move, failover or restore`);
     const ahead = this.#findAhead(volume, witnesses);
     if (ahead !== undefined) return heldBack(`its files are older than the copy on ${ahead.node}`);
+    if (isOnDevice) return this.#inspectDevice(uid, found, failure);
     const replaced = known && this.#findReplaced(volume, known, found.sights);
     if (replaced !== undefined)
       return heldBack(`${join(directory, replaced.path)} is not the directory that orion last saw`);
     if (failure === undefined) this.#sights = { ...this.#sights, [uid]: { epoch, sights: found.sights } };
     return { fault: failure && failing(failure), stamp: stampOf(found.sights) };
+  }
+
+  /** orion mounts it, so it needs no sights. The empty mount point gets no stamp, and so is never copied. */
+  #inspectDevice(uid: string, { sights, failures }: Survey, failure = failures.get(dataName)): Inspection {
+    const isMounted = sights.some(({ path, isMount }) => path === dataName && isMount);
+    const message = this.#options.deviceFailureOf?.(uid, isMounted) ?? failure?.message;
+    if (message !== undefined) return { fault: { kind: 'failing', message } };
+    return isMounted ? { stamp: stampOf(sights) } : {};
   }
 
   /** Of the default place, or of its named disk if that is worse. */

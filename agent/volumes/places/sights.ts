@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import { failedMountPoints } from '../../mounts/mount-points.ts';
 import { unlessUnreadable } from '../directories.ts';
-import { dataName } from '../paths.ts';
+import { dataName, onDeviceName } from '../paths.ts';
 import { type DiskFailure, failureOf, findFailure, isDiskError, readOnly } from './disk-errors.ts';
 
 /** Of one volume. */
@@ -40,6 +40,8 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
   const mounts = [...mountPoints].filter((point) => point === directory || isWithin(point, [data]));
   const failed = mounts.length === 0 ? undefined : failedMountPoints();
   const failures = new Map<string, DiskFailure>();
+  // Listing a frozen device would block (D1 of devices/device.ts).
+  const isOnDevice = mounts.length > 0 && fs.existsSync(join(directory, onDeviceName));
   const sights = [...new Set([data, ...mounts.toSorted().slice(0, mountsMax)])].flatMap((full): Sight[] => {
     const path = relative(directory, full);
     try {
@@ -48,7 +50,13 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
       if (failure !== undefined) failures.set(path, failure);
       const birth = String(hasBirthTimes() ? birthtimeNs : 0);
       return [
-        { path, birth, isMount: mountPoints.has(full), isFilled: isFilled(full), isWritable: !failure },
+        {
+          path,
+          birth,
+          isMount: mountPoints.has(full),
+          isFilled: isOnDevice || isFilled(full),
+          isWritable: !failure,
+        },
       ];
     } catch (error) {
       if (isDiskError(error)) failures.set(path, failureOf(full, error));

@@ -14,6 +14,7 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import { ownMountPoints } from '../../mounts/mount-points.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
 import { Turns } from '../../turns.ts';
 import type { Heritage } from '../copier/findings.ts';
@@ -444,7 +445,9 @@ export class Owning {
     const { directories } = this.#options;
     this.#options.descents.assertUnchanged({ name, uid });
     const marker = directories.markerOf(name);
-    if (marker?.uid === uid && marker.epoch === (epoch ?? marker.epoch)) return directories.dataOf(name);
+    const data = directories.dataOf(name);
+    const hasFiles = !directories.isOnDevice(name) || ownMountPoints().has(data);
+    if (marker?.uid === uid && marker.epoch === (epoch ?? marker.epoch) && hasFiles) return data;
     throw new OrionError('NOT_FOUND', `the directory of ${name} is missing or was replaced`);
   }
 

@@ -24,7 +24,7 @@ export const moveOf = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['
 /** Chooses the volumes and holders of a copy. During a move, the target alone gets all files (E1). */
 export function planOf(group: GroupOrder, to = moveOf(group)?.to): Plan {
   const volumes = group.volumes
-    .filter(({ isCopied }) => isCopied || to !== undefined)
+    .filter(({ isCopied, operation }) => (to === undefined ? isCopied : operation?.isSwap !== true))
     .map(({ name, uid, epoch, exclude }) => ({ name, uid, epoch, exclude: to === undefined ? exclude : [] }));
   return { volumes, holders: group.holders.filter(({ node }) => node === (to ?? node)) };
 }

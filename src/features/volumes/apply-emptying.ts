@@ -8,6 +8,7 @@ import { recordEvent } from '../../server/state/apply/event.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withoutWork } from './apply-epoch.ts';
 import { volumeLimits } from './limits.ts';
+import { withoutDevice } from './state/devices.ts';
 
 /** It becomes `pending`, so it gets the node of its group, and its first replica creates it like a new one. */
 export function startEmpty(overlay: Overlay, volume: Volume, cause: string): void {
@@ -17,7 +18,7 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
     origin: _origin,
     holders: _holders,
     ...status
-  } = withoutWork(overlay, volume.status, 'the volume started empty');
+  } = withoutWork(overlay, withoutDevice(volume.status), 'the volume started empty');
   const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
   const epoch = status.epoch + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 0);
   overlay.put('volume', {

@@ -1,5 +1,6 @@
 // Commits a new epoch: the one step by which a ready volume gets another node or other data (V3 of schema.ts).
 
+import { present } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';
 import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
 import { isAlive } from '../../model/volumes/operations.ts';
@@ -8,6 +9,7 @@ import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
 import { withResult } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
+import { withNewDevice, withNewLink } from './state/devices.ts';
 
 interface NewEpoch {
   readonly node: string;
@@ -18,23 +20,39 @@ interface NewEpoch {
 
 /** Call it for each volume of a group in one command. The volume need not be ready. Its tasks fail, and its operation ends. */
 export function commitEpoch(overlay: Overlay, volume: Volume, { node, origin, error }: NewEpoch): void {
-  const { node: former = node, epoch, holders = [] } = volume.status;
+  const { node: former = node, epoch, holders = [], device, operation } = volume.status;
   // A former owner that is up takes the place of the holder that becomes the owner.
   const successors = former !== node && isAlive(former, overlay) ? [former] : [];
   const swapped = holders.flatMap((one) => (one === node ? successors : one));
   const latest = Math.max(epoch, origin.kind === 'copy' ? origin.generation.epoch : 0);
   const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
+  const next = latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1);
+  const status: Volume['status'] = {
+    ...withField(withoutWork(overlay, volume.status, error), 'holders', swapped),
+    ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
+    phase: 'ready',
+    node,
+    epoch: next,
+    origin,
+  };
+  const isSwap = origin.kind === 'mirror' && origin.since === device?.since;
+  const isOrderly =
+    error === undefined &&
+    operation !== undefined &&
+    operation.isOwnerOutdated !== true &&
+    isAlive(former, overlay);
   overlay.put('volume', {
     ...volume,
-    status: {
-      ...withField(withoutWork(overlay, volume.status, error), 'holders', swapped),
-      ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
-      phase: 'ready',
-      node,
-      epoch: latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1),
-      origin,
-    },
+    status: isSwap
+      ? { ...status, ...withNewLink(overlay, volume, former) }
+      : withNewDevice(overlay, { ...volume, status }, device !== undefined && !isOrderly),
   });
+}
+
+/** A mirror that is not current continues none of the earlier epochs. */
+export function mirrorOriginOf({ status: { device, epoch } }: Volume, isCurrent: boolean): Origin {
+  const { id, since } = present(device, 'a volume with a mirror has a device');
+  return { kind: 'mirror', device: id, since: isCurrent ? since : epoch + 1 };
 }
 
 /** `status` after its tasks have failed, and its operation has ended with `error`. */

@@ -11,6 +11,7 @@ import { mountsVolume } from '../../model/services/volumes.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { Failover } from '../../model/volumes/copy-commands.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
+import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import {
   isAlive,
   misfitAfterFailover,
@@ -23,11 +24,13 @@ import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
 import { letResume } from '../../server/state/apply/maintenance.ts';
+import { lose } from '../../server/state/apply/node.ts';
 import { type CommandOf, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
 import { startEmpty } from './apply-emptying.ts';
-import { commitEpoch, withoutWork } from './apply-epoch.ts';
+import { commitEpoch, mirrorOriginOf, withoutWork } from './apply-epoch.ts';
+import { withNewDevice } from './state/devices.ts';
 
 export const failoverAppliers = {
   'volume.holders': setHolders,
@@ -39,7 +42,7 @@ export const failoverAppliers = {
 };
 
 /** Undefined if it has got another epoch since. */
-function planned(overlay: Overlay, { name, uid, epoch }: VolumeEpoch): Volume | undefined {
+export function planned(overlay: Overlay, { name, uid, epoch }: VolumeEpoch): Volume | undefined {
   const volume = overlay.get('volume', name);
   return volume?.metadata.uid === uid && volume.status.epoch === epoch ? volume : undefined;
 }
@@ -58,10 +61,18 @@ function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'
   return obstacle === undefined ? { kind: 'done' } : refused('CONFLICT', ['failover-blocked', obstacle]);
 }
 
-/** Fails over only if the owner has acknowledged the fence (V6 of schema.ts). */
+/** The storage itself then keeps the former owner from acknowledging writes. */
+const isLossless = ({ volumes }: Failover): boolean =>
+  volumes.length > 0 && volumes.every(({ mirror }) => mirror?.isCurrent === true);
+
+/** Fails over only if the owner has acknowledged the fence, or is bound to its mirror (V6 of schema.ts). */
 function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): ApplyResult {
   const isFenced = command.volumes.every((one) => planned(overlay, one)?.status.fence?.acknowledged === true);
-  if (!isFenced || (command.isOwnerOutdated && overlay.level < 4))
+  const givesUpSynced = command.volumes.some(
+    (one) => planned(overlay, one)?.status.device !== undefined && one.mirror?.isCurrent !== true,
+  );
+  if (givesUpSynced) return stale('only a user gives up synced writes'); // M3 of mirrors.ts
+  if (!(isFenced || isLossless(command)) || (command.isOwnerOutdated && overlay.level < 4))
     return stale('the owner may still run the services');
   const extent = `, about ${secondsText(command.lostSeconds)} of them`;
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'automatically', extent });
@@ -109,40 +120,45 @@ function failOver(
   }
   for (const {
     name,
+    mirror,
     copy: { uid, time, ...generation },
   } of failover.volumes) {
     const { metadata, ...rest } = present(overlay.get('volume', name), 'it is as planned');
     const volume = { ...rest, metadata: { ...metadata, uid } };
     commitEpoch(overlay, volume, {
       node: to,
-      origin: { kind: 'copy', generation },
+      origin: mirror === undefined ? { kind: 'copy', generation } : mirrorOriginOf(volume, mirror.isCurrent),
       error: 'the volume failed over',
     });
     stopReplicas(overlay, volume);
+    if (isLossless(failover)) abandonUsers(overlay, volume);
     const from = volume.status.phase === 'ready' ? ` from ${volume.status.node}` : '';
     const age = secondsText(secondsSince(time, overlay.timeMs));
-    const message = `it failed over${from} to ${to} ${cause}: the copy is ${age} old, and writes after ${time} are lost${extent}${notes}`;
+    const loss =
+      mirror?.isCurrent === true
+        ? 'the mirror has every synced write'
+        : `the ${mirror === undefined ? 'copy' : 'mirror'} is ${age} old, and writes after ${time} are lost${extent}`;
+    const message = `it failed over${from} to ${to} ${cause}: ${loss}${notes}`;
     report(overlay, volume, { type: 'Warning', reason, message });
     letResume(overlay, to, usersOf([volume], overlay));
   }
   return undefined;
 }
 
-function obstacleToFailover(
-  overlay: Overlay,
-  { to, volumes: copied, emptied = [], isOwnerOutdated, isForced }: Failover,
-): Reason | undefined {
+function obstacleToFailover(overlay: Overlay, failover: Failover): Reason | undefined {
+  const { to, volumes: copied, emptied = [], isOwnerOutdated, isForced } = failover;
   const volumes = [...copied, ...emptied];
   const rows = volumes.flatMap((one) => planned(overlay, one) ?? []);
   const [first] = rows;
   if (first === undefined || rows.length < volumes.length) return ['epoch-changed'];
+  if (!copied.every((one) => hasMirrorAsPlanned(overlay, one, to))) return ['epoch-changed'];
   const group = groupOf(groupsOf(overlay), first.metadata.name)?.volumes ?? [first];
   // An owner that is up keeps what is intact and would otherwise be lost, or need not leave.
   const mayStay = ({ spec }: Volume): boolean =>
     overlay.level >= 4 && isOwnerOutdated && (spec.copies === 0 || copied.length === 0);
   if (rows.some((one) => !group.includes(one)) || group.some((one) => !rows.includes(one) && !mayStay(one)))
     return ['group-changed'];
-  if (!isOwnerOutdated && isAlive(first.status.node, overlay))
+  if (!isOwnerOutdated && !isLossless(failover) && isAlive(first.status.node, overlay))
     return ['owner-is-back', first.status.node ?? ''];
   let obstacle = obstacleOnNode(to, overlay);
   if (overlay.level >= 4 && isForced !== true) {
@@ -151,6 +167,26 @@ function obstacleToFailover(
       misfitAfterFailover(app, to, overlay) ?? stepBeforeFailover(app, to, overlay, overlay.timeMs);
   }
   return obstacle === undefined ? undefined : ['detail', obstacle];
+}
+
+/** M4 of mirrors.ts. */
+function hasMirrorAsPlanned(
+  overlay: Overlay,
+  { name, mirror }: Failover['volumes'][number],
+  to: string,
+): boolean {
+  if (mirror === undefined) return true;
+  const volume = overlay.get('volume', name);
+  return volume?.status.device?.link === mirror.link && (!mirror.isCurrent || currentMirrorOf(volume) === to);
+}
+
+/** Their successors need not wait until the former owner is down: it can write nothing. */
+function abandonUsers(overlay: Overlay, volume: Volume): void {
+  const users = new Set(usersOf([volume], overlay).map(({ metadata }) => metadata.name));
+  for (const replica of overlay.assignmentsOfNode(volume.status.node ?? '')) {
+    const { service, onIsolation } = replica.spec;
+    if (users.has(service) && onIsolation !== 'stop' && !isAttempt(replica)) lose(overlay, replica);
+  }
 }
 
 /** V7. The epoch of the marker is kept if possible, so that a later directory that turns up can still win. */
@@ -187,13 +223,13 @@ function adopt(
 function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confirm'>): ApplyResult {
   const volume = planned(overlay, expected);
   if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
-  const { fence: _fence, ...status } = volume.status;
+  const { fence: _fence, ...status } = withNewDevice(overlay, volume, true);
   overlay.put('volume', { ...volume, status: { ...status, confirmedIn: overlay.clusterId } });
   return { kind: 'done' };
 }
 
 /** Stops what runs on the former data of `volume`, or has failed for the lack of it. The controllers replace it on the new node. */
-function stopReplicas(overlay: Overlay, { metadata, status }: Volume): void {
+export function stopReplicas(overlay: Overlay, { metadata, status }: Volume): void {
   for (const replica of overlay.assignmentsOfNode(status.node ?? '')) {
     if (!mountsVolume(replica.spec.workload, metadata.name)) continue;
     if (!isAttempt(replica)) {
@@ -202,7 +238,7 @@ function stopReplicas(overlay: Overlay, { metadata, status }: Volume): void {
   }
 }
 
-function report(
+export function report(
   overlay: Overlay,
   { metadata: { name } }: Volume,
   event: Pick<Event['spec'], 'type' | 'reason' | 'message'>,

@@ -3,12 +3,14 @@
 // F1. Every replica of a user of such a group has `onIsolation: stop`, and so has every other replica that mounts one of its volumes.
 // F2. A replica that had it from its creation never ran without it. If an existing one gets it, the owner must acknowledge a new fence.
 // F3. So a new owner, which gets only new replicas, inherits the acknowledgement: it may fail before it has said anything.
+// F4. A group with current mirrors has no fence, so it needs no quorum. Without them it has one, since a user may fail it over.
 
 import type { ApplyResult } from '../../model/command.ts';
 import type { Assignment, Job, Service } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { groupsOf, type VolumeGroup } from '../../model/volumes/groups.ts';
-import { automaticFailoverOf, isCache } from '../../model/volumes/policy.ts';
+import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
+import { automaticFailoverOf, failsOverByItself, isCache } from '../../model/volumes/policy.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
@@ -18,7 +20,9 @@ export function fenceGroups(overlay: Overlay): void {
   if (!concernsFences(overlay)) return;
   const fenced = new Set<string>();
   for (const group of groupsOf(overlay)) {
-    const isAutomatic = automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined;
+    const isAutomatic =
+      automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
+      losslessTargetOf(group.volumes) === undefined; // F4
     const replicas = isAutomatic ? replicasOf(overlay, group) : [];
     for (const { metadata } of replicas) fenced.add(metadata.name);
     const fence = isAutomatic ? fenceOf(overlay, group, replicas) : undefined;
@@ -45,6 +49,8 @@ function concernsFences(overlay: Overlay): boolean {
     (overlay.level < 4 && overlay.levelAfter >= 4) ||
     overlay.changes('volume', ({ spec, status }) => [
       spec.failover,
+      spec.sync,
+      status.mirror,
       overlay.level >= 4 && isCache({ spec }),
       status.fromImage,
       status.phase,
@@ -57,9 +63,7 @@ function concernsFences(overlay: Overlay): boolean {
         overlay.changes('assignment', ({ spec }) => [spec.onIsolation])));
   return (
     isChanged &&
-    overlay
-      .volumes()
-      .some(({ spec, status }) => typeof spec.failover === 'object' || status.fence !== undefined)
+    overlay.volumes().some(({ spec, status }) => failsOverByItself(spec) || status.fence !== undefined)
   );
 }
 

@@ -6,6 +6,7 @@ import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
+import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import type { OperationStep } from '../../model/volumes/operation-commands.ts';
 import {
   convertedAppOf,
@@ -35,7 +36,7 @@ import type { Overlay } from '../../server/state/overlay.ts';
 import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { switchToVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
-import { commitEpoch } from './apply-epoch.ts';
+import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
 import { withResult } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
 
@@ -161,7 +162,11 @@ function begin(
     const { name } = volume.metadata;
     const source = Object.hasOwn(sources, name) ? sources[name] : undefined;
     const operation = { ...identity, kind, to, step: 'preparing', since: overlay.time } as const;
-    putOperation(overlay, volume, { ...operation, ...(source !== undefined && { source }) });
+    putOperation(overlay, volume, {
+      ...operation,
+      ...(source !== undefined && { source }),
+      ...(kind === 'move' && currentMirrorOf(volume) === to && { isSwap: true }),
+    });
   }
   if (kind === 'move') prepareTarget(overlay, usersOf(volumes, overlay), to);
   return { kind: 'done' };
@@ -250,7 +255,11 @@ function commit(
     const { name } = volume.metadata;
     const generation = generations[name];
     let origin: Origin = { kind: 'staged', operation: id };
-    if (kind === 'move') {
+    if (volume.status.operation?.isSwap === true) {
+      if (step !== 'finishing' || currentMirrorOf(volume) !== to)
+        return stale(`volume "${name}" has no current mirror`);
+      origin = mirrorOriginOf(volume, true);
+    } else if (kind === 'move') {
       if (step !== 'finishing' || generation?.epoch !== volume.status.epoch)
         return stale(`volume "${name}" has no final copy`);
       origin = { kind: 'copy', generation };

@@ -34,7 +34,7 @@ interface Site {
 }
 
 const hasVolumes = ({ spec, status }: Service | Job): boolean =>
-  (spec.volumes ?? status.volumes ?? status.disks) !== undefined;
+  (spec.volumes ?? status.volumes ?? status.disks ?? status.needsSync) !== undefined;
 
 const serviceOf = (row: Service | Job): Service => (row.kind === 'Job' ? asService(row) : row);
 
@@ -95,7 +95,7 @@ function concernsVolumes(overlay: Overlay): boolean {
 function inputsOfOwner(owner: Service | Job): unknown {
   const { spec, status } = owner;
   return hasVolumes(owner) || spec.app !== undefined
-    ? [spec, status.bindings, status.volumes, status.disks]
+    ? [spec, status.bindings, status.volumes, status.disks, status.needsSync]
     : undefined;
 }
 
@@ -162,17 +162,21 @@ function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<
     if (spec?.disk === undefined) return [];
     return status?.phase === 'ready' ? { name: spec.disk, exceptOn: status.node } : { name: spec.disk };
   });
-  if (same(owner.status.volumes ?? [], volumes) && same(owner.status.disks ?? [], disks)) return;
-  if (owner.kind === 'Job')
-    overlay.put('job', {
-      ...owner,
-      status: withField(withField(owner.status, 'volumes', volumes), 'disks', disks),
-    });
-  else
-    overlay.put('service', {
-      ...owner,
-      status: withField(withField(owner.status, 'volumes', volumes), 'disks', disks),
-    });
+  const needsSync = volumeNamesOf(owner.spec).some((name) => {
+    const volume = overlay.get('volume', name);
+    return volume?.spec.sync === true && volume.status.phase !== 'ready';
+  });
+  const updated = <Status extends Pick<Service['status'], 'volumes' | 'disks' | 'needsSync'>>(
+    status: Status,
+  ): Status =>
+    withField(
+      withField(withField(status, 'volumes', volumes), 'disks', disks),
+      'needsSync',
+      needsSync || undefined,
+    );
+  if (same(owner.status, updated(owner.status))) return;
+  if (owner.kind === 'Job') overlay.put('job', { ...owner, status: updated(owner.status) });
+  else overlay.put('service', { ...owner, status: updated(owner.status) });
 }
 
 /** Lists the uid and epoch of the volumes on its node in a replica (P3). */
@@ -182,10 +186,18 @@ function updateReplica(overlay: Overlay, replica: Assignment): void {
   const claims = volumeNamesOf(spec.workload).flatMap((name): VolumeClaim[] => {
     const volume = overlay.get('volume', name);
     if (volume?.status.node !== spec.node) return [];
-    const { phase, epoch } = volume.status;
+    const { phase, epoch, device } = volume.status;
     const { disk } = volume.spec;
     const creation = { isNew: true, ...(disk !== undefined && { disk }) } as const;
-    return [{ name, uid: volume.metadata.uid, epoch, ...(phase === 'creating' && creation) }];
+    return [
+      {
+        name,
+        uid: volume.metadata.uid,
+        epoch,
+        ...(phase === 'creating' && creation),
+        ...(device !== undefined && { isSync: true }),
+      },
+    ];
   });
   if (!same(spec.volumes ?? [], claims))
     overlay.put('assignment', { ...replica, spec: withField(spec, 'volumes', claims) });

@@ -11,18 +11,21 @@ import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
 import { provideVolumes, recordImageOrigins } from './apply-images.ts';
 import { integrityAppliers } from './apply-integrity.ts';
 import { createVolumes } from './apply-manifest.ts';
+import { mirrorAppliers } from './apply-mirrors.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
 import { volumeRoles } from './apply-roles.ts';
 import { endTask, startTask, startTasks } from './apply-tasks.ts';
 import type { VolumeCommand } from './schema.ts';
 import { deleteVolume, putDeletions } from './state/deletion.ts';
+import { withNewDevice } from './state/devices.ts';
 
 export const volumeState = {
   appliers: {
     ...operationAppliers,
     ...failoverAppliers,
     ...integrityAppliers,
+    ...mirrorAppliers,
     'volume.accept': acceptVolumes,
     'volume.acknowledge': acknowledgeFence,
     'volume.delete': deleteVolume,
@@ -50,7 +53,7 @@ function reportVolumes(
     if (volume?.metadata.uid !== uid) continue;
     const { status } = volume;
     if (status.phase !== 'creating' || status.node !== node || status.epoch !== epoch) continue; // V4
-    overlay.put('volume', { ...volume, status: { ...status, phase: 'ready' } });
+    overlay.put('volume', { ...volume, status: { ...withNewDevice(overlay, volume), phase: 'ready' } });
     recordEvent(overlay, {
       regarding: { kind: 'Volume', name, uid },
       type: 'Normal',

@@ -7,7 +7,7 @@ import { nameSchema } from '../name-schema.ts';
 import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
-import { neededDisksSchema, placedVolumesSchema } from '../services/volume-schema.ts';
+import { neededDisksSchema, needsSyncSchema, placedVolumesSchema } from '../services/volume-schema.ts';
 
 /** An entry of a job's `triggers`. */
 const triggerSchema = z
@@ -112,6 +112,7 @@ export const jobStatusSchema = z.strictObject({
   bindings: bindingsSchema,
   volumes: placedVolumesSchema,
   disks: neededDisksSchema,
+  needsSync: needsSyncSchema,
   appNode: appNodeSchema,
   pushedImage: pushedImageSchema,
   level: z

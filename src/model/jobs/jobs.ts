@@ -88,7 +88,7 @@ export const programsIn = ({
 export const asService = ({
   metadata,
   spec,
-  status: { active, appNode, bindings, volumes, disks, pushedImage },
+  status: { active, appNode, bindings, volumes, disks, needsSync, pushedImage },
 }: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
@@ -103,6 +103,7 @@ export const asService = ({
     ...(bindings !== undefined && { bindings }),
     ...(volumes !== undefined && { volumes }),
     ...(disks !== undefined && { disks }),
+    ...(needsSync && { needsSync }),
     ...(appNode !== undefined && { appNode }),
     ...(pushedImage !== undefined && { pushedImage }),
   },

@@ -6,5 +6,6 @@ export const defaultPorts = {
   relay: 8_060,
   copies: 9_060,
   files: 9_160,
+  mirrors: 9_260,
   discovery: 7_060,
 } as const;

@@ -10,6 +10,7 @@ import { boundNode } from '../services/binding.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
+import { obstacleToSync } from '../volumes/mirrors.ts';
 import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
@@ -116,6 +117,14 @@ const hasNamedDisks: FitFilter = {
   explain: (count, service) =>
     `${count === 1 ? '1 node lacks' : `${count} nodes lack`} a working disk ${disksNeeded(service).join(' or ')} (see \`orion node disk add\`)`,
   detail: (service, node) => obstacleInDisks(node, disksNeeded(service, node)) ?? 'has all',
+};
+const canSync: FitFilter = {
+  name: 'sync',
+  concerns: ({ status }) => status?.needsSync === true,
+  check: ({ status }, node) => status?.needsSync !== true || obstacleToSync(node) === undefined,
+  explain: (count) =>
+    `${count === 1 ? '1 node' : `${count} nodes`} cannot have synchronous volumes (see \`orion doctor\`)`,
+  detail: (_, node) => obstacleToSync(node) ?? 'has DRBD',
 };
 const hasRuntime: FitFilter = {
   name: 'runtime',
@@ -343,6 +352,7 @@ const fitFilters: readonly FitFilter[] = [
   hasDiskSpace,
   hasPlace,
   hasNamedDisks,
+  canSync,
   isApart,
   hasCpu,
   hasMemory,

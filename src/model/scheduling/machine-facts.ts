@@ -36,6 +36,10 @@ export const runtimeVersionSchema = z.strictObject({
 
 export const engineProblemCharsMax = 1_024;
 
+export const syncSupportSchema = z.strictObject({
+  problem: z.string().max(1_024).optional().describe('What it lacks for them. Absent: nothing.'),
+});
+
 export const machineFactsSchema = z.strictObject({
   arch: z.string().max(32).describe('CPU architecture, such as x64 or arm64.'),
   gpus: z.array(gpuSchema).max(64),
@@ -47,6 +51,8 @@ export const machineFactsSchema = z.strictObject({
   /** Only to peers with `level3`. */
   devices: z.array(z.string().max(256)).max(modelLimits.devicesMax).optional(),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
+  /** Only to peers with `level4`. */
+  sync: syncSupportSchema.optional(),
   git: z.boolean().optional(),
   lacks: z.array(z.string().max(256)).max(16).optional(),
 });

@@ -44,6 +44,11 @@ export const neededDisksSchema = z
   .optional()
   .describe('The named disks that a node needs for its volumes. Absent: none.');
 
+export const needsSyncSchema = z
+  .literal(true)
+  .optional()
+  .describe('Its node must create a synchronous volume for it.');
+
 /** Agents build paths from both fields. */
 export const volumeIdSchema = z.strictObject({
   name: nameSchema.describe('Name of the volume.'),
@@ -62,6 +67,7 @@ export const volumeClaimsSchema = z
         .literal(true)
         .optional()
         .describe('Its agent creates it, and starts nothing on it until the cluster has recorded that.'),
+      isSync: z.literal(true).optional().describe('Its files must be on their mirrored device.'),
       disk: z.string().optional().describe('With `isNew`: the named disk on which its agent creates it.'),
     }),
   )

@@ -7,6 +7,7 @@ import type { VolumeEpoch } from '../services/volume-schema.ts';
 import {
   type Generation,
   generationSchema,
+  type Mirror,
   type storedStatusShape,
   type VolumeTask,
 } from './status-schema.ts';
@@ -30,7 +31,11 @@ export type FailoverBody = z.infer<typeof failoverBodySchema>;
 export interface Failover {
   readonly to: string;
   /** A whole group as it was planned on, each with its copy on `to`. After a restore of the cluster, that may have another uid. */
-  readonly volumes: readonly (VolumeEpoch & { readonly copy: Generation & { readonly uid: string } })[];
+  readonly volumes: readonly (VolumeEpoch & {
+    readonly copy: Generation & { readonly uid: string };
+    /** It continues from its mirror, for which `copy` stands. */
+    readonly mirror?: { readonly link: number; readonly isCurrent: boolean };
+  })[];
   /** The owner has lost the data, or another node has later data. So the owner need not be down. */
   readonly isOwnerOutdated: boolean;
   /** From level 4 on: the volumes of the group that have no copies, and start empty. */
@@ -40,6 +45,12 @@ export interface Failover {
   /** The users need not fit `to`. */
   readonly isForced?: true;
 }
+
+export type MirrorChange =
+  | { readonly kind: 'state'; readonly state: Mirror['state'] }
+  /** These two begin a link. */
+  | { readonly kind: 'release' }
+  | { readonly kind: 'pair'; readonly node: string };
 
 export type CopyCommand =
   /** `node` does it; default: the owner. A copy is a task of each volume of the group. */
@@ -82,6 +93,15 @@ export type CopyCommand =
       readonly holders: readonly string[];
     })
   | (Fenced & { readonly kind: 'volume.acknowledge'; readonly node: string; readonly id: string })
+  /** Gives a volume its device or takes that away, as its spec asks. The owner has copied most of the files. */
+  | (Fenced & { readonly kind: 'volume.switch'; readonly volume: VolumeEpoch; readonly isSync: boolean })
+  /** Refused unless the volume has `link` (M4 of mirrors.ts). */
+  | (Fenced & {
+      readonly kind: 'volume.mirror';
+      readonly volume: VolumeEpoch;
+      readonly link: number;
+      readonly change: MirrorChange;
+    })
   | ({ readonly kind: 'volume.failover' } & Failover)
   /** `lostSeconds`: from the time of the copy to the owner's last sign of life. */
   | (Fenced & { readonly kind: 'volume.autoFailover'; readonly lostSeconds: number } & Failover)
@@ -105,6 +125,8 @@ export const copyCommandLevels = {
   'volume.endTask': 3,
   'volume.holders': 3,
   'volume.acknowledge': 3,
+  'volume.switch': 4,
+  'volume.mirror': 4,
   'volume.failover': 3,
   'volume.autoFailover': 3,
   'volume.recover': 3,

@@ -10,6 +10,8 @@ export const compareGenerations = (a: Numbered, b: Numbered): number =>
 
 /** Whether an epoch with `origin` is known to continue `generation`. A directory may be older than its copies, so it proves nothing. */
 export const descendsFrom = (origin: Origin | undefined, generation: Numbered): boolean =>
-  origin?.kind === 'copy' &&
-  origin.generation.epoch === generation.epoch &&
-  origin.generation.number >= generation.number;
+  origin?.kind === 'mirror'
+    ? generation.epoch >= origin.since
+    : origin?.kind === 'copy' &&
+      origin.generation.epoch === generation.epoch &&
+      origin.generation.number >= generation.number;

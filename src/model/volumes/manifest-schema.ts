@@ -2,7 +2,9 @@
 
 import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';
+import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
+import { mirrorLimits } from './mirrors.ts';
 import { automaticFailover } from './policy.ts';
 import { automaticFailoverSchema, type VolumeSettings, volumeSettingsSchema } from './spec-schema.ts';
 
@@ -22,10 +24,16 @@ const failoverSchema = z
   .transform((written) => (written === 'auto' ? { ...automaticFailover } : written))
   .optional()
   .describe(
-    'What happens when its node is down. `auto` is short for { afterSeconds: 60, maxAgeSeconds: 900 }. Default: manual.',
+    'What happens when its node is down. `auto` is short for { afterSeconds: 60, maxAgeSeconds: 900 }. Default: manual, and with `sync` auto.',
   );
 
-const settingsShape = { ...volumeSettingsSchema.shape, failover: failoverSchema };
+const settingsShape = {
+  ...volumeSettingsSchema.shape,
+  failover: failoverSchema,
+  size: sizeSchema
+    .optional()
+    .describe('With `sync`: the space that both nodes reserve, such as 20Gi. It can grow.'),
+};
 
 export const imageVolumesSchema = z.strictObject(settingsShape).superRefine(checkSettings);
 
@@ -53,11 +61,25 @@ function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
   };
   if (spec.copies === 0 && typeof spec.failover === 'object')
     add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
+  if (spec.sync === true) {
+    add(['size'], sizeProblem(spec.size));
+    if (spec.copies === 0)
+      add(
+        ['copies'],
+        'a mirror repeats every mistake at once, so `sync` needs a copy, too: set it to 1 or more',
+      );
+  }
   for (const [at, path] of (spec.exclude ?? []).entries()) add(['exclude', at], excludeProblem(path));
   if (typeof spec.backup !== 'object') return;
   const { schedule, test } = spec.backup;
   if (schedule !== undefined) add(['backup', 'schedule'], scheduleProblem(schedule));
   if (test?.schedule !== undefined) add(['backup', 'test', 'schedule'], scheduleProblem(test.schedule));
+}
+
+function sizeProblem(size: number | undefined): string | undefined {
+  if (size === undefined) return '`sync` reserves its space in advance: add a size, such as 20Gi';
+  const fits = size >= mirrorLimits.sizeBytesMin && size <= mirrorLimits.sizeBytesMax;
+  return fits ? undefined : 'must be from 64Mi to 8Ti';
 }
 
 function excludeProblem(path: string): string | undefined {

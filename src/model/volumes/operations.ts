@@ -26,6 +26,7 @@ import { shownNodeState } from '../scheduling/node.ts';
 import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
+import { currentMirrorOf, obstacleToSync } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
 import type { VolumeOperation } from './status-schema.ts';
 
@@ -146,10 +147,23 @@ export function obstacleToOperation(intent: Intent, rows: OperationRows): string
   const obstacle =
     obstacleInUsers(intent, app) ?? obstacleInDisks(rows.get('node', intent.to), disksOf(intent.volumes));
   if (obstacle !== undefined || isInPlace) return obstacle;
+  const unmirrored = intent.kind === 'move' ? obstacleInMirrors(intent, rows) : undefined;
+  if (unmirrored !== undefined) return unmirrored;
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
   if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
   // A user should not follow a hint only to learn that the target is too small.
   return obstacleAtTarget(app, intent.to, rows) ?? obstacleInTies(intent, app, rows);
+}
+
+/** A failover or a restore may end on a node without synchronous volumes, but a move does not give them up. */
+function obstacleInMirrors({ to, volumes }: Intent, rows: OperationRows): string | undefined {
+  const behind = volumes.find((one) => one.status.mirror?.node === to && currentMirrorOf(one) !== to);
+  if (behind !== undefined)
+    return `the mirror of ${behind.metadata.name} on ${to} is not current: wait for it`;
+  const node = rows.get('node', to);
+  return node !== undefined && volumes.some(({ status }) => status.device !== undefined)
+    ? obstacleToSync(node)
+    : undefined;
 }
 
 /** Why the members of `app` cannot follow their volumes to another node. */

@@ -3,7 +3,9 @@
 import type { VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
-  [Field in Exclude<keyof VolumeSpec, 'backup' | 'disk' | 'manyWriters'>]-?: NonNullable<VolumeSpec[Field]>;
+  [Field in Exclude<keyof VolumeSpec, 'backup' | 'disk' | 'manyWriters' | 'sync' | 'size'>]-?: NonNullable<
+    VolumeSpec[Field]
+  >;
 };
 
 /** What `failover: auto` in a manifest stands for. */
@@ -14,10 +16,12 @@ export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
   everySeconds: spec.everySeconds ?? 60,
   pauseSeconds: spec.pauseSeconds ?? 5,
   megabytesPerSecond: spec.megabytesPerSecond ?? 50,
-  failover: spec.failover ?? 'manual',
+  failover: spec.failover ?? (spec.sync === true ? automaticFailover : 'manual'),
   exclude: spec.exclude ?? [],
   keepBeforeRollout: spec.keepBeforeRollout ?? 1,
 });
+
+export const failsOverByItself = (spec: VolumeSpec): boolean => policyOf(spec).failover !== 'manual';
 
 /** A volume with neither copies nor backups has data that can be rebuilt. */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
@@ -30,7 +34,7 @@ interface GroupVolume {
 
 /** A volume for an image's VOLUME may join a group at any time. Without its own `failover`, it uses that of the group. */
 export const followsGroup = ({ spec, status }: GroupVolume): boolean =>
-  status?.fromImage !== undefined && spec.failover === undefined;
+  status?.fromImage !== undefined && spec.failover === undefined && spec.sync !== true;
 
 /** The volumes of a group whose `failover` counts. From level 4 on, caches follow the others. */
 export function decidingVolumes<One extends GroupVolume>(
@@ -48,9 +52,7 @@ export function automaticFailoverOf(
   level: number,
 ): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
   const volumes = decidingVolumes(group, level);
-  const policies = volumes.flatMap(({ spec: { failover } }) =>
-    typeof failover === 'object' ? failover : [],
-  );
+  const policies = volumes.map(({ spec }) => policyOf(spec).failover).filter((one) => one !== 'manual');
   if (policies.length < volumes.length) return undefined;
   return {
     afterSeconds: Math.max(...policies.map(({ afterSeconds }) => afterSeconds)),

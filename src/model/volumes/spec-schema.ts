@@ -57,7 +57,7 @@ export const volumeSpecSchema = z.strictObject({
   failover: z
     .union([z.literal('manual'), automaticFailoverSchema])
     .optional()
-    .describe('What happens when its node is down. Default: manual.'),
+    .describe('What happens when its node is down. Default: manual, and with `sync` automatic.'),
   exclude: z
     .array(z.string().min(1).max(4_096))
     .max(64)
@@ -82,6 +82,13 @@ export const volumeSpecSchema = z.strictObject({
     .describe(
       'Several replicas of one service, or runs of one job, may write to it at once. Default: false.',
     ),
+  sync: z
+    .boolean()
+    .optional()
+    .describe(
+      'Each synced write is on two nodes, and a failover is automatic and loses none. Needs `size`. Default: false.',
+    ),
+  size: z.int().min(1).optional().describe('With `sync`: the bytes that both nodes reserve. It can grow.'),
   backup: backupSpecSchema.optional().describe('Off-site backups by restic. Absent: none.'),
 });
 

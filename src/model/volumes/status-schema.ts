@@ -33,6 +33,11 @@ export const originSchema = z.discriminatedUnion('kind', [
     kind: z.literal('directory').describe('The directory that it has, after a restore of the cluster.'),
     epoch: z.int().min(1).describe('The epoch in its marker.'),
   }),
+  z.strictObject({
+    kind: z.literal('mirror').describe('Its mirror of a synchronous volume.'),
+    device: z.string().describe('The id of the device that it has mirrored.'),
+    since: z.int().min(1).describe('No synced write of this epoch or a later one was lost.'),
+  }),
 ]);
 
 /** Data of a node that a conversion turns into a volume (conversion.ts). */
@@ -121,6 +126,7 @@ export const operationSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('A drain began this move, which ends if the drain is cancelled.'),
+  isSwap: z.literal(true).optional().describe('A move to the mirror, which needs no copy of this volume.'),
   isOwnerOutdated: z
     .literal(true)
     .optional()
@@ -191,8 +197,39 @@ const scheduleStateSchema = z.strictObject({
   isOverdue: z.boolean().describe('That tick is more than one period ago, or more than 6 hours.'),
 });
 
+/** See mirrors.ts. */
+const deviceSchema = z.strictObject({
+  id: z.string().describe('Changes unless a new epoch continues from the current mirror.'),
+  since: z.int().min(1).describe('The epoch in which it got that id.'),
+  link: z.int().describe('Increases with each attempt to make the mirror current.'),
+  pair: z.int().describe('The link in which its two nodes were paired.'),
+  keepsBefore: z
+    .int()
+    .optional()
+    .describe('The mirror of an earlier epoch than this may have writes that no other node has.'),
+  stale: z
+    .strictObject({
+      node: z.string().describe('Its name.'),
+      time: time.describe('It has all writes that were synced until then.'),
+    })
+    .optional()
+    .describe('While the mirror is not current: the last other node that had all writes.'),
+});
+
+const mirrorSchema = z.strictObject({
+  node: z.string().optional().describe('Its node. Absent: none could be chosen.'),
+  state: z
+    .enum(['current', 'syncing', 'missing'])
+    .describe('current: it has every synced write; syncing: it catches up; missing: it is not connected.'),
+  since: time.describe('When it got that state.'),
+});
+
 /** In the log. */
 export const storedStatusShape = {
+  device: deviceSchema
+    .optional()
+    .describe('With `sync`, once it is converted: the block device that has its files.'),
+  mirror: mirrorSchema.optional().describe('With `device`: the second node that gets each write.'),
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
   hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
   abandonedEpoch: z
@@ -275,6 +312,10 @@ const failoverPlanSchema = z.strictObject({
         copy: generationSchema
           .optional()
           .describe('What it continues from. Absent: all volumes start empty.'),
+        mirror: z
+          .enum(['current', 'stale'])
+          .optional()
+          .describe('`copy` stands for its mirror. current: the whole group loses nothing.'),
         newerOn: z.string().optional().describe('A node with a newer copy, which this choice gives up.'),
         obstacle: z.string().optional().describe('Why the services cannot run there, with a hint.'),
       }),
@@ -295,6 +336,7 @@ export const liveStatusShape = {
     .describe('The whole copies on other nodes, newest first.'),
   disk: z.string().optional().describe('The named disk on which its node has the data.'),
   sizeBytes: z.number().min(0).optional().describe('The size of its files.'),
+  usedPercent: z.number().min(0).optional().describe('With `device`: how full it is.'),
   bytesPerDay: z.number().min(0).optional().describe('What its copies write to each holder.'),
   pause: pauseSchema.optional().describe('The last changed copy.'),
   progress: progressSchema.optional().describe('The work in progress.'),
@@ -313,6 +355,8 @@ export const liveStatusShape = {
 };
 
 export type Generation = z.infer<typeof generationSchema>;
+export type Device = z.infer<typeof deviceSchema>;
+export type Mirror = z.infer<typeof mirrorSchema>;
 export type Origin = z.infer<typeof originSchema>;
 export type OriginalSource = z.infer<typeof originalSourceSchema>;
 export type Original = z.infer<typeof originalSchema>;

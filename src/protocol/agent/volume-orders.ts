@@ -21,6 +21,7 @@ import {
 import { setVersionSchema } from './assigned-schema.ts';
 import { backupOrdersSchema, backupOutcomeSchema } from './backup-orders.ts';
 import { agentMessage } from './declare.ts';
+import { deviceOrderSchema, deviceReportSchema } from './device-orders.ts';
 
 const listMax = 4_096;
 
@@ -77,11 +78,12 @@ const faultSchema = volumeEpochSchema.extend({
 });
 
 export const volumeOrdersShape = {
-  /** The identities that the cluster has recorded. This field and the next are not saved with the orders. */
+  /** The identities that the cluster has recorded. This field and the next two are not saved with the orders. */
   places: z
     .array(z.strictObject({ name: z.string(), id: z.string(), isGivenUp: z.literal(true).optional() }))
     .optional(),
   witnesses: z.array(witnessSchema).optional(),
+  devices: z.array(deviceOrderSchema).optional(),
   /** Level 4. The node's named disks. Absent: none. */
   disks: z.array(z.strictObject({ name: z.string(), path: z.string() })).optional(),
   groups: z.array(groupOrderSchema),
@@ -142,6 +144,7 @@ const volumeStateShape = {
       }),
     )
     .max(listMax),
+  devices: z.array(deviceReportSchema).max(listMax).optional(),
   /** The acknowledged ones. */
   fences: z.array(z.string().max(128)).max(listMax),
   progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),

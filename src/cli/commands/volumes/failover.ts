@@ -55,7 +55,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     const leads = lost.length > 0 ? lost : all;
     await this.#failOver(leads, `the app ${app.name}`, `app/${app.name}`);
     await this.reportApp(app, await this.readGroups(app, leads), ({ status }) =>
-      status.phase === 'ready' && status.origin?.kind === 'copy'
+      status.phase === 'ready' && (status.origin?.kind === 'copy' || status.origin?.kind === 'mirror')
         ? `failed over to ${status.node}`
         : 'starts empty',
     );

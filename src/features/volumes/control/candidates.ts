@@ -4,7 +4,9 @@ import type { Volume } from '../../../model/objects.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { canRun, volumeEpoch, isMissing, type VolumeFacts } from './copies.ts';
+import { mirrorAsCopy } from './mirror-facts.ts';
 import { copyIn } from './states.ts';
 import { laterData, survivorsOf } from './survivors.ts';
 
@@ -19,10 +21,12 @@ export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly C
   const { view, states } = facts;
   const uids = group.volumes.map((volume) => survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid);
   const candidates = [...states.current].flatMap(([to, state]): Candidate[] => {
-    const volumes = group.volumes.flatMap((volume, at) => {
+    const volumes = group.volumes.flatMap((volume, at): Candidate['volumes'] => {
+      const mirrored = mirrorAsCopy(volume, to, facts);
+      if (mirrored !== undefined) return [mirrored];
       const uid = uids[at] ?? '';
       const generation = copyIn(state, { uid });
-      return generation === undefined ? [] : { ...volumeEpoch(volume), copy: { ...generation, uid } };
+      return generation === undefined ? [] : [{ ...volumeEpoch(volume), copy: { ...generation, uid } }];
     });
     const [time] = volumes.map(({ copy }) => copy.time).toSorted();
     const isWhole = time !== undefined && volumes.length === group.volumes.length;
@@ -39,15 +43,26 @@ export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly C
   );
 }
 
+const mirroredIn = ({ volumes }: Candidate): number =>
+  volumes.filter(({ mirror }) => mirror?.isCurrent === true).length;
+
 export const newerFirst = (a: Candidate, b: Candidate): number =>
+  mirroredIn(b) - mirroredIn(a) ||
   a.volumes.reduce(
     (sum, { copy }, at) => sum + Math.sign(compareGenerations(b.volumes[at]?.copy ?? copy, copy)),
     0,
   );
 
+/** What it continues from, if that is mirrors only. */
+export function mirrorStateOf({ volumes }: Candidate): FailoverTarget['mirror'] {
+  if (volumes.some(({ mirror }) => mirror === undefined)) return undefined;
+  return volumes.every(({ mirror }) => mirror?.isCurrent === true) ? 'current' : 'stale';
+}
+
 /** Whether only a user may choose this candidate (A4). */
 export function needsConsent({ volumes }: VolumeGroup, candidate: Candidate): boolean {
-  return candidate.volumes.some(({ uid, copy }, at) => {
+  return candidate.volumes.some(({ uid, copy, mirror }, at) => {
+    if (volumes[at]?.status.device !== undefined) return mirror?.isCurrent !== true;
     const isReplaced = uid === copy.uid && copy.epoch < oldestEpochOf(volumes[at]);
     return isReplaced || copy.time !== candidate.time;
   });
@@ -58,6 +73,7 @@ function oldestEpochOf(volume: Volume | undefined): number {
   if (volume?.status.phase !== 'ready') return 0;
   const { origin, epoch } = volume.status;
   if (origin?.kind === 'copy') return origin.generation.epoch;
+  if (origin?.kind === 'mirror') return origin.since;
   return origin?.kind === 'directory' ? origin.epoch : epoch;
 }
 

@@ -10,6 +10,7 @@ import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
 import { chooseAutomatically, isFailoverDue, lastWriteOf } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
 import { type SpareBytesOf, HolderPass } from './holders.ts';
+import { mirrorSteps } from './mirrors.ts';
 import { noticeSteps } from './notices.ts';
 import { recoverySteps } from './recovery.ts';
 
@@ -58,7 +59,13 @@ function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly V
   for (const group of groups) {
     const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];
     if (urgent.length > 0) steps.push(...urgent);
-    else steps.push(...fenceSteps(group, facts), ...taskSteps(group, facts), ...holders.stepsOf(group));
+    else
+      steps.push(
+        ...fenceSteps(group, facts),
+        ...taskSteps(group, facts),
+        ...holders.stepsOf(group),
+        ...mirrorSteps(group, facts, spareBytesOf),
+      );
     steps.push(...noticeSteps(group, facts));
   }
   return steps;
@@ -66,7 +73,9 @@ function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly V
 
 function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeStep[] {
   // A restore onto another node is the user's own answer to the failure.
-  const isReplaced = group.volumes.some(({ status }) => status.operation !== undefined);
+  const isReplaced = group.volumes.some(
+    ({ status }) => status.operation !== undefined && status.operation.isSwap !== true,
+  );
   if (isReplaced || !isFailoverDue(group, facts)) return [];
   const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
   if (choice.kind !== 'chosen') return [];

@@ -1,6 +1,6 @@
 // Where the volumes of a draining node can go, or why they stay. Pure.
 //
-// E1. A holder comes first, because it needs only the latest changes; then a node with files to reuse; then one of the same
+// E1. The mirror comes first; then a holder, because it needs only the latest changes; then a node with files to reuse; then one of the same
 //     architecture; then the least used one. A node whose named disk lacks space comes last.
 // E2. Like the drain itself, a move waits for attempts of jobs to end.
 // E3. Only a move of running users checks that the target can run them. After that check has failed, the volumes do not leave
@@ -96,6 +96,7 @@ export function rankedBySpace(
   facts: VolumeFacts,
 ): readonly string[] {
   const rank = (node: string): number => {
+    if (volumes.some(({ status }) => status.mirror?.node === node)) return -1;
     if (lacksSpace(volumes, node, facts)) return 3;
     if (holdersOf({ volumes }).includes(node)) return 0;
     return reusesFiles(volumes, node, facts) ? 1 : 2;

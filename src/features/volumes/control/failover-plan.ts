@@ -9,7 +9,7 @@ import type { Intent } from '../../../model/volumes/operations.ts';
 import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
-import { type Candidate, candidatesOf, isOwnerOutdated, newerFirst } from './candidates.ts';
+import { type Candidate, candidatesOf, isOwnerOutdated, mirrorStateOf, newerFirst } from './candidates.ts';
 import { volumeEpoch, isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { hasUndoneWrites } from './faults.ts';
 import { groupIn } from './groups.ts';
@@ -135,7 +135,14 @@ export function planFailover(
   const targets = options.map(({ to: node, candidate, newerOn, obstacle }): FailoverTarget => {
     const own = candidate?.volumes.find((one) => one.name === name) ?? candidate?.volumes[0];
     const copy = candidate && own && { epoch: own.copy.epoch, number: own.copy.number, time: candidate.time };
-    return { node, ...(copy && { copy }), ...(newerOn && { newerOn }), ...(obstacle && { obstacle }) };
+    const mirror = candidate && mirrorStateOf(candidate);
+    return {
+      node,
+      ...(copy && { copy }),
+      ...(mirror && { mirror }),
+      ...(newerOn && { newerOn }),
+      ...(obstacle && { obstacle }),
+    };
   });
   const hintFor = (volume: Volume): string =>
     restoreHint(volume, siteOf(volume, group, { options, isOwnerGone }, facts), facts);

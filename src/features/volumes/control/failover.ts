@@ -3,7 +3,7 @@
 //     backups only if a user says so.
 // A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have the newest copy.
 // A3. An automatic failover needs the acknowledged fence, and a silence that this leader has measured itself and that outlasts the
-//     owner's lease (agent/replicas/lease.ts). An owner whose disk has failed reports instead that it has stopped the users.
+//     owner's lease (agent/replicas/lease.ts). An owner whose disk has failed reports instead that it has stopped the users. Current mirrors need neither.
 // A4. Without a user's consent, the copy must show one moment for all volumes, and must not be from before a restore or an import.
 // A5. No write is given up for a node on which the users cannot run, unless a user forces it. An older copy on a node that can run
 //     them comes first. A cordon or a drain is no obstacle: the users start there all the same, and the drain then moves them.
@@ -18,11 +18,13 @@ import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
-import { automaticFailoverOf, decidingVolumes } from '../../../model/volumes/policy.ts';
+import { currentMirrorOf, losslessTargetOf } from '../../../model/volumes/mirrors.ts';
+import { automaticFailoverOf, decidingVolumes, failsOverByItself } from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { commandOf, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
+import { isPromotionDue } from './mirror-facts.ts';
 import { unreportedNodes } from './survivors.ts';
 
 export type Choice<Chosen> =
@@ -38,7 +40,11 @@ export function unreported(
   facts: VolumeFacts,
 ): (Choice<never> & { kind: 'unreported' }) | undefined {
   const waiting = unreportedNodes(facts);
-  const node = holdersOf(group).find(
+  const target = losslessTargetOf(group.volumes);
+  const mirrors = group.volumes.flatMap((one) => currentMirrorOf(one) ?? []);
+  const sources =
+    target === undefined || isDown(target, facts.view) ? [...holdersOf(group), ...mirrors] : mirrors;
+  const node = sources.find(
     (one) => waiting.includes(one) || facts.view.nodes.get(one)?.status.state === 'unknown',
   );
   return node === undefined
@@ -105,13 +111,22 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
   const [best] = plan.options;
   if (best?.candidate === undefined) return refusal('no node that is up has a whole copy');
   const { candidate } = best;
+  const unmirrored = plan.scope.copied.find(
+    ({ status }, at) => status.device !== undefined && candidate.volumes[at]?.mirror?.isCurrent !== true,
+  );
+  if (unmirrored !== undefined)
+    return refusal(`no node that can take it has a current mirror of ${unmirrored.metadata.name}`);
   if (needsConsent({ ...group, volumes: plan.scope.copied }, candidate))
     return refusal('its newest copy is from before its data was replaced, or from different times'); // A4
   const wouldBeOverwritten = ({ candidate: other }: (typeof plan.options)[number]): boolean =>
     other !== undefined && newerFirst(other, candidate) < 0 && !keepsSuperseded(other.to, facts);
   if (best.obstacle !== undefined || plan.options.some(wouldBeOverwritten))
     return refusal(`${best.newerOn ?? best.to}, which has the newest copy, cannot run its services`); // A5
-  if (candidate.volumes.some(({ copy }) => facts.states.times.isAgeUnknown(candidate.to, copy.uid)))
+  if (
+    candidate.volumes.some(
+      ({ copy, mirror }) => mirror === undefined && facts.states.times.isAgeUnknown(candidate.to, copy.uid),
+    )
+  )
     return refusal(`the copy on ${candidate.to} has a date in the future, so its age is unknown`);
   const lostSeconds = secondsSince(candidate.time, lastSignMs);
   const { maxAgeSeconds = 0 } = automaticFailoverOf(group.volumes, facts.view.level) ?? {};
@@ -135,13 +150,16 @@ function obstacleToAutomatic(
   { node, volumes, users }: VolumeGroup,
   { view }: VolumeFacts,
 ): string | undefined {
-  const manual = decidingVolumes(volumes, view.level).find(({ spec }) => typeof spec.failover !== 'object');
+  const manual = decidingVolumes(volumes, view.level).find(({ spec }) => !failsOverByItself(spec));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
   const bound = users.find((user) => activeBindings(user).some((binding) => binding.node === node));
   if (bound !== undefined) return `${bound.metadata.name} also has data in a directory of ${node}`;
   if (volumes.some((volume) => isUnconfirmed(volume, view.clusterId)))
     return `${node} has not reported it since the cluster was restored`;
+  if (losslessTargetOf(volumes) !== undefined) return undefined;
+  const behind = volumes.find((one) => one.status.device !== undefined && currentMirrorOf(one) === undefined);
+  if (behind !== undefined) return `the mirror of ${behind.metadata.name} is not current`;
   const isFenced = volumes.every(({ status }) => status.fence?.acknowledged === true); // A3
   return isFenced ? undefined : `${node} has not acknowledged that it stops the services when it is cut off`;
 }
@@ -164,6 +182,8 @@ export function isFailoverDue(group: VolumeGroup, facts: VolumeFacts): boolean {
   const { view, states } = facts;
   const policy = automaticFailoverOf(volumes, view.level);
   if (policy === undefined) return false;
+  const target = losslessTargetOf(volumes);
+  if (target !== undefined) return isPromotionDue(group, target, facts);
   const failedMs = view.level < 4 ? undefined : diskFailedMs(group, facts);
   if (failedMs !== undefined) return failedMs >= policy.afterSeconds * 1_000;
   if (!isDown(node, view) || states.silentMs(node) < limits.nodeDownMs) return false;

@@ -7,6 +7,7 @@
 import type { Node } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { obstacleToSync } from '../../../model/volumes/mirrors.ts';
 import { defaultPlace, disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { same } from '../../../server/state/same.ts';
 import { copyLimits } from '../limits.ts';
@@ -20,6 +21,7 @@ import {
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
+import { isMixed } from './mirror-facts.ts';
 import { bytesToSend, reusesFiles, spareBytesOn, volumesOn } from './space.ts';
 
 /** What copies may still take on a node; negative if it refuses them. Undefined if it has not reported that. */
@@ -76,10 +78,10 @@ export class HolderPass {
 
   /** Those of the `present` holders that stay, and the successors of the others. */
   #select(group: VolumeGroup, owner: Node, present: readonly string[]): readonly string[] {
-    const { view, states } = this.#facts;
+    const { states } = this.#facts;
     const wanted = copiesWanted(group);
     const hasCopy = (node: string): boolean => hasCurrentCopy(group, node, states);
-    const fits = (node: string): boolean => canRun(group, node, view);
+    const fits = (node: string): boolean => this.#fits(group, node);
     const isOutranked = (node: string): boolean => !fits(node) && this.#ranked(group, owner, []).some(fits);
     const staying = present
       .filter((node) => this.#mayStay(group, node) && !isOutranked(node)) // H1
@@ -89,6 +91,16 @@ export class HolderPass {
       staying.length < wanted ? this.#ranked(group, owner, present).slice(0, wanted - staying.length) : [];
     for (const node of added) this.#count(group, node);
     return [...staying, ...added];
+  }
+
+  /** Whether the node can run the users, and suits the mirrors of the group (S2 of mirrors.ts). */
+  #fits(group: VolumeGroup, name: string): boolean {
+    const { view } = this.#facts;
+    const node = view.nodes.get(name);
+    if (node === undefined || !canRun(group, name, view)) return false;
+    return isMixed(group)
+      ? obstacleToSync(node) === undefined
+      : group.volumes.every(({ status }) => status.mirror?.node !== name);
   }
 
   #mayStay(group: VolumeGroup, name: string): boolean {
@@ -128,6 +140,7 @@ export class HolderPass {
         const { groups = 0, comingBytes } = this.#loads.get(name) ?? {};
         if (!this.#hasSpace(group, name, (place) => comingBytes?.get(place) ?? 0)) return [];
         const merits = [
+          this.#fits(group, name),
           canRun(group, name, view),
           status.arch === owner.status.arch,
           hasCurrentCopy(group, name, states),

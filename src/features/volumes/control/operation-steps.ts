@@ -129,7 +129,9 @@ function finalGenerations(
 ): Record<string, Omit<Generation, 'time'>> | undefined {
   const generations: Record<string, Omit<Generation, 'time'>> = {};
   for (const volume of running.volumes) {
-    const final = resultOf(volume, running, observed)?.generation;
+    const result = resultOf(volume, running, observed);
+    if (result !== undefined && volume.status.operation?.isSwap === true) continue;
+    const final = result?.generation;
     const copy = copyIn(observed.stateOf(running.to), volume.metadata);
     if (final === undefined || copy === undefined || compareGenerations(copy, final) < 0) return undefined;
     generations[volume.metadata.name] = { epoch: final.epoch, number: final.number };

@@ -14,6 +14,7 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
+import { withField } from '../../../server/state/with-field.ts';
 import {
   volumeEpoch,
   hasCurrentCopy,
@@ -23,13 +24,14 @@ import {
   isServed,
   type VolumeFacts,
 } from './copies.ts';
+import { deviceOrdersOf } from './device-orders.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
 import { keepersOf } from './keepers.ts';
 import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard' | 'endangered' | 'disks'>;
+export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard' | 'endangered' | 'disks' | 'devices'>;
 
 /** By node. Nodes without orders are absent. */
 export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders> {
@@ -49,15 +51,18 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
     for (const node of concerned)
       of(node).groups.push(
-        hasLevel4(node) ? { ...order, keepers: keepersOf(group, facts) } : withoutDisks(order),
+        hasLevel4(node) ? { ...order, keepers: keepersOf(group, facts) } : forLevel3(order),
       );
+    for (const [node, device] of deviceOrdersOf(group, facts))
+      if (hasLevel4(node)) (of(node).devices ??= []).push(device);
     const withData = group.volumes.flatMap(({ metadata }) => facts.states.named(metadata.name));
     for (const node of new Set(withData.map((one) => one.node))) {
       if (targets.includes(node)) continue;
       const unneeded = group.volumes.filter((volume) => isUnneeded(volume, node, group, facts));
       for (const volume of unneeded) {
         const fate = fateOf(volume, node, group, facts);
-        of(node).discard.push({ ...discardOf(volume), ...(fate !== undefined && { fate }) });
+        const discard = { ...discardOf(volume), ...(fate !== undefined && { fate }) };
+        of(node).discard.push(hasLevel4(node) ? discard : withoutMirror(discard));
       }
       // Without an origin, the node keeps even a directory that has left for a move.
       for (const volume of group.volumes.filter(
@@ -138,10 +143,19 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
   };
 }
 
-const withoutDisks = (order: GroupOrder): GroupOrder => ({
+const forLevel3 = (order: GroupOrder): GroupOrder => ({
   ...order,
-  volumes: order.volumes.map(({ disk: _disk, ...volume }) => volume),
+  volumes: order.volumes.map(({ disk: _disk, ...volume }) => withoutMirror(volume)),
 });
+
+/** An agent of 0.3.0 may hold the copy of a synchronous volume, but knows neither of these. */
+const withoutMirror = <One extends Pick<GroupOrder['volumes'][number], 'origin' | 'operation'>>(
+  volume: One,
+): One => {
+  const { origin, operation } = volume;
+  const known = withField(volume, 'origin', origin?.kind === 'mirror' ? undefined : origin);
+  return withField(known, 'operation', operation && withField(operation, 'isSwap', undefined));
+};
 
 function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
   const { exclude, keepBeforeRollout } = policyOf(volume.spec);

@@ -71,6 +71,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       allocated: existing?.status.allocated ?? { cpu: 0, memory: 0 },
       runtimes: [...command.runtimes],
       ...(facts !== undefined && statusOfMachine(facts)),
+      ...(overlay.level >= 4 && facts?.sync !== undefined && { sync: facts.sync }),
       ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
       ...(overlay.level >= 3 && facts?.devices !== undefined && { devices: facts.devices }),
       ...(reportsPaths && { paths: existing?.status.paths ?? [] }),
@@ -168,7 +169,7 @@ export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreac
   return result;
 }
 
-function lose(overlay: Overlay, assignment: Assignment): void {
+export function lose(overlay: Overlay, assignment: Assignment): void {
   if (isTrial(assignment)) return overlay.delete(assignment); // T2 of trials.ts
   if (!isEnded(assignment)) bindAssumed(overlay, assignment);
   if (isAttempt(assignment)) return loseAttempt(overlay, assignment);

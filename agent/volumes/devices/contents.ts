@@ -1,0 +1,141 @@
+// Moves the files of a volume into its image, and out of it.
+//
+// So all else knows only directories: a new, restored or promoted one is moved in before anything starts on it, and an outdated
+// image is moved out before it is set aside.
+//
+// C1. `NAME/on-device` says which of the two has the files. It changes after the other one is complete and durable.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isOrionError } from '../../../src/lib/errors.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durable-file.ts';
+import { makeDirectory } from '../../files.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
+import { isDirectory, isEmpty, removeAll, type VolumeDirectories } from '../directories.ts';
+import { keptRecordOf, moveDurably } from '../layout.ts';
+import type { VolumeHost } from '../orders/extension.ts';
+import { dataName, onDeviceName } from '../paths.ts';
+import type { Work } from '../replication/jobs.ts';
+import type { Image } from './image.ts';
+import { tool } from './tools.ts';
+
+/** In the image. `lost+found` would keep a database from starting in its root. */
+const homeName = 'volume';
+
+export interface ContentsHost extends Pick<VolumeHost, 'layout' | 'run'> {
+  readonly directories: VolumeDirectories;
+}
+
+export class Contents {
+  readonly #volume: VolumeId;
+  readonly #image: Image;
+  readonly #host: ContentsHost;
+
+  constructor(volume: VolumeId, image: Image, host: ContentsHost) {
+    this.#volume = volume;
+    this.#image = image;
+    this.#host = host;
+  }
+
+  get #data(): string {
+    return this.#host.directories.dataOf(this.#volume.name);
+  }
+
+  get #flag(): string {
+    return join(this.#host.directories.pathOf(this.#volume.name), onDeviceName);
+  }
+
+  get isMounted(): boolean {
+    return mountsWithin(this.#data).includes(this.#data);
+  }
+
+  async mount(): Promise<void> {
+    const root = await this.#image.mount();
+    await this.#clear();
+    await tool('mount', '--bind', join(root, homeName, dataName), this.#data);
+  }
+
+  /** Until `isFinal`, the services may run. */
+  async copyIn(isFinal: boolean, work: Work): Promise<void> {
+    const [mount] = mountsWithin(this.#data);
+    if (mount !== undefined) throw new Error(`${mount} is a mount point: unmount it, or remove \`sync\``);
+    const directory = join(await this.#image.mount(), homeName);
+    await this.#host
+      .run('mirrorTree', { from: this.#data, directory, isFinal }, work)
+      .catch((error: unknown) => {
+        throw isOrionError(error, 'DISK_FULL') ? new Error('its files do not fit: raise `size`') : error;
+      });
+  }
+
+  /** C1. */
+  async useImage(): Promise<void> {
+    writeDurably(this.#flag, '');
+    const removal = this.#host.layout.discard(this.#data);
+    fs.mkdirSync(this.#data, 0);
+    await removal;
+  }
+
+  async copyOut(isFinal: boolean, work: Work): Promise<void> {
+    const from = join(await this.#image.mount(), homeName, dataName);
+    await this.#host.run('mirrorTree', { from, directory: this.#image.pathOf('plain'), isFinal }, work);
+  }
+
+  /** Like {@link copyOut}, for outdated data. If the files cannot be read or do not fit, the image itself takes their place. */
+  async salvage(work: Work): Promise<void> {
+    const [file, plain] = [this.#image.pathOf('image'), this.#image.pathOf('plain')];
+    await this.#image.close();
+    if (!fs.existsSync(file)) return makeDirectory(join(plain, dataName));
+    const isCopied = await this.copyOut(true, work).then(
+      () => true,
+      () => false,
+    );
+    work.signal.throwIfAborted();
+    await this.#image.close();
+    if (isCopied) return;
+    await removeAll(plain);
+    makeDirectory(plain);
+    moveDurably(file, join(plain, dataName, `${this.#volume.name}.ext4`));
+  }
+
+  /** C1. The image must be closed. */
+  async useDirectory(): Promise<void> {
+    await this.#clear();
+    moveDurably(join(this.#image.pathOf('plain'), dataName), this.#data);
+    fs.rmSync(this.#flag);
+    fsyncDirectorySync(join(this.#flag, '..'));
+  }
+
+  /** Turns the image of a mirror into kept data. */
+  async setAside(work: Work): Promise<void> {
+    const { mtime } = fs.statSync(this.#image.pathOf('meta'));
+    await this.salvage(work);
+    this.#host.layout.keep(
+      this.#image.pathOf('plain'),
+      keptRecordOf(this.#volume, 'superseded', mtime.toISOString()),
+    );
+  }
+
+  /** Removes the directory of a former owner whose mirror has taken over. */
+  async dropDirectory(): Promise<void> {
+    const { layout, directories } = this.#host;
+    await this.#clear();
+    await layout.discard(directories.pathOf(this.#volume.name));
+    directories.link(this.#volume.name);
+  }
+
+  /** Leaves an empty mount point. Files there are from an interrupted switch, or from a user, and are kept. */
+  async #clear(): Promise<void> {
+    const { layout } = this.#host;
+    if (isDirectory(this.#data) && !isEmpty(this.#data)) {
+      await layout.withScratch(async (directory) => {
+        fs.renameSync(this.#data, join(directory, dataName));
+        layout.keep(
+          directory,
+          keptRecordOf(this.#volume, 'superseded', new Date(layout.clock.nowMs()).toISOString()),
+        );
+      }, layout.sites.around(this.#data));
+    }
+    fs.mkdirSync(this.#data, { recursive: true, mode: 0 });
+  }
+}

@@ -1,0 +1,486 @@
+// Takes one synchronous volume on this node to the state of its orders, a step at a time. link.ts has the rules of the two roles.
+//
+// D1. A frozen device blocks whatever reads its files, and only these steps thaw it. So no step, and nothing else on the agent's
+//     event loop, waits for the files of a bound device.
+// D2. An owner that is frozen and has lost the leader may have been replaced. It closes the device, which ends its stale reads.
+
+import * as fs from 'node:fs';
+import { present } from '../../../src/lib/assert.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
+import { removeAll, unlessUnreadable } from '../directories.ts';
+import type { Work } from '../replication/jobs.ts';
+import { Contents, type ContentsHost } from './contents.ts';
+import { connect, disconnect, loopbackOf, setFencing, thaw } from './drbd.ts';
+import { Image, roundedSize } from './image.ts';
+import { isBound, isInLink, type LinkFacts, mirrorStep, ownerStep } from './link.ts';
+import { tool } from './tools.ts';
+import type { Passage } from './tunnel.ts';
+
+const retryMs = 2_000;
+/** For work that the services do not wait for. */
+const slowRetryMs = 60_000;
+/** D2. A new agent needs a moment to get its lease. */
+const frozenMsMax = 5_000;
+
+export interface DeviceHost extends ContentsHost {
+  readonly nodeId: string;
+  readonly memory: string;
+  readonly isUsed: (name: string) => boolean;
+  /** Whether the volume is held back, or its disk does not work. */
+  readonly isBarred: (uid: string) => boolean;
+  /** Whether its directory is about to get the epoch of the orders. */
+  readonly isAccepted: (uid: string) => boolean;
+  readonly isCutOff: () => boolean;
+  readonly evict: (name: string) => boolean;
+  /** Resolves when the tunnel admits exactly the present passages. */
+  readonly updateTunnel: () => Promise<void>;
+  readonly onChange: () => void;
+  readonly log: Log;
+}
+
+type Phase = DeviceReport['phase'];
+type Step = readonly [name: string, run: () => Promise<unknown> | void];
+
+export class Device {
+  readonly volume: VolumeId;
+  readonly image: Image;
+  /** Of the last step, and of the last work in the background. */
+  readonly problems: { step?: string | undefined; background?: string | undefined } = {};
+  progress: Omit<Progress, 'id'> | undefined;
+  /** The files are changing their place, so nothing may start on them. */
+  isSwitching = false;
+  readonly #host: DeviceHost;
+  readonly #contents: Contents;
+  #order: DeviceOrder | undefined;
+  #answer: Pick<DeviceReport, 'phase' | 'link'> = { phase: 'idle' };
+  #drafted: DeviceReport['drafted'];
+  #wish = new AbortController();
+  #running: Promise<void> | undefined;
+  #background: Promise<void> | undefined;
+  readonly #retryMs = { step: 0, background: 0 };
+  #frozenSinceMs: number | undefined;
+  #isBinding = false;
+  #isEnded = false;
+
+  constructor(volume: VolumeId, host: DeviceHost) {
+    const { name, uid } = volume;
+    this.volume = { name, uid };
+    this.#host = host;
+    this.image = new Image({
+      uid,
+      memory: host.memory,
+      directory: () => host.layout.pathOf('devices', uid),
+      evict: () => host.evict(name),
+    });
+    this.#contents = new Contents(this.volume, this.image, host);
+  }
+
+  onOrder(order: DeviceOrder | undefined): void {
+    const last = this.#order;
+    this.#order = order;
+    if (order?.device?.link !== last?.device?.link) this.#retryMs.step = 0;
+    if (order?.epoch === last?.epoch && order?.sizeBytes === last?.sizeBytes) return;
+    this.#wish.abort();
+    this.#wish = new AbortController();
+    this.#drafted = this.problems.background = undefined;
+    Object.assign(this.#retryMs, { step: 0, background: 0 });
+  }
+
+  review(): void {
+    if (performance.now() < this.#retryMs.step) return;
+    this.#running ??= this.#follow().finally(() => (this.#running = undefined));
+  }
+
+  /** Takes no further step. */
+  async end(): Promise<void> {
+    this.#isEnded = true;
+    this.#wish.abort();
+    await this.#running;
+  }
+
+  /** Whether this node has nothing of it, and needs nothing. */
+  get isGone(): boolean {
+    const { owner, device, sizeBytes } = this.#order ?? {};
+    const hasRole =
+      owner === this.#host.nodeId
+        ? (device ?? sizeBytes) !== undefined
+        : device?.mirror === this.#host.nodeId;
+    return !hasRole && (this.image.record ?? this.image.kernel) === undefined;
+  }
+
+  report(): DeviceReport {
+    const { record, kernel } = this.image;
+    const isWhole =
+      record?.isWhole === true &&
+      kernel?.disk === 'good' &&
+      !kernel.isPrimary &&
+      !this.#host.isBarred(this.volume.uid);
+    return {
+      ...this.volume,
+      ...this.#answer,
+      ...(isWhole && { whole: record.id }),
+      ...(this.#drafted !== undefined && { drafted: this.#drafted }),
+      capacityBytes: record?.sizeBytes ?? 0,
+      ...(kernel?.isPrimary === true &&
+        this.#contents.isMounted && { usedPercent: usedPercentOf(this.image.pathOf('root')) }),
+    };
+  }
+
+  /** A complete link has none, so nothing connects it again. */
+  get passage(): Passage | undefined {
+    const order = this.#order;
+    const facts = order?.device && this.#factsOf(order);
+    if (
+      facts?.peer === undefined ||
+      facts.kernel === undefined ||
+      this.#isBinding ||
+      !isInLink(facts) ||
+      isBound(facts)
+    )
+      return undefined;
+    const {
+      device,
+      peer: { address, port },
+    } = facts;
+    const common = {
+      key: `${this.volume.uid} ${device.id} ${device.link}`,
+      host: loopbackOf(this.image.minor),
+    };
+    if (order?.owner !== this.#host.nodeId) return { ...common, node: order?.owner ?? '' };
+    return port === undefined ? undefined : { ...common, node: device.mirror ?? '', to: { address, port } };
+  }
+
+  async remove(): Promise<void> {
+    await this.image.close();
+    const removal = this.#host.layout.discard(this.image.pathOf(''));
+    this.image.forget();
+    this.#drafted = undefined;
+    await removal;
+  }
+
+  async #follow(): Promise<void> {
+    const { log, onChange } = this.#host;
+    let link: number | undefined;
+    try {
+      while (!this.#isEnded) {
+        link = this.#order?.device?.link;
+        const next = this.#next();
+        if (typeof next === 'string') return this.#rest({ phase: next, link }, undefined);
+        log({ volume: this.volume.name, step: next[0], link }, 'synchronous volume');
+        await next[1]();
+        onChange();
+      }
+    } catch (error) {
+      log({ volume: this.volume.name, error: messageOf(error) }, 'failed to update a synchronous volume');
+      const isOptional =
+        this.#order?.device === undefined && !this.#host.directories.isOnDevice(this.volume.name);
+      this.#retryMs.step = performance.now() + (isOptional ? slowRetryMs : retryMs);
+      this.#rest({ phase: 'failed', link }, messageOf(error));
+    }
+  }
+
+  #rest(answer: Pick<DeviceReport, 'phase' | 'link'>, problem: string | undefined): void {
+    const isNews =
+      answer.phase !== this.#answer.phase ||
+      answer.link !== this.#answer.link ||
+      problem !== this.problems.step;
+    [this.#answer, this.problems.step] = [answer, problem];
+    if (this.#background === undefined) this.progress = undefined;
+    if (isNews) this.#host.onChange();
+  }
+
+  #next(): Step | Phase {
+    const { nodeId, directories, isBarred, isCutOff } = this.#host;
+    const { name, uid } = this.volume;
+    const [order, { kernel }] = [this.#order, this.image];
+    const close: Step = ['close', () => this.image.close()];
+    this.#frozenSinceMs = kernel?.isFrozen === true ? (this.#frozenSinceMs ?? performance.now()) : undefined;
+    if (performance.now() - (this.#frozenSinceMs ?? Infinity) > frozenMsMax && isCutOff()) return close; // D2
+    if (order === undefined) return 'idle';
+    if (isBarred(uid)) {
+      if (kernel?.disk === 'failed' && this.image.record?.isWhole === true && this.image.record.isComplete)
+        return ['spoil', () => this.#spoil()];
+      return kernel === undefined ? 'failed' : close;
+    }
+    const marker = unlessUnreadable(() => directories.markerOf(name));
+    const epoch = marker?.uid === uid ? marker.epoch : 0;
+    if (epoch > order.epoch) return 'idle';
+    if (directories.isOnDevice(name) && (marker?.uid ?? uid) === uid) {
+      if (marker === undefined) return kernel === undefined ? 'failed' : close;
+      if (epoch < order.epoch) return this.#stepOfFormerOwner(order);
+      if (order.owner !== nodeId) return 'idle';
+      return order.device === undefined ? this.#stepOutOfImage() : this.#stepOfOwner(order);
+    }
+    if (order.owner !== nodeId) return this.#stepOfMirror(order);
+    return epoch === order.epoch ? this.#stepIntoImage(order) : 'idle';
+  }
+
+  #stepOfFormerOwner({ owner, device, promotes }: DeviceOrder): Step | Phase {
+    const { nodeId, isUsed, isAccepted } = this.#host;
+    const { record, kernel } = this.image;
+    if (kernel !== undefined) return ['close', () => this.image.close()];
+    if (isUsed(this.volume.name) || isAccepted(this.volume.uid)) return 'idle';
+    if (record === undefined) return ['create', () => this.#create()];
+    if (record.id !== undefined && record.id === (owner === nodeId ? promotes : device?.id))
+      return ['yield', () => this.#contents.dropDirectory()];
+    return ['set aside', () => this.#leaveImage((work) => this.#contents.salvage(work))];
+  }
+
+  #stepOutOfImage(): Step | Phase {
+    const { kernel, record } = this.image;
+    this.#drafted = 'device';
+    if (kernel !== undefined && (kernel.isFrozen || kernel.connection !== 'none'))
+      return ['release', () => this.#goAlone()];
+    if (record?.isWhole !== true) return 'failed';
+    if (this.#host.isUsed(this.volume.name)) return 'idle';
+    return ['copy out', () => this.#leaveImage((work) => this.#contents.copyOut(true, work))];
+  }
+
+  #stepIntoImage(order: DeviceOrder): Step | Phase {
+    const { device, sizeBytes } = order;
+    if (this.#drafted !== 'device' && this.image.record !== undefined)
+      return ['remove', () => this.#retire(order)];
+    if (sizeBytes === undefined) {
+      this.#drafted = 'directory';
+      return 'idle';
+    }
+    if (this.#drafted !== 'device') return ['draft', () => this.#draft(roundedSize(sizeBytes))];
+    if (device === undefined || this.#host.isUsed(this.volume.name)) return 'idle';
+    const enter = async (work: Work): Promise<void> => {
+      await this.#contents.copyIn(true, work);
+      work.signal.throwIfAborted();
+      this.image.update({ id: device.id, epoch: order.epoch, isWhole: true });
+      await this.#contents.useImage();
+    };
+    return ['copy in', () => this.#switch(enter)];
+  }
+
+  #stepOfOwner(order: DeviceOrder): Step | Phase {
+    const { image } = this;
+    const facts = this.#factsOf(order);
+    const step = ownerStep(facts);
+    const { record, kernel } = image;
+    const hasGrown = record !== undefined && image.reservedBytes > record.sizeBytes;
+    if (kernel?.isPrimary === true && kernel.disk === 'good' && record?.isWhole === true) {
+      if (isInLink(facts) && !isBound(facts) && !kernel.isFrozen) {
+        if (!this.#contents.isMounted) return ['mount', () => this.#contents.mount()];
+        if (hasGrown) return ['grow', () => this.#goAlone().then(() => image.grow())];
+      }
+      this.#prepareWish(order);
+    }
+    if ('phase' in step) {
+      const needsLink = hasGrown || !this.#contents.isMounted;
+      return step.phase === 'complete' && needsLink ? 'broken' : step.phase;
+    }
+    const actions = {
+      ...this.#commonActions,
+      freeze: () => tool('drbdsetup', 'suspend-io', image.minor),
+      release: () => this.#goAlone().then(() => this.#enterLink(order)),
+      promote: () => image.promote(),
+      connect: () => this.#connect(order),
+      bind: () => this.#bind(),
+    };
+    return [step.action, actions[step.action]];
+  }
+
+  #stepOfMirror(order: DeviceOrder): Step | Phase {
+    const { record, kernel } = this.image;
+    const { device, peer, isUnneeded } = order;
+    const isReplaced =
+      peer !== undefined && record !== undefined && record.id !== device?.id && record.sizeBytes > 0;
+    if (record !== undefined && (isUnneeded === true || isReplaced))
+      return ['remove', () => this.#retire(order)];
+    if (device === undefined) return 'idle';
+    const facts = this.#factsOf(order);
+    const isTooSmall =
+      kernel !== undefined &&
+      isInLink(facts) &&
+      !isBound(facts) &&
+      (peer?.sizeBytes ?? 0) > (record?.sizeBytes ?? 0);
+    const step = isTooSmall ? ({ action: 'close' } as const) : mirrorStep(facts);
+    if ('phase' in step) return step.phase;
+    const actions = {
+      ...this.#commonActions,
+      listen: () => this.#listen(order),
+      confirm: () => this.#confirm(),
+    };
+    return [step.action, actions[step.action]];
+  }
+
+  readonly #commonActions = {
+    open: (): Promise<void> => this.image.open(),
+    close: (): Promise<void> => this.image.close(),
+    disconnect: (): Promise<void> => disconnect(this.image.minor),
+    spoil: (): void => this.#spoil(),
+  };
+
+  #spoil(): void {
+    this.image.update({ isWhole: false, isSuspect: true });
+  }
+
+  #factsOf({ device, peer }: DeviceOrder): LinkFacts {
+    return {
+      device: present(device, 'it is synchronous'),
+      peer,
+      record: this.image.record,
+      kernel: this.image.kernel,
+    };
+  }
+
+  #enterLink({ device, epoch }: DeviceOrder): void {
+    const { id, link, pair } = present(device, 'it is synchronous');
+    this.image.update({ id, link, pair, epoch, isComplete: false });
+  }
+
+  async #goAlone(): Promise<void> {
+    await disconnect(this.image.minor);
+    await thaw(this.image.minor);
+  }
+
+  async #connect({ megabytesPerSecond }: DeviceOrder): Promise<void> {
+    const { image } = this;
+    if (image.kernel?.isPrimary === true && image.record?.isSuspect === true) {
+      await tool('drbdsetup', 'invalidate-remote', image.minor);
+      image.update({ isSuspect: false });
+    }
+    await this.#host.updateTunnel();
+    await connect(image.minor, megabytesPerSecond);
+  }
+
+  /** The connection that is there afterwards is the last one of this link, and its end freezes the device. */
+  async #bind(): Promise<void> {
+    this.#isBinding = true;
+    try {
+      await this.#host.updateTunnel();
+      await setFencing(this.image.minor, true);
+      if (this.image.kernel?.connection === 'equal') this.image.update({ isComplete: true });
+      else await this.#goAlone();
+    } finally {
+      this.#isBinding = false;
+    }
+  }
+
+  async #listen(order: DeviceOrder): Promise<void> {
+    const { image } = this;
+    const facts = this.#factsOf(order);
+    const { sizeBytes } = present(order.peer, 'a mirror listens for its peer');
+    if (image.record === undefined) await this.#create();
+    await image.reserve(sizeBytes);
+    await image.close();
+    const { id, pair, isSuspect, isOpen } = present(image.record, 'it was created');
+    // A second attempt in one link may follow a handshake in which DRBD has found the images unrelated.
+    const isNew =
+      isSuspect || isOpen || id !== facts.device.id || pair !== facts.device.pair || isInLink(facts);
+    image.update({ isWhole: false, isSuspect: isNew, sizeBytes });
+    this.#enterLink(order);
+    await image.open(isNew);
+    await this.#connect(order);
+  }
+
+  async #confirm(): Promise<void> {
+    await this.image.flush();
+    if (this.image.kernel?.connection === 'equal') this.image.update({ isComplete: true, isWhole: true });
+  }
+
+  #create(): Promise<void> {
+    const { layout } = this.#host;
+    const { name, uid } = this.volume;
+    const site = layout.sites.having(name) ?? layout.sites.named(this.#order?.disk);
+    return this.image.create(layout.prepare('devices', uid, site), name);
+  }
+
+  async #draft(sizeBytes: number): Promise<void> {
+    const work = this.#work();
+    try {
+      await this.#create();
+      await this.image.reserve(sizeBytes);
+      await this.image.format();
+      await this.#contents.copyIn(false, work);
+      work.signal.throwIfAborted();
+      this.#drafted = 'device';
+    } catch (error) {
+      await this.remove();
+      if (!work.signal.aborted) throw error;
+    }
+  }
+
+  /** Reserves the space for a larger size, or copies the files out for the end of `sync`, while the steps go on (D1). */
+  #prepareWish({ sizeBytes }: DeviceOrder): void {
+    const isDue =
+      sizeBytes === undefined
+        ? this.#drafted !== 'directory'
+        : roundedSize(sizeBytes) > this.image.reservedBytes;
+    if (
+      !isDue ||
+      this.#background !== undefined ||
+      performance.now() < this.#retryMs.background ||
+      !this.#contents.isMounted
+    )
+      return;
+    const work = this.#work();
+    const prepare = async (): Promise<void> => {
+      try {
+        await (sizeBytes === undefined
+          ? this.#contents.copyOut(false, work)
+          : this.image.reserve(roundedSize(sizeBytes)));
+        if (sizeBytes === undefined && !work.signal.aborted) this.#drafted = 'directory';
+        this.problems.background = undefined;
+      } catch (error) {
+        if (work.signal.aborted) return;
+        this.problems.background = messageOf(error);
+        this.#retryMs.background = performance.now() + slowRetryMs;
+        await removeAll(this.image.pathOf('plain')).catch(() => {});
+      }
+    };
+    this.#background = prepare().finally(() => {
+      this.#background = this.progress = undefined;
+      this.#host.onChange();
+    });
+  }
+
+  #leaveImage(copy: (work: Work) => Promise<void>): Promise<void> {
+    return this.#switch(async (work) => {
+      await this.#background;
+      await copy(work);
+      await this.image.close();
+      await this.#contents.useDirectory();
+      await this.remove();
+    });
+  }
+
+  async #switch(run: (work: Work) => Promise<void>): Promise<void> {
+    this.isSwitching = true;
+    try {
+      await run(this.#work());
+      this.#drafted = undefined;
+    } finally {
+      this.isSwitching = false;
+    }
+  }
+
+  /** Removes an image that is not in use. One that may have the last writes before a restore or a failover becomes kept data. */
+  async #retire({ device, epoch }: DeviceOrder): Promise<void> {
+    const { record } = this.image;
+    if (record?.isWhole === true && record.id !== device?.id && record.epoch < (device?.keepsBefore ?? epoch))
+      await this.#contents.setAside(this.#work());
+    await this.remove();
+  }
+
+  #work(): Work {
+    const onProgress: Work['onProgress'] = (progress) => {
+      this.progress = { ...progress, activity: 'converting' };
+      this.#host.onChange();
+    };
+    return { signal: this.#wish.signal, onProgress };
+  }
+}
+
+/** Of its space or its inodes. The kernel has both in memory. */
+function usedPercentOf(root: string): number {
+  const { blocks, bavail, files, ffree } = fs.statfsSync(root);
+  return Math.floor(100 * Math.max(1 - bavail / blocks, 1 - ffree / files));
+}

@@ -1,0 +1,160 @@
+// The synchronous volumes of this node. The reconciler loads this file once there is one.
+
+import { dirname } from 'node:path';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { mebibytes } from '../../../src/model/quantity.ts';
+import type { VolumeClaim } from '../../../src/model/services/volume-schema.ts';
+import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
+import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { copierLimits } from '../copier/limits.ts';
+import type { Staging } from '../orders/extension.ts';
+import { Device, type DeviceHost } from './device.ts';
+import { readImageRecord } from './record.ts';
+import { tool } from './tools.ts';
+import { Tunnel, type TunnelConfig } from './tunnel.ts';
+
+/** Adds to the stall after the loss of a mirror. It reads one file in /proc for each volume. */
+const pollMs = 200;
+/** What needs no haste is looked at with every so many polls. */
+const slowPolls = 10;
+/** The journal and the tables of ext4 take about this share of an image. */
+const overheadShare = 0.05;
+
+export interface DevicesHost extends Omit<DeviceHost, 'updateTunnel'> {
+  readonly identity: () => Pick<TunnelConfig, 'credentials' | 'members' | 'insecure'>;
+}
+
+export class Devices {
+  readonly #host: DevicesHost;
+  readonly #tunnel: Tunnel;
+  /** By uid. */
+  readonly #devices = new Map<string, Device>();
+  #orders: readonly DeviceOrder[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  readonly #seen = { polls: 0, kernel: '', reports: '' };
+  #isClosed = false;
+
+  constructor(host: DevicesHost) {
+    this.#host = host;
+    this.#tunnel = new Tunnel(host.memory, host.onChange, () => ({
+      ...host.identity(),
+      passages: this.#all.flatMap(({ passage }) => passage ?? []),
+      listens: this.#orders.some(({ device }) => device?.mirror === host.nodeId),
+    }));
+  }
+
+  get #all(): readonly Device[] {
+    return [...this.#devices.values()];
+  }
+
+  /** `orders`: only those that this agent has got from a leader. Saved ones may be of an earlier link. */
+  review(orders = this.#orders): void {
+    if (this.#isClosed) return;
+    const { layout } = this.#host;
+    this.#orders = orders;
+    const stored = layout.entriesOf('devices').flatMap((uid) => {
+      const record = this.#devices.has(uid) ? undefined : readImageRecord(layout.pathOf('devices', uid));
+      return record === undefined ? [] : { name: record.name, uid };
+    });
+    for (const volume of [...orders, ...stored])
+      if (!this.#devices.has(volume.uid))
+        this.#devices.set(
+          volume.uid,
+          new Device(volume, { ...this.#host, updateTunnel: () => this.#tunnel.update() }),
+        );
+    for (const [uid, device] of this.#devices) {
+      const order = orders.find((one) => one.uid === uid);
+      device.onOrder(order);
+      device.review();
+      if (order === undefined && device.isGone) this.#devices.delete(uid);
+    }
+    this.#tunnel.review();
+    if (this.#all.some(({ isGone }) => !isGone)) this.#timer ??= setTimeout(() => this.#poll(), pollMs);
+  }
+
+  state(): Pick<VolumeState, 'devices' | 'warnings' | 'progress'> {
+    const { port, problems } = this.#tunnel.status;
+    const devices = this.#all.filter(({ isGone }) => !isGone);
+    const lead = `${this.#host.nodeId} cannot update its synchronous device`;
+    return {
+      devices: devices.map((device) => Object.assign(device.report(), port !== undefined && { port })),
+      warnings: devices.flatMap(({ volume: { uid }, problems: { step, background }, passage }) =>
+        [step, background, problems[passage?.key ?? '']].flatMap((problem) =>
+          problem === undefined ? [] : { uid, message: `${lead}: ${problem}` },
+        ),
+      ),
+      progress: devices.flatMap(({ volume: { uid }, progress }) =>
+        progress === undefined ? [] : { ...progress, uid },
+      ),
+    };
+  }
+
+  /** Why the owner cannot serve the files in its image, if that is more than a matter of time. */
+  failureOf(uid: string, isMounted: boolean): string | undefined {
+    const device = this.#devices.get(uid);
+    if (device === undefined || device.isSwitching) return undefined;
+    if (device.image.record?.isWhole !== true)
+      return `${device.image.pathOf('image')} is missing, or has had I/O errors`;
+    return isMounted ? undefined : device.problems.step;
+  }
+
+  /** Whether a start would wait for the files, or see them change their place. */
+  isBusy({ uid }: VolumeClaim): boolean {
+    const device = this.#devices.get(uid);
+    return device !== undefined && (device.isSwitching || device.image.kernel?.isFrozen === true);
+  }
+
+  /** Fails a restore or an import while that still changes nothing. */
+  async assertFits({ volume, data }: Staging): Promise<void> {
+    const { sizeBytes } = this.#orders.find(({ uid }) => uid === volume.uid) ?? {};
+    if (sizeBytes === undefined) return;
+    const bytes = Number.parseInt(await tool('du', '-sB1', dirname(data)), 10);
+    const reserveBytes = Math.min(copierLimits.reserveBytes, sizeBytes * copierLimits.reserveShare);
+    if (bytes + reserveBytes + sizeBytes * overheadShare > sizeBytes)
+      throw new Error(`its ${mebibytes(bytes)} do not fit the volume: raise its \`size\` first`);
+  }
+
+  /** Of a deleted volume. */
+  async remove(uid: string): Promise<void> {
+    const device = this.#devices.get(uid);
+    await device?.end();
+    await device?.remove();
+    this.#devices.delete(uid);
+  }
+
+  /** After the services have ended. The mirror gets their unsynced writes, too, unless D2 of device.ts closes the device first. */
+  async shutDown(): Promise<void> {
+    const close = async (device: Device): Promise<void> => {
+      if (device.image.kernel?.isPrimary === true) await tool('sync', '-f', device.image.pathOf('root'));
+      await device.end();
+      await device.image.close();
+    };
+    const onError = (error: unknown): void =>
+      this.#host.log({ error: messageOf(error) }, 'failed to close a synchronous volume');
+    await Promise.all(this.#all.map((device) => close(device).catch(onError)));
+  }
+
+  /** The devices and the tunnel go on. */
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    for (const device of this.#all) void device.end();
+  }
+
+  #poll(): void {
+    const seen = this.#seen;
+    const kernel = JSON.stringify(this.#all.map(({ image }) => image.kernel));
+    const isDue = kernel !== seen.kernel || ++seen.polls % slowPolls === 0;
+    seen.kernel = kernel;
+    this.#timer = isDue ? undefined : setTimeout(() => this.#poll(), pollMs);
+    if (!isDue) return;
+    try {
+      this.review();
+      const reports = JSON.stringify(this.state());
+      if (reports !== seen.reports) this.#host.onChange();
+      seen.reports = reports;
+    } catch {
+      this.#host.onChange(); // That review logs the error, and is repeated.
+    }
+  }
+}

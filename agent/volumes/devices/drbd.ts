@@ -1,0 +1,178 @@
+// The kernel's DRBD 8.4. orion uses the minors from 9000, and no file in /etc.
+//
+// K1. With the policy `resource-and-stonith`, a primary that loses its peer freezes, and calls a helper. orion's helper decides
+//     nothing: the agent thaws the device once the log allows it. So no result of an earlier call can thaw it.
+// K2. DRBD has no TLS, and talks only to the tunnel, on loopback addresses that the firewall closes to all users but root.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { quote } from '../../../src/lib/shell.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
+import type { KernelState } from './link.ts';
+import { succeeds, tool } from './tools.ts';
+
+const [firstMinor, minorsMax] = [9_000, 250];
+const helperParameter = '/sys/module/drbd/parameters/usermode_helper';
+/** /run is often mounted with `noexec`. */
+const helperFile = '/dev/orion-drbd-helper';
+const network = '127.90.0.0/24';
+
+/** Only root can listen on these. */
+export const loopbackPorts = { kernel: 788, tunnel: 789 } as const;
+
+export const loopbackOf = (minor: number): string => `127.90.0.${minor - firstMinor + 1}`;
+export const devicePathOf = (minor: number): string => `/dev/drbd${minor}`;
+const resourceOf = (minor: number): string => `orion-${minor}`;
+const addressesOf = (minor: number): readonly string[] =>
+  [loopbackPorts.kernel, loopbackPorts.tunnel].map((port) => `ipv4:${loopbackOf(minor)}:${port}`);
+
+const unconnected =
+  /^(WFConnection|WFReportParams|Unconnected|Timeout|BrokenPipe|NetworkFailure|ProtocolError|TearDown|Disconnecting)$/;
+
+/** Undefined if there is no such minor. Reading never waits for a device. */
+export function readKernel(minor: number, text = readOr('/proc/drbd')): KernelState | undefined {
+  const [, state, role, disk = 'Diskless', peerDisk, io] =
+    new RegExp(`^ *${minor}: cs:(\\w+)(?: ro:(\\w+)/\\w+ ds:(\\w+)/(\\w+) . ([rs]))?`, 'm').exec(text) ?? [];
+  if (state === undefined) return undefined;
+  let connection: KernelState['connection'] = unconnected.test(state) ? 'waiting' : 'syncing';
+  if (state === 'StandAlone' || state === 'Unconfigured') connection = 'none';
+  if (state === 'Connected' && disk === 'UpToDate' && peerDisk === 'UpToDate') connection = 'equal';
+  const flaw = disk === 'Diskless' || disk === 'Failed' ? 'failed' : 'behind';
+  return {
+    isPrimary: role === 'Primary',
+    connection,
+    disk: disk === 'UpToDate' ? 'good' : flaw,
+    isFrozen: io === 's',
+  };
+}
+
+/** Loads the modules, and returns a minor that is free. */
+export async function createMinor(): Promise<number> {
+  if (!fs.existsSync('/proc/drbd') || !fs.existsSync('/sys/module/loop'))
+    await tool('modprobe', '-a', 'drbd', 'loop');
+  replaceHelper();
+  for (let minor = firstMinor; minor < firstMinor + minorsMax; minor++) {
+    if (readKernel(minor) !== undefined || claimed.has(minor)) continue;
+    claimed.add(minor);
+    try {
+      await tool('drbdsetup', 'new-resource', resourceOf(minor));
+      await tool('drbdsetup', 'new-minor', resourceOf(minor), minor, 0);
+      return minor;
+    } finally {
+      claimed.delete(minor);
+    }
+  }
+  throw new Error(`a machine has at most ${minorsMax} synchronous volumes`);
+}
+
+/** The minors that are being created. */
+const claimed = new Set<number>();
+
+/** K1. The kernel has one helper, so this one passes on the calls for other resources. */
+function replaceHelper(): void {
+  const present = readOr(helperParameter).trim();
+  if (present === helperFile) return;
+  const script = `#!/bin/sh\ncase "$2" in orion-*|minor-9[0-2][0-9][0-9]) exit 0 ;; esac\nexec ${quote(present)} "$@"\n`;
+  fs.writeFileSync(helperFile, script, { mode: 0o700 });
+  fs.writeFileSync(helperParameter, helperFile);
+}
+
+async function loopOf(file: string): Promise<string> {
+  const loop = await tool('losetup', '--find', '--show', '--nooverlap', file);
+  // fstrim would otherwise give up the reserved space.
+  fs.writeFileSync(join('/sys/block', loop.slice('/dev/'.length), 'queue/discard_max_bytes'), '0');
+  return loop;
+}
+
+/** Returns the loop devices, which go away when DRBD lets go of them. `isNew`: DRBD forgets what it knew of the image. */
+export async function attach(
+  minor: number,
+  files: Readonly<Record<'image' | 'meta', string>>,
+  isNew: boolean,
+): Promise<string[]> {
+  const [image, meta] = [await loopOf(files.image), await loopOf(files.meta)];
+  try {
+    await succeeds('losetup', '--direct-io=on', image); // Saves a second cache, where the file system allows it.
+    await tool('drbdmeta', '--force', minor, 'v08', meta, 'flex-external', isNew ? 'create-md' : 'apply-al');
+    // The activity log would only shorten the resync after a crash, which compares all blocks (record.ts).
+    await tool(
+      'drbdsetup',
+      'attach',
+      minor,
+      image,
+      meta,
+      'flexible',
+      '--al-updates=no',
+      '--on-io-error=detach',
+    );
+    return [image, meta];
+  } finally {
+    await tool('losetup', '--detach', image, meta);
+  }
+}
+
+/** A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the other. */
+export async function connect(minor: number, megabytesPerSecond: number): Promise<void> {
+  await closeLoopback();
+  const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
+  await tool(
+    'drbdsetup',
+    'disk-options',
+    minor,
+    `--c-max-rate=${kibPerSecond}`,
+    `--resync-rate=${kibPerSecond}`,
+    `--c-min-rate=${Math.round(kibPerSecond / 2)}`,
+    '--c-fill-target=4M',
+  );
+  const timing = ['--ping-int=1', '--ping-timeout=20', '--connect-int=1', '--socket-check-timeout=3'];
+  const resync = [
+    '--csums-alg=sha256',
+    '--max-buffers=8000',
+    '--after-sb-1pri=discard-secondary',
+    '--always-asbp=yes',
+  ];
+  await tool(
+    'drbdsetup',
+    'connect',
+    resourceOf(minor),
+    ...addressesOf(minor),
+    '--protocol=C',
+    ...timing,
+    ...resync,
+  );
+}
+
+/** K2. The kernel's own sockets have no user, and pass. */
+export async function closeLoopback(): Promise<void> {
+  const chain = `chain output { type filter hook output priority 0; ip daddr ${network} meta skuid != 0 reject; }`;
+  if (
+    await succeeds(
+      'nft',
+      `add table ip orion-drbd; flush table ip orion-drbd; table ip orion-drbd { ${chain}; }`,
+    )
+  )
+    return;
+  const rule = ['OUTPUT', '-d', network, '-m', 'owner', '--uid-owner', '1-4294967294', '-j', 'REJECT'];
+  if (!(await succeeds('iptables', '-w', '-C', ...rule))) await tool('iptables', '-w', '-I', ...rule);
+}
+
+/** Without a handshake, in which a bound owner would mark its mirror as outdated, and continue alone. */
+export async function disconnect(minor: number): Promise<void> {
+  if ((readKernel(minor)?.connection ?? 'none') !== 'none')
+    await tool('drbdsetup', 'disconnect', ...addressesOf(minor), '--force');
+}
+
+/** K1. */
+export const setFencing = (minor: number, isOn: boolean): Promise<string> =>
+  tool('drbdsetup', 'disk-options', minor, `--fencing=${isOn ? 'resource-and-stonith' : 'dont-care'}`);
+
+/** Writes that wait for the mirror succeed, if this node's disk has them. */
+export async function thaw(minor: number): Promise<void> {
+  const { isPrimary = false, disk } = readKernel(minor) ?? {};
+  if (isPrimary && disk !== 'failed') await setFencing(minor, false);
+  if (readKernel(minor)?.isFrozen === true) await tool('drbdsetup', 'resume-io', minor);
+}
+
+/** False while something has it open. */
+export const removeMinor = (minor: number): Promise<boolean> =>
+  succeeds('drbdsetup', 'down', resourceOf(minor));

@@ -1,0 +1,39 @@
+// Kills the processes that use the files of a block device. It reads only /proc, since the device may be frozen.
+//
+// A process with a pending SIGKILL never returns from its system call. So it cannot acknowledge a write that succeeds afterwards.
+
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { trySignal } from '../../../src/platform/process/signals.ts';
+import { readMountTable } from '../../paths/mount-table.ts';
+
+const read = (path: string): Promise<string> => readFile(path, 'latin1').catch(() => '');
+
+/** Repeats until it finds no new process, since those that it has not reached yet may fork. */
+export async function killUsersOf(device: string): Promise<void> {
+  const { rdev } = await stat(device);
+  const number = [(rdev >> 8) & 0xfff, (rdev & 0xff) | ((rdev >> 12) & 0xfff00)];
+  const mapping = ` ${number.map((part) => part.toString(16).padStart(2, '0')).join(':')} `;
+  const done = new Set([1, process.pid]);
+  for (let before = 0; before < done.size;) {
+    before = done.size;
+    for (const pid of (await readdir('/proc')).map(Number)) {
+      if (Number.isNaN(pid) || done.has(pid) || !(await uses(`/proc/${pid}`, device, mapping))) continue;
+      trySignal(pid, 'SIGKILL');
+      done.add(pid);
+    }
+  }
+}
+
+async function uses(directory: string, device: string, mapping: string): Promise<boolean> {
+  const descriptors = await readdir(`${directory}/fdinfo`).catch((): string[] => []);
+  if (descriptors.length === 0) return false;
+  const mounts = readMountTable(await read(`${directory}/mountinfo`)).filter(
+    ({ source }) => source === device,
+  );
+  if (mounts.length === 0) return false;
+  for (const descriptor of descriptors) {
+    const info = await read(`${directory}/fdinfo/${descriptor}`);
+    if (mounts.some(({ id }) => info.includes(`mnt_id:\t${id}\n`))) return true;
+  }
+  return (await read(`${directory}/maps`)).includes(mapping);
+}

@@ -1,0 +1,229 @@
+// One node's image of a synchronous volume: its files (record.ts), and the block device on them.
+//
+// I1. A primary is closed only after all that use it have got SIGKILL, because thawing it lets their writes succeed.
+// I2. A device that cannot be removed, because another mount namespace still has it, loses its disk. The image gets a new one.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { present } from '../../../src/lib/assert.ts';
+import { MiB } from '../../../src/lib/limits.ts';
+import { mebibytes } from '../../../src/model/quantity.ts';
+import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
+import { fileSize, makeDirectory, readWhole, writeWhole } from '../../files.ts';
+import { readMountTable } from '../../paths/mount-table.ts';
+import { makePrivate } from '../../private-directory.ts';
+import { copierLimits } from '../copier/limits.ts';
+import { isOnBtrfs } from '../copier/subvolumes.ts';
+import { writeEvenIfFull } from '../places/disk-errors.ts';
+import { attach, createMinor, devicePathOf, disconnect, readKernel, removeMinor, thaw } from './drbd.ts';
+import { killUsersOf } from './eviction.ts';
+import type { KernelState } from './link.ts';
+import { type ImageRecord, readImageRecord, recordFileIn } from './record.ts';
+import { tool } from './tools.ts';
+
+/** Lasts until the next boot. `loops` is absent until the image is attached. */
+const slotSchema = z.object({ minor: z.int(), loops: z.array(z.string()).optional() });
+
+/** A bit for each 4 KiB, and a header. */
+const metaBytesOf = (sizeBytes: number): number => (2 + Math.ceil(sizeBytes / 32_768 / MiB)) * MiB;
+
+export const roundedSize = (bytes: number): number => Math.ceil(bytes / MiB) * MiB;
+
+/** I2. */
+const abandoned = new Set<number>();
+
+async function removeAbandoned(): Promise<void> {
+  const minors = [...abandoned];
+  abandoned.clear();
+  for (const minor of minors) if (!(await removeMinor(minor))) abandoned.add(minor);
+}
+
+interface ImageOptions {
+  readonly uid: string;
+  /** See places/memory.ts. */
+  readonly memory: string;
+  readonly directory: () => string;
+  /** Kills the replicas and the copier. Returns whether there were replicas. */
+  readonly evict: () => boolean;
+}
+
+export class Image {
+  readonly #options: ImageOptions;
+  readonly #slotFile: string;
+  #slot: z.infer<typeof slotSchema> | undefined;
+  #record: ImageRecord | undefined;
+
+  constructor(options: ImageOptions) {
+    this.#options = options;
+    makePrivate(options.memory);
+    this.#slotFile = join(options.memory, `device.${options.uid}.json`);
+    this.#slot = readWhole(this.#slotFile, slotSchema);
+  }
+
+  get record(): ImageRecord | undefined {
+    return (this.#record ??= readImageRecord(this.#options.directory()));
+  }
+
+  get kernel(): KernelState | undefined {
+    return this.#slot?.loops && readKernel(this.#slot.minor);
+  }
+
+  get minor(): number {
+    return present(this.#slot, 'the image is open').minor;
+  }
+
+  pathOf(name: '' | 'image' | 'meta' | 'root' | 'plain'): string {
+    return join(this.#options.directory(), name);
+  }
+
+  update(change: Partial<ImageRecord>): void {
+    const record = { ...present(this.record, 'the image exists'), ...change };
+    if (!record.isWhole) this.#record = record; // Its disk may have failed.
+    writeEvenIfFull(recordFileIn(this.pathOf('')), record);
+    this.#record = record;
+  }
+
+  /** `directory` does not exist, or has what an interrupted call has left. */
+  async create(directory: string, name: string): Promise<void> {
+    makeDirectory(directory);
+    // Copy-on-write would need further space for each write.
+    if (isOnBtrfs(directory)) await tool('chattr', '+C', directory);
+    makeDirectory(join(directory, 'root'));
+    const flags = { isComplete: false, isWhole: false, isOpen: false, isSuspect: true };
+    writeWhole(recordFileIn(directory), { name, epoch: 0, link: 0, pair: 0, sizeBytes: 0, ...flags });
+  }
+
+  /** After its directory was removed, or its disk has gone. */
+  forget(): void {
+    this.#record = undefined;
+  }
+
+  get reservedBytes(): number {
+    return fileSize(this.pathOf('image'));
+  }
+
+  /** Extends its files. An open device keeps its size. */
+  async reserve(sizeBytes: number): Promise<void> {
+    const missingBytes = sizeBytes - this.reservedBytes;
+    if (missingBytes <= 0) return;
+    const disk = readDiskSpaceSync(this.pathOf(''));
+    const spareBytes =
+      disk.freeBytes - Math.min(copierLimits.reserveBytes, disk.sizeBytes * copierLimits.reserveShare);
+    if (missingBytes > spareBytes)
+      throw new Error(`its disk lacks ${mebibytes(missingBytes - spareBytes)}: free some space`);
+    await tool('fallocate', '--length', metaBytesOf(sizeBytes), this.pathOf('meta'));
+    await tool('fallocate', '--length', sizeBytes, this.pathOf('image'));
+    await tool('sync', this.pathOf('meta'), this.pathOf('image'), this.pathOf(''));
+  }
+
+  /** Uses the reserved space. It must be mounted, and not connected. Can be repeated after a crash. */
+  async grow(): Promise<void> {
+    for (const loop of this.#slot?.loops ?? []) await tool('losetup', '--set-capacity', loop);
+    await tool('drbdsetup', 'resize', this.minor, '--assume-peer-has-space');
+    await tool('resize2fs', devicePathOf(this.minor));
+    this.update({ sizeBytes: this.reservedBytes });
+  }
+
+  /** `isNew`: DRBD takes its blocks for unknown. */
+  async open(isNew = false): Promise<void> {
+    await this.close();
+    const { isOpen, isSuspect } = present(this.record, 'the image exists');
+    this.update({ isOpen: true, isSuspect: isSuspect || isOpen || isNew });
+    await removeAbandoned();
+    const minor = await createMinor();
+    this.#setSlot({ minor });
+    this.#setSlot({
+      minor,
+      loops: await attach(minor, { image: this.pathOf('image'), meta: this.pathOf('meta') }, isNew),
+    });
+    if (isNew) this.update({ isSuspect: false });
+  }
+
+  /** DRBD refuses an image that it knows to be behind. */
+  async promote(): Promise<void> {
+    await tool('drbdsetup', 'primary', this.minor);
+  }
+
+  /** Creates an empty file system. */
+  async format(): Promise<void> {
+    await this.open(true);
+    await tool('drbdsetup', 'primary', this.minor, '--force');
+    // The features are those of every kernel since 3.18, and the layout of a small volume suits a large one.
+    const features =
+      'none,has_journal,extent,huge_file,flex_bg,metadata_csum,64bit,dir_nlink,extra_isize,sparse_super,large_file,filetype,resize_inode,dir_index,ext_attr';
+    const lazily = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
+    await tool(
+      'mke2fs',
+      '-qF',
+      '-t',
+      'ext4',
+      '-T',
+      'default',
+      '-m',
+      0,
+      '-O',
+      features,
+      '-E',
+      lazily,
+      devicePathOf(this.minor),
+    );
+    this.update({ sizeBytes: this.reservedBytes });
+  }
+
+  /** The image of a node that is not primary is mounted without DRBD. */
+  async mount(): Promise<string> {
+    const root = this.pathOf('root');
+    if (readMountTable().some(({ point }) => point === root)) return root;
+    const isPrimary = this.kernel?.isPrimary === true;
+    if (!isPrimary) {
+      await this.close();
+      this.update({ isSuspect: true });
+    }
+    const source = isPrimary ? devicePathOf(this.minor) : this.pathOf('image');
+    await tool('mount', '-t', 'ext4', '-o', 'noatime,nodev,noinit_itable,errors=remount-ro', source, root);
+    return root;
+  }
+
+  /** Makes all that DRBD has written durable. A resync does not. */
+  async flush(): Promise<void> {
+    await tool('sync', this.pathOf('image'), this.pathOf('meta'));
+  }
+
+  async close(): Promise<void> {
+    const { minor } = this.#slot ?? {};
+    if (minor === undefined) return this.#unmount();
+    await disconnect(minor);
+    const detach = (): Promise<string> => tool('drbdsetup', 'detach', minor, '--force');
+    if (readKernel(minor)?.isPrimary === true) {
+      const wasUsed = this.#options.evict();
+      await killUsersOf(devicePathOf(minor)); // I1
+      if (wasUsed) await detach();
+      await thaw(minor);
+    }
+    await this.#unmount(devicePathOf(minor));
+    const hadDisk = (readKernel(minor)?.disk ?? 'failed') !== 'failed';
+    const isRemoved = await removeMinor(minor);
+    if (hadDisk && !isRemoved) await detach(); // I2
+    if (!isRemoved) abandoned.add(minor);
+    this.#setSlot(undefined);
+    if (!hadDisk || !isRemoved || this.record === undefined) return;
+    await this.flush();
+    this.update({ isOpen: false });
+  }
+
+  async #unmount(device?: string): Promise<void> {
+    const root = this.pathOf('root');
+    for (;;) {
+      const last = readMountTable().findLast(({ point, source }) => source === device || point === root);
+      if (last === undefined) return;
+      await tool('umount', '--lazy', last.point);
+    }
+  }
+
+  #setSlot(slot: z.infer<typeof slotSchema> | undefined): void {
+    if (slot === undefined) fs.rmSync(this.#slotFile, { force: true });
+    else writeWhole(this.#slotFile, slot);
+    this.#slot = slot;
+  }
+}

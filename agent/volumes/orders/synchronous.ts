@@ -1,0 +1,104 @@
+// Connects the synchronous volumes (../devices/) to the reconciler. A node without any does not load their code.
+
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { VolumeClaim } from '../../../src/model/services/volume-schema.ts';
+import { mountsVolume } from '../../../src/model/services/volumes.ts';
+import type { Members } from '../../../src/platform/pki/members.ts';
+import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
+import type { ModuleHost } from '../../module.ts';
+import { ownMountPoints } from '../../mounts/mount-points.ts';
+import type { Devices, DevicesHost } from '../devices/devices.ts';
+import { memoryDirectoryOf } from '../places/memory.ts';
+import type { ExtensionState, Staging, VolumeExtension } from './extension.ts';
+import type { VolumeParts } from './parts.ts';
+
+interface Options extends ModuleHost, Pick<DevicesHost, 'isUsed' | 'run' | 'onChange'> {
+  readonly members: () => Members | undefined;
+}
+
+export class Synchronous implements VolumeExtension {
+  devices: Devices | undefined;
+  orders: readonly DeviceOrder[] = [];
+  readonly #parts: VolumeParts;
+  readonly #options: Options;
+  #loading: Promise<void> | undefined;
+
+  constructor(parts: VolumeParts, options: Options) {
+    this.#parts = parts;
+    this.#options = options;
+  }
+
+  /** Its state is not known yet. */
+  get isLoading(): boolean {
+    return this.#loading !== undefined && this.devices === undefined;
+  }
+
+  review(): void {
+    if (this.devices !== undefined) return this.devices.review(this.orders);
+    if (this.orders.length + this.#parts.layout.entriesOf('devices').length === 0) return;
+    const { onChange, log } = this.#options;
+    this.#loading ??= import('../devices/devices.ts').then(
+      ({ Devices }) => {
+        this.devices = new Devices(this.#host());
+        onChange();
+      },
+      (error: unknown) => log({ error: messageOf(error) }, 'cannot load the code of synchronous volumes'),
+    );
+  }
+
+  /** Whether the files are where the claim says, and can be used. */
+  isReadyFor(claim: VolumeClaim): boolean {
+    const { directories } = this.#parts;
+    const isOnDevice = directories.isOnDevice(claim.name);
+    if (isOnDevice !== (claim.isSync === true) || this.devices?.isBusy(claim) === true) return false;
+    return (
+      !isOnDevice || (this.devices !== undefined && ownMountPoints().has(directories.dataOf(claim.name)))
+    );
+  }
+
+  async remove(uid: string): Promise<void> {
+    this.orders = this.orders.filter((one) => one.uid !== uid);
+    this.review();
+    await this.#loading;
+    this.review();
+    await this.devices?.remove(uid);
+  }
+
+  stage(staging: Staging): Promise<void> | undefined {
+    return this.devices?.assertFits(staging);
+  }
+
+  state(): ExtensionState {
+    return this.devices?.state() ?? {};
+  }
+
+  close(): void {
+    this.devices?.close();
+  }
+
+  #host(): DevicesHost {
+    const { place, disks, layout, directories, ownership, faults, copier } = this.#parts;
+    const { directory, credentials, members, insecure, lease, supervisor, isUsed } = this.#options;
+    return {
+      ...this.#options,
+      layout,
+      directories,
+      memory: memoryDirectoryOf(directory),
+      identity: () => ({ credentials: credentials.current, members: members(), insecure }),
+      isCutOff: () => lease.isOver,
+      isAccepted: (uid) =>
+        ownership.groupOf(uid) !== undefined && ownership.ordered(uid)?.origin?.kind === 'directory',
+      isBarred: (uid) =>
+        place.problem !== undefined ||
+        disks.isFaulty(layout.sites.around(layout.pathOf('devices', uid))) ||
+        faults.isHeldBack(uid),
+      evict: (name) => {
+        if (!directories.isOnDevice(name)) return false;
+        for (const { assigned, process, runtime } of supervisor().running)
+          if (mountsVolume(assigned.workload, name)) runtime.signal(assigned, process, 'SIGKILL');
+        copier.forget(); // It would take the empty mount point for the volume.
+        return isUsed(name);
+      },
+    };
+  }
+}

@@ -1,0 +1,68 @@
+// The commands of synchronous volumes (M1 to M4 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
+
+import type { ApplyResult } from '../../model/command.ts';
+import { usersOf } from '../../model/volumes/operations.ts';
+import { letResume } from '../../server/state/apply/maintenance.ts';
+import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { planned, report, stopReplicas } from './apply-failover.ts';
+import { withNewDevice, withNewLink, withoutDevice } from './state/devices.ts';
+
+export const mirrorAppliers = { 'volume.switch': switchVolume, 'volume.mirror': changeMirror };
+
+/** The next replicas wait until the owner has copied the rest. */
+function switchVolume(
+  overlay: Overlay,
+  { volume: expected, isSync }: CommandOf<'volume.switch'>,
+): ApplyResult {
+  const volume = planned(overlay, expected);
+  if (volume === undefined || volume.status.operation !== undefined)
+    return stale(`volume "${expected.name}" has changed`);
+  const status = isSync ? withNewDevice(overlay, volume) : withoutDevice(volume.status);
+  if (
+    isSync !== (volume.spec.sync === true) ||
+    (status.device === undefined) === (volume.status.device === undefined)
+  )
+    return stale(`volume "${expected.name}" needs no conversion`);
+  overlay.put('volume', { ...volume, status });
+  stopReplicas(overlay, volume);
+  letResume(overlay, status.node ?? '', usersOf([volume], overlay));
+  const message = `its services restart, with its files ${isSync ? 'on a mirrored device' : 'in a plain directory'}`;
+  report(overlay, volume, { type: 'Normal', reason: 'VolumeConverted', message });
+  return { kind: 'done' };
+}
+
+function changeMirror(
+  overlay: Overlay,
+  { volume: expected, link, change }: CommandOf<'volume.mirror'>,
+): ApplyResult {
+  const volume = planned(overlay, expected);
+  const { device, mirror } = volume?.status ?? {};
+  if (volume === undefined || mirror === undefined || device?.link !== link)
+    return stale(`volume "${expected.name}" has another link`); // M4
+  const { status } = volume;
+  const node = change.kind === 'pair' ? change.node : mirror.node;
+  if (node === undefined || node === status.node)
+    return stale(`volume "${expected.name}" has no such mirror`);
+  if (change.kind !== 'state') {
+    overlay.put('volume', { ...volume, status: { ...status, ...withNewLink(overlay, volume, node) } });
+    const message = `it continues without its mirror on ${mirror.node}, so its writes are only on ${status.node}`;
+    if (mirror.state === 'current')
+      report(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
+    return { kind: 'done' };
+  }
+  if (mirror.state === 'current') return stale('only a new link ends that'); // M2
+  const { state } = change;
+  const { stale: _stale, ...caughtUp } = device;
+  overlay.put('volume', {
+    ...volume,
+    status: {
+      ...status,
+      device: state === 'current' ? caughtUp : device,
+      mirror: { node, state, since: overlay.time },
+    },
+  });
+  const message = `each synced write is on ${status.node} and ${node}`;
+  if (state === 'current') report(overlay, volume, { type: 'Normal', reason: 'MirrorCurrent', message });
+  return { kind: 'done' };
+}

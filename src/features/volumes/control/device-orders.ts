@@ -1,0 +1,79 @@
+// Derives the orders about synchronous volumes (src/protocol/agent/device-orders.ts). Pure.
+//
+// O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves the volume.
+// O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided about the owner.
+
+import type { Volume } from '../../../model/objects.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import { policyOf } from '../../../model/volumes/policy.ts';
+import type { DeviceOrder } from '../../../protocol/agent/device-orders.ts';
+import { isServed, volumeEpoch, type VolumeFacts } from './copies.ts';
+import { deviceOn, phaseOn } from './mirror-facts.ts';
+
+/** With the node that gets each. */
+export const deviceOrdersOf = (
+  group: VolumeGroup,
+  facts: VolumeFacts,
+): readonly (readonly [string, DeviceOrder])[] =>
+  group.volumes.flatMap((volume) =>
+    nodesOf(volume, facts).map((node) => [node, orderOf(volume, node, group, facts)] as const),
+  );
+
+function nodesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
+  const { view } = facts;
+  const { phase, node: owner, device, mirror, origin } = volume.status;
+  if (phase !== 'ready' || isUnconfirmed(volume, view.clusterId)) return []; // O2
+  const row = view.nodes.get(owner ?? '');
+  const converts = volume.spec.sync === true && row !== undefined && obstacleToSync(row) === undefined;
+  const isDue = converts || device !== undefined || origin?.kind === 'mirror';
+  return [...view.nodes.values()]
+    .map(({ metadata }) => metadata.name)
+    .filter(
+      (node) =>
+        (node === owner && isDue) || node === mirror?.node || deviceOn(node, volume, facts) !== undefined,
+    );
+}
+
+function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: VolumeFacts): DeviceOrder {
+  const {
+    spec,
+    status: { device, mirror, origin },
+  } = volume;
+  const { node: owner } = group;
+  const isCurrent = currentMirrorOf(volume) !== undefined;
+  const hasRole = node === owner || node === mirror?.node;
+  const peer = hasRole ? peerOf(volume, node === owner ? mirror?.node : owner, facts) : undefined;
+  const isPlain =
+    device === undefined && isServed(group, facts.states) && deviceOn(owner, volume, facts) === undefined;
+  return {
+    ...volumeEpoch(volume),
+    owner,
+    megabytesPerSecond: policyOf(spec).megabytesPerSecond,
+    ...(spec.disk !== undefined && { disk: spec.disk }),
+    ...(spec.sync === true && { sizeBytes: spec.size }),
+    ...(device !== undefined && {
+      device: {
+        id: device.id,
+        link: device.link,
+        pair: device.pair,
+        keepsBefore: device.keepsBefore ?? 0,
+        isCurrent,
+        ...(mirror?.node !== undefined && { mirror: mirror.node }),
+      },
+    }),
+    ...(origin?.kind === 'mirror' && { promotes: origin.device }),
+    ...(peer !== undefined && { peer }),
+    ...(!hasRole && (isCurrent || isPlain) && { isUnneeded: true }),
+  };
+}
+
+function peerOf(volume: Volume, node: string | undefined, facts: VolumeFacts): DeviceOrder['peer'] {
+  const [phase, report] = [phaseOn(node, volume, facts), deviceOn(node, volume, facts)];
+  const address = facts.view.nodes.get(node ?? '')?.status.address;
+  const isReady = phase === 'ready' || phase === 'syncing' || phase === 'complete'; // O1
+  if (!isReady || report === undefined || address === undefined) return undefined;
+  const { port, capacityBytes: sizeBytes } = report;
+  return { address, sizeBytes, isBound: phase === 'complete', ...(port !== undefined && { port }) };
+}

@@ -1,0 +1,70 @@
+// What the reports say about the two sides of a synchronous volume (src/model/volumes/mirrors.ts). Pure.
+
+import type { Volume } from '../../../model/objects.ts';
+import type { Failover } from '../../../model/volumes/copy-commands.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { currentMirrorOf, mirrorLimits } from '../../../model/volumes/mirrors.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
+import type { DeviceReport } from '../../../protocol/agent/device-orders.ts';
+import { isDown, volumeEpoch, type VolumeFacts } from './copies.ts';
+import { copyIn } from './states.ts';
+
+export const deviceOn = (
+  node: string | undefined,
+  { metadata }: Volume,
+  { states }: VolumeFacts,
+): DeviceReport | undefined =>
+  states.current.get(node ?? '')?.devices?.find(({ uid }) => uid === metadata.uid);
+
+/** Undefined unless the node has answered the orders of the present link (M1). */
+export function phaseOn(
+  node: string | undefined,
+  volume: Volume,
+  facts: VolumeFacts,
+): DeviceReport['phase'] | undefined {
+  const report = deviceOn(node, volume, facts);
+  return report?.link !== undefined && report.link === volume.status.device?.link ? report.phase : undefined;
+}
+
+/** Whether a group has synchronous volumes, and others that only their copies protect. */
+export const isMixed = ({ volumes }: VolumeGroup): boolean =>
+  volumes.some(({ spec }) => spec.sync === true) &&
+  volumes.some((one) => one.spec.sync !== true && !isCache(one));
+
+/** The image on `node` as the source of a failover. A stale one counts only if it is newer than every copy. */
+export function mirrorAsCopy(
+  volume: Volume,
+  node: string,
+  facts: VolumeFacts,
+): Failover['volumes'][number] | undefined {
+  const { view, states } = facts;
+  const {
+    metadata,
+    status: { device, mirror, epoch },
+  } = volume;
+  if (device === undefined || deviceOn(node, volume, facts)?.whole !== device.id) return undefined;
+  const wasCurrent = currentMirrorOf(volume) === node;
+  const isCurrent = wasCurrent && !isUnconfirmed(volume, view.clusterId);
+  let time = device.stale?.node === node ? device.stale.time : undefined;
+  if (wasCurrent) time = isCurrent ? new Date(states.wallMs()).toISOString() : mirror?.since;
+  const copies = [...states.current.values()].flatMap((state) => copyIn(state, metadata) ?? []);
+  if (time === undefined || (!isCurrent && copies.some((copy) => copy.time > time))) return undefined;
+  const number = 1 + Math.max(0, ...copies.map((copy) => copy.number));
+  return {
+    ...volumeEpoch(volume),
+    copy: { uid: metadata.uid, epoch, number, time },
+    mirror: { link: device.link, isCurrent },
+  };
+}
+
+/**
+ * Whether a group with current mirrors on `to` should continue there. Any answer is safe. An owner that has restarted yields, too:
+ * its disk may have failed before, so that the last writes reached only the mirror.
+ */
+export function isPromotionDue({ node, volumes }: VolumeGroup, to: string, facts: VolumeFacts): boolean {
+  const has = (side: string, ...phases: readonly DeviceReport['phase'][]): boolean =>
+    volumes.some((volume) => phases.some((phase) => phase === phaseOn(side, volume, facts)));
+  if (isDown(node, facts.view) || has(node, 'closed', 'failed')) return true;
+  return has(to, 'broken') && facts.states.silentMs(node) >= mirrorLimits.silenceMs;
+}

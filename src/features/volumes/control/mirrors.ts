@@ -1,0 +1,128 @@
+// Converts synchronous volumes, chooses their mirrors, and follows their links (src/model/volumes/mirrors.ts). Pure.
+//
+// S1. Only a report of a working owner ends `current`. Otherwise the mirror may be all that is left.
+// S2. The volumes of a group have one mirror. It is a holder if a failover needs copies, too. Otherwise it is none if possible, so
+//     that the data is on three nodes.
+
+import type { Node, Volume } from '../../../model/objects.ts';
+import type { MirrorChange } from '../../../model/volumes/copy-commands.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import {
+  currentMirrorOf,
+  losslessTargetOf,
+  mirrorLimits,
+  obstacleToSync,
+} from '../../../model/volumes/mirrors.ts';
+import { disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
+import { canRun, isDown, volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
+import type { SpareBytesOf } from './holders.ts';
+import { deviceOn, isMixed, phaseOn } from './mirror-facts.ts';
+import { spareBytesOn } from './space.ts';
+
+export function mirrorSteps(
+  group: VolumeGroup,
+  facts: VolumeFacts,
+  spareBytesOf: SpareBytesOf,
+): readonly VolumeStep[] {
+  const { view } = facts;
+  const volumes = group.volumes.filter(
+    ({ spec, status }) => spec.sync === true || status.device !== undefined,
+  );
+  if (volumes.length === 0 || volumes.some((one) => isUnconfirmed(one, view.clusterId))) return [];
+  const isIdle = group.volumes.every(({ status }) => status.operation === undefined);
+  const chosen = isIdle ? chooseMirror(group, facts, spareBytesOf) : undefined;
+  return volumes.flatMap((one): VolumeStep[] => {
+    const [volume, { device }] = [volumeEpoch(one), one.status];
+    const isSync = one.spec.sync === true;
+    const isDrafted = deviceOn(group.node, one, facts)?.drafted === (isSync ? 'device' : 'directory');
+    if (isSync !== (device !== undefined) && isIdle && isDrafted)
+      return [{ kind: 'volume.switch', volume, isSync }];
+    const change = changeOf(one, { group, chosen }, facts);
+    return device === undefined || change === undefined
+      ? []
+      : [{ kind: 'volume.mirror', volume, link: device.link, change }];
+  });
+}
+
+function changeOf(
+  volume: Volume,
+  { group, chosen }: { readonly group: VolumeGroup; readonly chosen: string | undefined },
+  facts: VolumeFacts,
+): MirrorChange | undefined {
+  const { mirror } = volume.status;
+  const [owner, other] = [phaseOn(group.node, volume, facts), phaseOn(mirror?.node, volume, facts)];
+  if (mirror === undefined || owner === undefined || owner === 'failed' || owner === 'idle') return undefined; // S1
+  if (owner === 'closed') {
+    // The controller asks only if the mirror was not promoted. It still may be, once it has reported.
+    const target = losslessTargetOf(group.volumes);
+    const isAwaited = target !== undefined && (other ?? 'idle') === 'idle' && !isDown(target, facts.view);
+    return isAwaited || facts.view.nodes.get(group.node)?.status.leaving === true
+      ? undefined
+      : { kind: 'release' };
+  }
+  if (owner === 'broken') return { kind: 'release' };
+  if (chosen !== undefined && chosen !== mirror.node) return { kind: 'pair', node: chosen };
+  if (mirror.state === 'current') return undefined;
+  if (owner === 'complete' && other === 'complete') return { kind: 'state', state: 'current' }; // M1
+  const state = owner === 'ready' ? 'missing' : 'syncing';
+  return state === mirror.state ? undefined : { kind: 'state', state };
+}
+
+/** S2. The present one stays unless another is better in something that matters. */
+function chooseMirror(
+  group: VolumeGroup,
+  facts: VolumeFacts,
+  spareBytesOf: SpareBytesOf,
+): string | undefined {
+  const { view, states } = facts;
+  const volumes = group.volumes.filter(({ status }) => status.device !== undefined);
+  const present =
+    volumes.map(currentMirrorOf).find(Boolean) ??
+    volumes.map(({ status }) => status.mirror?.node).find(Boolean);
+  const isOverdue = volumes.some(
+    ({ status: { mirror } }) =>
+      mirror?.state === 'missing' &&
+      mirror.node === present &&
+      Math.abs(states.wallMs() - Date.parse(mirror.since)) > mirrorLimits.replaceMs,
+  );
+  const hasSpace = (name: string): boolean =>
+    volumes.every(({ spec: { disk } }) => {
+      const dueBytes = volumes
+        .filter(({ spec }) => spec.disk === disk)
+        .reduce(
+          (sum, one) => sum + (one.spec.size ?? 0) - (deviceOn(name, one, facts)?.capacityBytes ?? 0),
+          0,
+        );
+      return (
+        ((disk === undefined ? spareBytesOf(name) : spareBytesOn(disk, name, states)) ?? Infinity) >= dueBytes
+      );
+    });
+  const isEligible = (node: Node): boolean => {
+    const {
+      metadata: { name },
+      spec,
+      status,
+    } = node;
+    const isUp = status.state === 'ready' && status.leaving !== true && states.current.has(name);
+    const obstacle =
+      obstacleToSync(node) ?? placeProblem(node) ?? obstacleInDisks(node, disksOf(group.volumes));
+    return (
+      name !== group.node && isUp && spec.drain === undefined && obstacle === undefined && hasSpace(name)
+    );
+  };
+  const meritOf = ({ metadata: { name }, spec, status }: Node): number => {
+    const isHolder = holdersOf(group).includes(name);
+    return [
+      name !== present || (!isOverdue && spec.drain === undefined),
+      canRun(group, name, view),
+      isHolder || !isMixed(group),
+      name === present,
+      status.arch === view.nodes.get(group.node)?.status.arch,
+      !isHolder,
+    ].reduce((sum, one) => sum * 2 + Number(one), 0);
+  };
+  return [...view.nodes.values()]
+    .filter((node) => node.metadata.name === present || isEligible(node))
+    .sort((a, b) => meritOf(b) - meritOf(a))[0]?.metadata.name;
+}

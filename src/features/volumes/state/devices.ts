@@ -1,0 +1,47 @@
+// The device and the mirror in the status of a synchronous volume (src/model/volumes/mirrors.ts).
+
+import type { Volume } from '../../../model/objects.ts';
+import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import type { Device } from '../../../model/volumes/status-schema.ts';
+import type { Overlay } from '../../../server/state/overlay.ts';
+
+type Status = Volume['status'];
+
+export const withoutDevice = ({ device: _device, mirror: _mirror, ...status }: Status): Status => status;
+
+/** For data that no mirror has. `keepsEarlier`: the former owner may not have kept the data that this replaces. */
+export function withNewDevice(overlay: Overlay, { spec, status }: Volume, keepsEarlier = false): Status {
+  const node = overlay.get('node', status.node ?? '');
+  if (spec.sync !== true || node === undefined || obstacleToSync(node) !== undefined)
+    return withoutDevice(status);
+  const { index, clusterId, time } = overlay;
+  const keepsBefore = keepsEarlier ? status.epoch : status.device?.keepsBefore;
+  const device: Device = {
+    id: `${clusterId.slice(0, 16)}-${index.toString(36)}`,
+    since: status.epoch,
+    link: index,
+    pair: index,
+    ...(keepsBefore !== undefined && { keepsBefore }),
+  };
+  return { ...status, device, mirror: { state: 'missing', since: time } };
+}
+
+/** Begins a link to `node`, which is not current (M2). The former owner takes the place of a promoted mirror (M3). */
+export function withNewLink(
+  { index, time }: Overlay,
+  volume: Volume,
+  node: string,
+): Pick<Status, 'device' | 'mirror'> {
+  const { node: owner, device, mirror } = volume.status;
+  if (device === undefined) return {};
+  const last = node === owner ? owner : currentMirrorOf(volume);
+  return {
+    device: {
+      ...device,
+      link: index,
+      ...(node !== owner && node !== mirror?.node && { pair: index }),
+      ...(last !== undefined && { stale: { node: last, time } }),
+    },
+    mirror: { node, state: 'missing', since: time },
+  };
+}

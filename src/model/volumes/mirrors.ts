@@ -1,0 +1,39 @@
+// Synchronous volumes: the owner's kernel writes each block to a *mirror* on another node, too. The log is the arbiter. Loads without zod.
+//
+// A *link* is one attempt to make the mirror current. An owner that has reported a link as complete is *bound* to it: when that
+// connection ends, its kernel holds all writes, and nothing connects it again.
+//
+// M1. A mirror becomes current only in a link to which the owner is bound, and only once it has flushed what the resync wrote.
+// M2. A bound owner acknowledges a write that the mirror lacks only in a later link. The entry that begins it ends `current`.
+// M3. A mirror is promoted without a user only while it is current. That entry begins a link, too, with the roles swapped.
+// M4. Each of these entries names the link that it was decided on, so of M2 and M3 only one succeeds.
+
+import type { Node, Volume } from '../objects.ts';
+import { isCache } from './policy.ts';
+
+export const mirrorLimits = {
+  sizeBytesMin: 64 * 1024 ** 2,
+  sizeBytesMax: 8 * 1024 ** 4,
+  /** A volume is nearly full from this share of its space or inodes. */
+  fullPercent: 90,
+  /** An owner that has lost its mirror and has not asked to continue for this long has lost the leader, too. */
+  silenceMs: 2_500,
+  /** A mirror that is missing for this long is replaced. A reboot should be quicker. */
+  replaceMs: 60_000,
+} as const;
+
+/** The node that has every synced write of the volume, besides its owner. */
+export const currentMirrorOf = ({ status: { mirror } }: Volume): string | undefined =>
+  mirror?.state === 'current' ? mirror.node : undefined;
+
+/** The node on which the volumes of a group would continue without losing a synced write. Caches start empty. */
+export function losslessTargetOf(volumes: readonly Volume[]): string | undefined {
+  const [first, ...others] = volumes.filter((one) => !isCache(one)).map(currentMirrorOf);
+  return others.every((node) => node === first) ? first : undefined;
+}
+
+/** Why the node can be neither the owner nor the mirror of a synchronous volume. */
+export function obstacleToSync({ metadata: { name }, status: { sync } }: Node): string | undefined {
+  const problem = sync === undefined ? 'its agent is too old; upgrade it' : sync.problem;
+  return problem && `${name} cannot have synchronous volumes: ${problem}`;
+}
