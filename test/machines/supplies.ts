@@ -144,8 +144,11 @@ exec $as ${bin}/postgres -D /data -c listen_addresses='*' -c unix_socket_directo
 `;
 
 /** The root file system of the image: PostgreSQL, its libraries, and busybox. */
-export async function supplyImage(): Promise<void> {
-  const root = join(directory, 'image');
+export async function supplyImage({
+  root = join(directory, 'image'),
+  busybox = join(directory, 'base/bin/busybox'),
+  file = join(share, 'postgres.tar'),
+} = {}): Promise<void> {
   const bin = postgresPrograms();
   rmSync(root, { recursive: true, force: true });
   for (const path of ['bin', 'etc', 'data']) mkdirSync(join(root, path), { recursive: true });
@@ -154,9 +157,9 @@ export async function supplyImage(): Promise<void> {
   const libraries = new Set((await run('ldd', programs)).match(/\/\S+(?= \(0x)/g));
   const data = [dirname(bin).replace('/lib/', '/share/'), '/usr/share/zoneinfo/UTC'];
   await run('cp', ['-RL', '--parents', ...programs, ...libraries, ...data, root]);
-  cpSync(join(directory, 'base/bin/busybox'), join(root, 'bin/busybox'));
+  cpSync(busybox, join(root, 'bin/busybox'));
   for (const name of ['sh', 'chown', 'chmod']) symlinkSync('busybox', join(root, 'bin', name));
   writeFileSync(join(root, 'etc/passwd'), 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/data:/bin/sh\n');
   writeFileSync(join(root, 'start'), entryPoint(bin), { mode: 0o755 });
-  await run('tar', ['-cf', join(share, 'postgres.tar'), '.'], root);
+  await run('tar', ['-cf', file, '.'], root);
 }

@@ -14,7 +14,7 @@ import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/devi
 import { removeAll, unlessUnreadable } from '../directories.ts';
 import type { Work } from '../replication/jobs.ts';
 import { Contents, type ContentsHost } from './contents.ts';
-import { connect, disconnect, loopbackOf, setFencing, thaw } from './drbd.ts';
+import { connect, disconnect, freezeOnLoss, goAlone, loopbackOf } from './drbd.ts';
 import { Image, roundedSize } from './image.ts';
 import { isBound, isInLink, type LinkFacts, mirrorStep, ownerStep } from './link.ts';
 import { tool } from './tools.ts';
@@ -35,6 +35,7 @@ export interface DeviceHost extends ContentsHost {
   /** Whether its directory is about to get the epoch of the orders. */
   readonly isAccepted: (uid: string) => boolean;
   readonly isCutOff: () => boolean;
+  /** Kills the replicas on a device, and returns whether any still runs or starts. */
   readonly evict: (name: string) => boolean;
   /** Resolves when the tunnel admits exactly the present passages. */
   readonly updateTunnel: () => Promise<void>;
@@ -200,6 +201,7 @@ export class Device {
     const close: Step = ['close', () => this.image.close()];
     this.#frozenSinceMs = kernel?.isFrozen === true ? (this.#frozenSinceMs ?? performance.now()) : undefined;
     if (performance.now() - (this.#frozenSinceMs ?? Infinity) > frozenMsMax && isCutOff()) return close; // D2
+    if (this.image.isHalfOpen) return close;
     if (order === undefined) return 'idle';
     if (isBarred(uid)) {
       if (kernel?.disk === 'failed' && this.image.record?.isWhole === true && this.image.record.isComplete)
@@ -234,7 +236,7 @@ export class Device {
     const { kernel, record } = this.image;
     this.#drafted = 'device';
     if (kernel !== undefined && (kernel.isFrozen || kernel.connection !== 'none'))
-      return ['release', () => this.#goAlone()];
+      return ['release', () => goAlone(this.image.minor)];
     if (record?.isWhole !== true) return 'failed';
     if (this.#host.isUsed(this.volume.name)) return 'idle';
     return ['copy out', () => this.#leaveImage((work) => this.#contents.copyOut(true, work))];
@@ -268,7 +270,7 @@ export class Device {
     if (kernel?.isPrimary === true && kernel.disk === 'good' && record?.isWhole === true) {
       if (isInLink(facts) && !isBound(facts) && !kernel.isFrozen) {
         if (!this.#contents.isMounted) return ['mount', () => this.#contents.mount()];
-        if (hasGrown) return ['grow', () => this.#goAlone().then(() => image.grow())];
+        if (hasGrown) return ['grow', () => goAlone(this.image.minor).then(() => image.grow())];
       }
       this.#prepareWish(order);
     }
@@ -279,7 +281,7 @@ export class Device {
     const actions = {
       ...this.#commonActions,
       freeze: () => tool('drbdsetup', 'suspend-io', image.minor),
-      release: () => this.#goAlone().then(() => this.#enterLink(order)),
+      release: () => goAlone(this.image.minor).then(() => this.#enterLink(order)),
       promote: () => image.promote(),
       connect: () => this.#connect(order),
       bind: () => this.#bind(),
@@ -336,11 +338,6 @@ export class Device {
     this.image.update({ id, link, pair, epoch, isComplete: false });
   }
 
-  async #goAlone(): Promise<void> {
-    await disconnect(this.image.minor);
-    await thaw(this.image.minor);
-  }
-
   async #connect({ megabytesPerSecond }: DeviceOrder): Promise<void> {
     const { image } = this;
     if (image.kernel?.isPrimary === true && image.record?.isSuspect === true) {
@@ -356,9 +353,9 @@ export class Device {
     this.#isBinding = true;
     try {
       await this.#host.updateTunnel();
-      await setFencing(this.image.minor, true);
+      await freezeOnLoss(this.image.minor);
       if (this.image.kernel?.connection === 'equal') this.image.update({ isComplete: true });
-      else await this.#goAlone();
+      else await goAlone(this.image.minor);
     } finally {
       this.#isBinding = false;
     }

@@ -98,10 +98,11 @@ export class Devices {
     return isMounted ? undefined : device.problems.step;
   }
 
-  /** Whether a start would wait for the files, or see them change their place. */
-  isBusy({ uid }: VolumeClaim): boolean {
+  /** Whether a start would wait for the files, or see them go away. */
+  isBusy({ uid, isSync }: VolumeClaim): boolean {
     const device = this.#devices.get(uid);
-    return device !== undefined && (device.isSwitching || device.image.kernel?.isFrozen === true);
+    const kernel = device?.image.kernel;
+    return device?.isSwitching === true || (isSync === true && (kernel?.disk !== 'good' || kernel.isFrozen));
   }
 
   /** Fails a restore or an import while that still changes nothing. */

@@ -5,11 +5,10 @@
 // K2. DRBD has no TLS, and talks only to the tunnel, on loopback addresses that the firewall closes to all users but root.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
 import { quote } from '../../../src/lib/shell.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import type { KernelState } from './link.ts';
-import { succeeds, tool } from './tools.ts';
+import { script, tool } from './tools.ts';
 
 const [firstMinor, minorsMax] = [9_000, 250];
 const helperParameter = '/sys/module/drbd/parameters/usermode_helper';
@@ -55,8 +54,7 @@ export async function createMinor(): Promise<number> {
     if (readKernel(minor) !== undefined || claimed.has(minor)) continue;
     claimed.add(minor);
     try {
-      await tool('drbdsetup', 'new-resource', resourceOf(minor));
-      await tool('drbdsetup', 'new-minor', resourceOf(minor), minor, 0);
+      await script('drbdsetup new-resource $1; drbdsetup new-minor $1 $2 0', resourceOf(minor), minor);
       return minor;
     } finally {
       claimed.delete(minor);
@@ -77,83 +75,39 @@ function replaceHelper(): void {
   fs.writeFileSync(helperParameter, helperFile);
 }
 
-async function loopOf(file: string): Promise<string> {
-  const loop = await tool('losetup', '--find', '--show', '--nooverlap', file);
-  // fstrim would otherwise give up the reserved space.
-  fs.writeFileSync(join('/sys/block', loop.slice('/dev/'.length), 'queue/discard_max_bytes'), '0');
-  return loop;
-}
-
 /** Returns the loop devices, which go away when DRBD lets go of them. `isNew`: DRBD forgets what it knew of the image. */
 export async function attach(
   minor: number,
   files: Readonly<Record<'image' | 'meta', string>>,
   isNew: boolean,
 ): Promise<string[]> {
-  const [image, meta] = [await loopOf(files.image), await loopOf(files.meta)];
-  try {
-    await succeeds('losetup', '--direct-io=on', image); // Saves a second cache, where the file system allows it.
-    await tool('drbdmeta', '--force', minor, 'v08', meta, 'flex-external', isNew ? 'create-md' : 'apply-al');
-    // The activity log would only shorten the resync after a crash, which compares all blocks (record.ts).
-    await tool(
-      'drbdsetup',
-      'attach',
-      minor,
-      image,
-      meta,
-      'flexible',
-      '--al-updates=no',
-      '--on-io-error=detach',
-    );
-    return [image, meta];
-  } finally {
-    await tool('losetup', '--detach', image, meta);
-  }
-}
-
-/** A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the other. */
-export async function connect(minor: number, megabytesPerSecond: number): Promise<void> {
-  await closeLoopback();
-  const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
-  await tool(
-    'drbdsetup',
-    'disk-options',
-    minor,
-    `--c-max-rate=${kibPerSecond}`,
-    `--resync-rate=${kibPerSecond}`,
-    `--c-min-rate=${Math.round(kibPerSecond / 2)}`,
-    '--c-fill-target=4M',
-  );
-  const timing = ['--ping-int=1', '--ping-timeout=20', '--connect-int=1', '--socket-check-timeout=3'];
-  const resync = [
-    '--csums-alg=sha256',
-    '--max-buffers=8000',
-    '--after-sb-1pri=discard-secondary',
-    '--always-asbp=yes',
-  ];
-  await tool(
-    'drbdsetup',
-    'connect',
-    resourceOf(minor),
-    ...addressesOf(minor),
-    '--protocol=C',
-    ...timing,
-    ...resync,
-  );
+  const lines = `image=$(losetup --find --show --nooverlap "$2") meta=$(losetup --find --show --nooverlap "$3")
+    trap 'losetup --detach $image $meta' EXIT
+    # fstrim would give up the reserved space.
+    for loop in $image $meta; do echo 0 > /sys/block/\${loop#/dev/}/queue/discard_max_bytes; done
+    # This saves a second cache, where the file system allows it.
+    losetup --direct-io=on $image 2> /dev/null || :
+    drbdmeta --force $1 v08 $meta flex-external $4 > /dev/null
+    # The activity log would only shorten the resync after a crash, which compares all blocks anyway.
+    drbdsetup attach $1 $image $meta flexible --al-updates=no --on-io-error=detach
+    echo $image $meta`;
+  return (await script(lines, minor, files.image, files.meta, isNew ? 'create-md' : 'apply-al')).split(' ');
 }
 
 /** K2. The kernel's own sockets have no user, and pass. */
-export async function closeLoopback(): Promise<void> {
-  const chain = `chain output { type filter hook output priority 0; ip daddr ${network} meta skuid != 0 reject; }`;
-  if (
-    await succeeds(
-      'nft',
-      `add table ip orion-drbd; flush table ip orion-drbd; table ip orion-drbd { ${chain}; }`,
-    )
-  )
-    return;
-  const rule = ['OUTPUT', '-d', network, '-m', 'owner', '--uid-owner', '1-4294967294', '-j', 'REJECT'];
-  if (!(await succeeds('iptables', '-w', '-C', ...rule))) await tool('iptables', '-w', '-I', ...rule);
+export const closeLoopback = `rule='OUTPUT -d ${network} -m owner --uid-owner 1-4294967294 -j REJECT'
+  nft 'add table ip orion-drbd; flush table ip orion-drbd; table ip orion-drbd {
+    chain output { type filter hook output priority 0; ip daddr ${network} meta skuid != 0 reject; }; }' 2> /dev/null ||
+    iptables -w -C $rule 2> /dev/null || iptables -w -I $rule`;
+
+/** A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the other. */
+export async function connect(minor: number, megabytesPerSecond: number): Promise<void> {
+  const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
+  const lines = `${closeLoopback}
+    drbdsetup disk-options $1 --c-max-rate=$2 --resync-rate=$2 --c-min-rate=$(($2 / 2)) --c-fill-target=4M
+    drbdsetup connect $3 $4 $5 --protocol=C --ping-int=1 --ping-timeout=20 --connect-int=1 --socket-check-timeout=3 \\
+      --csums-alg=sha256 --max-buffers=8000 --after-sb-1pri=discard-secondary --always-asbp=yes`;
+  await script(lines, minor, kibPerSecond, resourceOf(minor), ...addressesOf(minor));
 }
 
 /** Without a handshake, in which a bound owner would mark its mirror as outdated, and continue alone. */
@@ -163,16 +117,24 @@ export async function disconnect(minor: number): Promise<void> {
 }
 
 /** K1. */
-export const setFencing = (minor: number, isOn: boolean): Promise<string> =>
-  tool('drbdsetup', 'disk-options', minor, `--fencing=${isOn ? 'resource-and-stonith' : 'dont-care'}`);
+export const freezeOnLoss = (minor: number): Promise<string> =>
+  tool('drbdsetup', 'disk-options', minor, '--fencing=resource-and-stonith');
 
-/** Writes that wait for the mirror succeed, if this node's disk has them. */
-export async function thaw(minor: number): Promise<void> {
-  const { isPrimary = false, disk } = readKernel(minor) ?? {};
-  if (isPrimary && disk !== 'failed') await setFencing(minor, false);
-  if (readKernel(minor)?.isFrozen === true) await tool('drbdsetup', 'resume-io', minor);
+/** Disconnects, and thaws a primary. Writes that wait for the mirror succeed, if this node's disk has them. */
+export async function goAlone(minor: number): Promise<void> {
+  const { isPrimary = false, disk, connection } = readKernel(minor) ?? {};
+  if (!isPrimary) return disconnect(minor);
+  const lines = [
+    connection === 'none' ? '' : 'drbdsetup disconnect $2 $3 --force',
+    disk === 'failed' ? '' : 'drbdsetup disk-options $1 --fencing=dont-care',
+    'drbdsetup resume-io $1',
+  ];
+  await script(lines.join('\n'), minor, ...addressesOf(minor));
 }
 
 /** False while something has it open. */
 export const removeMinor = (minor: number): Promise<boolean> =>
-  succeeds('drbdsetup', 'down', resourceOf(minor));
+  tool('drbdsetup', 'down', resourceOf(minor)).then(
+    () => true,
+    () => false,
+  );

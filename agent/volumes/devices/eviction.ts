@@ -2,11 +2,11 @@
 //
 // A process with a pending SIGKILL never returns from its system call. So it cannot acknowledge a write that succeeds afterwards.
 
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
+import { namesIn } from '../../../src/platform/fs/directories.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { trySignal } from '../../../src/platform/process/signals.ts';
 import { readMountTable } from '../../paths/mount-table.ts';
-
-const read = (path: string): Promise<string> => readFile(path, 'latin1').catch(() => '');
 
 /** Repeats until it finds no new process, since those that it has not reached yet may fork. */
 export async function killUsersOf(device: string): Promise<void> {
@@ -16,7 +16,7 @@ export async function killUsersOf(device: string): Promise<void> {
   const done = new Set([1, process.pid]);
   for (let before = 0; before < done.size;) {
     before = done.size;
-    for (const pid of (await readdir('/proc')).map(Number)) {
+    for (const pid of namesIn('/proc').map(Number)) {
       if (Number.isNaN(pid) || done.has(pid) || !(await uses(`/proc/${pid}`, device, mapping))) continue;
       trySignal(pid, 'SIGKILL');
       done.add(pid);
@@ -25,15 +25,14 @@ export async function killUsersOf(device: string): Promise<void> {
 }
 
 async function uses(directory: string, device: string, mapping: string): Promise<boolean> {
-  const descriptors = await readdir(`${directory}/fdinfo`).catch((): string[] => []);
+  const descriptors = namesIn(`${directory}/fdinfo`);
   if (descriptors.length === 0) return false;
-  const mounts = readMountTable(await read(`${directory}/mountinfo`)).filter(
-    ({ source }) => source === device,
-  );
+  const mounts = readMountTable(readOr(`${directory}/mountinfo`)).filter(({ source }) => source === device);
   if (mounts.length === 0) return false;
   for (const descriptor of descriptors) {
-    const info = await read(`${directory}/fdinfo/${descriptor}`);
+    const info = readOr(`${directory}/fdinfo/${descriptor}`);
     if (mounts.some(({ id }) => info.includes(`mnt_id:\t${id}\n`))) return true;
   }
-  return (await read(`${directory}/maps`)).includes(mapping);
+  // Only this file can block.
+  return (await readFile(`${directory}/maps`, 'latin1').catch(() => '')).includes(mapping);
 }

@@ -2,9 +2,11 @@
 //
 // I1. A primary is closed only after all that use it have got SIGKILL, because thawing it lets their writes succeed.
 // I2. A device that cannot be removed, because another mount namespace still has it, loses its disk. The image gets a new one.
+// I3. It stays mounted until its replicas have ended. One that is just starting would write into the empty mount point.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { present } from '../../../src/lib/assert.ts';
 import { MiB } from '../../../src/lib/limits.ts';
@@ -16,19 +18,20 @@ import { makePrivate } from '../../private-directory.ts';
 import { copierLimits } from '../copier/limits.ts';
 import { isOnBtrfs } from '../copier/subvolumes.ts';
 import { writeEvenIfFull } from '../places/disk-errors.ts';
-import { attach, createMinor, devicePathOf, disconnect, readKernel, removeMinor, thaw } from './drbd.ts';
+import { attach, createMinor, devicePathOf, disconnect, goAlone, readKernel, removeMinor } from './drbd.ts';
 import { killUsersOf } from './eviction.ts';
 import type { KernelState } from './link.ts';
 import { type ImageRecord, readImageRecord, recordFileIn } from './record.ts';
-import { tool } from './tools.ts';
+import { script, tool } from './tools.ts';
 
-/** Lasts until the next boot. `loops` is absent until the image is attached. */
+/** Lasts until the next boot. `loops` is absent while the image is being opened or closed. */
 const slotSchema = z.object({ minor: z.int(), loops: z.array(z.string()).optional() });
 
 /** A bit for each 4 KiB, and a header. */
 const metaBytesOf = (sizeBytes: number): number => (2 + Math.ceil(sizeBytes / 32_768 / MiB)) * MiB;
 
-export const roundedSize = (bytes: number): number => Math.ceil(bytes / MiB) * MiB;
+/** With a multiple of 64 blocks, DRBD forgets at each attach whether the last 64 need a resync (`bm_count_bits`). */
+export const roundedSize = (bytes: number): number => Math.ceil(bytes / MiB) * MiB + 4_096;
 
 /** I2. */
 const abandoned = new Set<number>();
@@ -44,7 +47,7 @@ interface ImageOptions {
   /** See places/memory.ts. */
   readonly memory: string;
   readonly directory: () => string;
-  /** Kills the replicas and the copier. Returns whether there were replicas. */
+  /** Kills the replicas, and returns whether any still runs or starts. */
   readonly evict: () => boolean;
 }
 
@@ -67,6 +70,10 @@ export class Image {
 
   get kernel(): KernelState | undefined {
     return this.#slot?.loops && readKernel(this.#slot.minor);
+  }
+
+  get isHalfOpen(): boolean {
+    return this.#slot !== undefined && this.#slot.loops === undefined;
   }
 
   get minor(): number {
@@ -112,9 +119,12 @@ export class Image {
       disk.freeBytes - Math.min(copierLimits.reserveBytes, disk.sizeBytes * copierLimits.reserveShare);
     if (missingBytes > spareBytes)
       throw new Error(`its disk lacks ${mebibytes(missingBytes - spareBytes)}: free some space`);
-    await tool('fallocate', '--length', metaBytesOf(sizeBytes), this.pathOf('meta'));
-    await tool('fallocate', '--length', sizeBytes, this.pathOf('image'));
-    await tool('sync', this.pathOf('meta'), this.pathOf('image'), this.pathOf(''));
+    await script(
+      'cd "$1"; fallocate -l $2 meta; fallocate -l $3 image; sync meta image .',
+      this.pathOf(''),
+      metaBytesOf(sizeBytes),
+      sizeBytes,
+    );
   }
 
   /** Uses the reserved space. It must be mounted, and not connected. Can be repeated after a crash. */
@@ -187,19 +197,24 @@ export class Image {
 
   /** Makes all that DRBD has written durable. A resync does not. */
   async flush(): Promise<void> {
-    await tool('sync', this.pathOf('image'), this.pathOf('meta'));
+    for (const name of ['image', 'meta'] as const) {
+      const file = await fs.promises.open(this.pathOf(name));
+      await file.sync().finally(() => file.close());
+    }
   }
 
   async close(): Promise<void> {
     const { minor } = this.#slot ?? {};
     if (minor === undefined) return this.#unmount();
+    this.#setSlot({ minor });
     await disconnect(minor);
     const detach = (): Promise<string> => tool('drbdsetup', 'detach', minor, '--force');
     if (readKernel(minor)?.isPrimary === true) {
       const wasUsed = this.#options.evict();
       await killUsersOf(devicePathOf(minor)); // I1
       if (wasUsed) await detach();
-      await thaw(minor);
+      await goAlone(minor);
+      while (this.#options.evict()) await sleep(100); // I3
     }
     await this.#unmount(devicePathOf(minor));
     const hadDisk = (readKernel(minor)?.disk ?? 'failed') !== 'failed';

@@ -60,14 +60,14 @@ export function ownerStep(
 /** Also for a node that has an image, but no role, and so no peer. */
 export function mirrorStep(facts: LinkFacts): LinkStep<CommonAction | 'listen' | 'confirm'> {
   const { peer, record, kernel } = facts;
+  const isExpected = peer !== undefined && !isBound(facts);
   if (kernel?.isPrimary === true) return { action: 'close' };
   if (record?.isWhole === true) {
-    if (kernel === undefined) return { action: 'open' };
+    if (kernel === undefined) return { action: isExpected ? 'listen' : 'open' };
     if (kernel.disk !== 'good') return { action: 'spoil' };
   }
   if (kernel?.disk === 'failed') return { action: 'close' };
   const { connection = 'none' } = kernel ?? {};
-  const isExpected = peer !== undefined && !isBound(facts);
   if (connection !== 'none' && (!isInLink(facts) || (connection === 'waiting' && !isExpected)))
     return { action: 'disconnect' };
   if (isBound(facts)) return { phase: connection === 'equal' ? 'complete' : 'broken' };

@@ -3,16 +3,15 @@
 import { bulkTool, tryRun } from '../../../src/platform/process/run.ts';
 import { systemPath } from './support.ts';
 
+type Words = readonly (string | number)[];
+
 /** Returns its output. Rejects with a message for the user. */
-export async function tool(...words: readonly (string | number)[]): Promise<string> {
+export async function tool(...words: Words): Promise<string> {
   const { stdout, error } = await tryRun(words.map(String), { ...bulkTool, env: { PATH: systemPath() } });
-  if (error !== undefined)
-    throw new Error(`${words.slice(0, 2).join(' ')} failed: ${error.reason.replaceAll('\n', ' ')}`);
+  if (error !== undefined) throw new Error(error.reason.replaceAll('\n', ' '));
   return stdout.trim();
 }
 
-export const succeeds = (...words: readonly (string | number)[]): Promise<boolean> =>
-  tool(...words).then(
-    () => true,
-    () => false,
-  );
+/** Several programs in one call, since each start blocks the agent for a moment. `words` are $1 and up. */
+export const script = (lines: string, ...words: Words): Promise<string> =>
+  tool('sh', '-ec', lines, 'sh', ...words);

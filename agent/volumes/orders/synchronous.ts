@@ -96,8 +96,9 @@ export class Synchronous implements VolumeExtension {
         if (!directories.isOnDevice(name)) return false;
         for (const { assigned, process, runtime } of supervisor().running)
           if (mountsVolume(assigned.workload, name)) runtime.signal(assigned, process, 'SIGKILL');
+        if (isUsed(name)) return true;
         copier.forget(); // It would take the empty mount point for the volume.
-        return isUsed(name);
+        return false;
       },
     };
   }

@@ -1,0 +1,127 @@
+// A machine with a kernel of its own, which has DRBD: User-Mode Linux. A power cut loses its page cache.
+//
+// It runs an agent and Podman, and no systemd, since this kernel starts programs slowly. Its peer is a process of the host.
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { createConnection } from 'node:net';
+import { join } from 'node:path';
+import type { Peer } from '../e2e/peer.ts';
+import { prioritize } from '../e2e/priority.ts';
+import { mainFile, type Program, projectRoot } from '../e2e/program.ts';
+import { until } from '../e2e/until.ts';
+import { run } from '../machines/machine.ts';
+
+export const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
+
+export const agentDirectory = '/var/lib/orion';
+
+export class Guest {
+  readonly name: string;
+  readonly address: string;
+  readonly peer: Peer;
+  readonly #number: number;
+  readonly #agent: Program;
+  #kernel: ChildProcess | undefined;
+
+  /** `agent` is never started on the host. It has the credentials and the arguments. */
+  constructor(number: number, agent: Program, peer: Peer) {
+    this.name = agent.id;
+    this.address = `10.78.0.${10 + number}`;
+    this.peer = peer;
+    this.#number = number;
+    this.#agent = agent;
+  }
+
+  get #disk(): string {
+    return `/dev/shm/${this.name}.img`;
+  }
+
+  get isOn(): boolean {
+    return this.#kernel !== undefined;
+  }
+
+  async create(): Promise<void> {
+    const { dataDir, args } = this.#agent;
+    fs.cpSync(dataDir, `${dataDir}.disk/orion`, { recursive: true });
+    await run('mke2fs', ['-q', '-t', 'ext4', '-m', '0', '-d', `${dataDir}.disk`, this.#disk, '3G']);
+    await run('sh', [
+      '-ec',
+      `ip tuntap add ${this.name} mode tap vnet_hdr; ip link set ${this.name} master lan up`,
+    ]);
+    const command = [
+      process.execPath,
+      mainFile,
+      ...args.map((one) => (one === dataDir ? agentDirectory : one)),
+    ];
+    const env = 'ORION_NAMES=off NODE_OPTIONS=--v8-pool-size=1';
+    fs.writeFileSync(`${dataDir}.sh`, `echo $$ > /run/agent.pid; ${env} exec ${command.join(' ')}`);
+  }
+
+  async powerOn(): Promise<void> {
+    if (!this.peer.running) this.peer.start();
+    prioritize(this.peer.pid);
+    if (this.isOn) return;
+    const { name, address } = this;
+    const kernel = [
+      `${programs}/uml/usr/bin/linux.uml`,
+      ...`mem=1024M rootfstype=hostfs ro ubd0=${this.#disk} uml_dir=/dev/shm con=null con0=null,fd:1`.split(
+        ' ',
+      ),
+      `vec0:transport=tap,gro=1,ifname=${name},mac=02:78:00:00:00:0${this.#number}`,
+      `init=${projectRoot}/test/sync/guest-init.sh`,
+      ...Object.entries({ name, address, programs, start: `${this.#agent.dataDir}.sh` }).map((pair) =>
+        pair.join('='),
+      ),
+    ];
+    // The kernel traces its processes, which is several times faster on one CPU. They all end with PID 1.
+    const pinned = ['sh', '-c', `taskset -c $((${this.#number} % $(nproc))) "$@"; exit`, 'sh'];
+    const log = fs.openSync(this.#agent.logFile, 'a');
+    this.#kernel = spawn('unshare', ['--pid', '--kill-child', ...pinned, ...kernel], {
+      env: { PATH: process.env['PATH'], TMPDIR: '/dev/shm' },
+      stdio: ['ignore', log, log],
+    });
+    fs.closeSync(log);
+    await until(`${name} has booted`, () => this.run('true'));
+  }
+
+  async pullPlug(): Promise<void> {
+    const kernel = this.#kernel;
+    if (kernel === undefined) return;
+    this.#kernel = undefined;
+    process.kill(
+      Number.parseInt(fs.readFileSync(`/proc/${kernel.pid}/task/${kernel.pid}/children`, 'utf8'), 10),
+      'SIGKILL',
+    );
+    await Promise.all([once(kernel, 'exit'), this.peer.kill()]);
+  }
+
+  /** Runs a script as root, and returns its output. Throws if it fails. */
+  async run(script: string): Promise<string> {
+    const socket = createConnection({
+      host: this.address,
+      port: 2_000,
+      signal: AbortSignal.timeout(300_000),
+    });
+    socket.write(`(set -e\n${script}\n) < /dev/null 2>&1; echo "[status $?]"; exit\n`);
+    let text = '';
+    for await (const part of socket) {
+      const [, output, status] = /^(.*)\[status (\d+)\]\n$/s.exec((text += String(part))) ?? [];
+      if (status === '0') return output?.trim() ?? '';
+      if (status !== undefined) break;
+    }
+    throw new Error(`${this.name}: ${script}: ${text}`);
+  }
+
+  /** It stays away until {@link startAgent}. SIGUSR2 is the shutdown of its machine. */
+  async stopAgent(signal: 'KILL' | 'TERM' | 'USR2'): Promise<void> {
+    await this.run(
+      `touch /run/no-agent; pid=$(cat /run/agent.pid); kill -${signal} $pid; while [ -e /proc/$pid ]; do sleep 0.3; done`,
+    );
+  }
+
+  async startAgent(): Promise<void> {
+    await this.run('rm -f /run/no-agent');
+  }
+}

@@ -1,0 +1,221 @@
+// The suite `sync`: what users do with a synchronous volume. After each step, main.ts checks that no acknowledged row is lost.
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { run } from '../machines/machine.ts';
+import type { Fleet, Step } from './fleet.ts';
+import { agentDirectory, programs } from './guest.ts';
+
+const dataOf = (name: string): string => `${agentDirectory}/volumes/${name}/data`;
+const grown = { sync: true, size: '96Mi' };
+
+export function life(fleet: Fleet): Record<string, Step[1]> {
+  const onOwner = async (script: string): Promise<string> =>
+    (await fleet.roles()).owner.run(`cd ${dataOf('notes')}; ${script}`);
+  const untilShown = (command: string, pattern: RegExp): Promise<unknown> =>
+    fleet.until(
+      `orion ${command} shows ${pattern}`,
+      async () => assert.match(await fleet.orion(command), pattern) === undefined,
+    );
+  const settle = async (): Promise<void> => {
+    await fleet.untilWrites();
+    await fleet.untilCurrent();
+  };
+  /** For a step in which the user gives up the rows since then. */
+  const forgetRowsSince = (sinceMs: number): void => {
+    for (const client of fleet.clients)
+      client.acknowledged = client.acknowledged.filter(({ atMs }) => atMs < sinceMs);
+  };
+  return {
+    async 'the app is shown to lose nothing'() {
+      await untilShown('get apps', /loses nothing/);
+      await untilShown(`plan --lose ${(await fleet.roles()).owner.name}`, /loses nothing/);
+    },
+
+    async 'DRBD talks only to the tunnel, which speaks TLS, and other users cannot reach its address'() {
+      const { owner, mirror } = await fleet.roles();
+      assert.deepEqual(
+        new Set((await owner.run('drbdsetup show all')).match(/ipv4 \d+\.\d+/g)),
+        new Set(['ipv4 127.90']),
+      );
+      const traffic = await run('tcpdump', [
+        '-i',
+        mirror.name,
+        '-c',
+        '300',
+        '-A',
+        '-n',
+        'dst port 9260 and greater 500',
+      ]);
+      assert.doesNotMatch(traffic, /x{50}/);
+      const connect = 'busybox nc -w 5 127.90.0.1 2000 < /dev/null';
+      await owner.run(connect);
+      await assert.rejects(owner.run(`setpriv --reuid=65534 ${connect}`), /refused/);
+    },
+
+    async 'writes go on without a quorum and without agents'() {
+      const { owner, mirror } = await fleet.roles();
+      await Promise.all(fleet.guests.map(({ peer }) => peer.kill()));
+      await Promise.all([owner.stopAgent('TERM'), mirror.stopAgent('KILL')]);
+      const sinceMs = performance.now();
+      while (performance.now() - sinceMs < 15_000) assert.equal(await fleet.untilWrites(), owner);
+      await fleet.heal();
+      await settle();
+    },
+
+    async 'a move swaps the roles, and takes unsynced files along'() {
+      const { owner, mirror } = await fleet.roles();
+      await onOwner('echo first > note');
+      await fleet.orion(`volume move app/shop ${mirror.name}`);
+      await settle();
+      assert.equal((await fleet.roles()).mirror, owner);
+      assert.equal(await mirror.run(`cat ${dataOf('notes')}/note`), 'first');
+      await fleet.compareImages();
+    },
+
+    async 'a nearly full volume raises an alert, and grows'() {
+      await onOwner('fallocate -l $(($(stat -fc %a .) * 4 - 5000))K large');
+      await untilShown('get alerts', /notes.*full|full.*notes/);
+      await fleet.deploy(grown);
+      await fleet.until(
+        'it has grown',
+        async () => ((await fleet.volume('notes')).status.usedPercent ?? 100) < 75,
+      );
+      await onOwner('rm large');
+      await settle();
+      await fleet.compareImages();
+    },
+
+    async 'it becomes a plain directory, and synchronous again'() {
+      const untilOn = (device: RegExp): Promise<unknown> =>
+        fleet.until(`its files are on ${device}`, async () =>
+          device.test(await onOwner('findmnt -no SOURCE -T note')),
+        );
+      await fleet.deploy({});
+      await untilOn(/ubda/);
+      await fleet.assertNothingLost();
+      await fleet.deploy(grown);
+      await untilOn(/drbd/);
+      await settle();
+    },
+
+    async 'it is exported, backed up and restored, and keeps what the restore replaces'() {
+      const address = '10.78.0.1:8000';
+      const server = spawn(
+        join(programs, 'rclone/bin/rclone'),
+        ['serve', 'restic', '--config', '', '--addr', address, join(fleet.cluster.directory, 'nas')],
+        { stdio: 'ignore' },
+      );
+      await fleet.until('rclone listens', () => fetch(`http://${address}/`));
+      await fleet.client.putSecret('restic-key', 'a long password');
+      const backupTargets = [{ name: 'nas', repository: `rest:http://${address}`, password: 'restic-key' }];
+      await fleet.deploy({ ...grown, backup: { to: 'nas', schedule: '0 0 29 2 *' } }, { backupTargets });
+      const sinceMs = performance.now();
+      await fleet.orion('volume backup notes');
+      assert.equal(await fleet.shell('orion volume export notes | tar -xO ./note'), 'first');
+      await onOwner('echo second > note');
+      const entries = async () => (await fleet.client.volume('notes').history()).entries;
+      await fleet.orion(
+        `volume restore notes --yes --at ${(await entries()).find(({ kind }) => kind === 'backup')?.id}`,
+      );
+      await settle();
+      forgetRowsSince(sinceMs);
+      assert.equal(await onOwner('cat note'), 'first');
+      assert.equal(await onOwner('cat ../../.kept/notes-replaced-*/data/note'), 'second');
+      await fleet.deploy({ ...grown, backup: 'off' });
+      server.kill();
+    },
+
+    async 'a drain moves it to the mirror, and the third node becomes the mirror'() {
+      const { owner, mirror, third } = await fleet.roles();
+      await fleet.orion(`node drain ${owner.name}`);
+      await fleet.until('the third node is the mirror', async () => (await fleet.roles()).mirror === third);
+      await settle();
+      assert.equal((await fleet.roles()).owner, mirror);
+      await fleet.until(
+        'the images are removed',
+        async () => (await owner.run(`ls ${agentDirectory}/volumes/.devices`)) === '',
+      );
+      await fleet.orion(`node uncordon ${owner.name}`);
+    },
+
+    async "the owner's disk fails, and the mirror takes over"() {
+      const { owner } = await fleet.roles();
+      const inject = (percent: number) =>
+        owner.run(`cd /sys/module/drbd/parameters; echo 16 > enable_faults; echo ${percent} > fault_rate`);
+      await inject(100);
+      await fleet.untilWrites((guest) => guest !== owner);
+      await inject(0);
+      await settle();
+      await fleet.compareImages();
+    },
+
+    async 'all machines shut down, and start again'() {
+      await Promise.all(
+        fleet.guests.map((guest) =>
+          guest
+            .stopAgent('USR2')
+            .then(() => guest.run('sync'))
+            .then(() => fleet.pullPlugs(guest)),
+        ),
+      );
+      await fleet.heal();
+      await settle();
+      await fleet.compareImages();
+    },
+
+    async 'a lost mirror raises an alert, and another node takes its place'() {
+      const { mirror, third } = await fleet.roles();
+      await fleet.cut(mirror, 'guests', 'peers');
+      await untilShown('get alerts', /mirror/);
+      await fleet.until('the third node is the mirror', async () => (await fleet.roles()).mirror === third);
+      await fleet.heal();
+      await settle();
+    },
+
+    async 'a stale mirror waits for the user, and the writes that it lacks are kept'() {
+      const { owner, mirror } = await fleet.roles();
+      const sinceMs = performance.now();
+      await fleet.cut(mirror, 'peers');
+      await fleet.cut(owner, 'guests');
+      await fleet.untilWrites();
+      await onOwner('echo alone > note; sync note');
+      await fleet.pullPlugs(owner);
+      await fleet.uncut();
+      await untilShown(
+        'describe volume db',
+        new RegExp(`does not fail over by itself.*mirror on ${mirror.name}.* old`, 's'),
+      );
+      forgetRowsSince(sinceMs);
+      await fleet.orion('volume failover app/shop --yes');
+      assert.equal(await fleet.untilWrites(), mirror);
+      await fleet.heal();
+      const kept = `cat ${agentDirectory}/volumes/.kept/notes-failover-*/*/note`;
+      assert.equal(await fleet.until('its data is set aside', () => owner.run(kept)), 'alone');
+      await settle();
+    },
+
+    async 'a deleted volume leaves no image'() {
+      const spec = {
+        volumes: [{ name: 'spare', ...grown }],
+        services: [{ name: 'spare', path: '/', command: ['sleep', '9999'], mounts: [{ volume: 'spare' }] }],
+      };
+      await fleet.client.apply(
+        JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'spare' }, spec }),
+        { format: 'json' },
+      );
+      await fleet.until(
+        'it has a mirror',
+        async () => (await fleet.volume('spare')).status.mirror?.state === 'current',
+      );
+      const { uid } = (await fleet.volume('spare')).metadata;
+      await fleet.orion('delete service spare');
+      await fleet.until('it is deleted', () => fleet.orion('delete volume spare --yes'));
+      for (const guest of fleet.guests)
+        await fleet.until('its files are gone', () =>
+          guest.run(`cd ${agentDirectory}/volumes; [ ! -e spare ] && [ ! -e .devices/${uid} ]`),
+        );
+    },
+  };
+}
