@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { until } from '../e2e/until.ts';
-import { apply, first, replicasOf } from './fleet.ts';
+import { apply, first, replicasOf, second } from './fleet.ts';
 
 const daemons = (): Promise<string> => first.root('systemctl show --value -p MainPID orion-peer orion-agent');
 
@@ -12,7 +12,7 @@ const describe = (pid: string): string => `cat /proc/${pid}/oom_score_adj /proc/
 export async function assertOnlyDaemonsAreProtected(): Promise<void> {
   for (const pid of (await daemons()).split(/\s+/)) assert.match(await first.root(describe(pid)), /^-900\n/);
   const settings = await first.root(
-    'cd /sys/fs/cgroup/system.slice; cat memory.low orion-peer.service/memory.low orion-peer.service/cpu.weight',
+    'cd /sys/fs/cgroup/system.slice; cat memory.min orion-peer.service/memory.min orion-peer.service/cpu.weight',
   );
   assert.deepEqual(settings.split('\n').map(Number), [2 ** 28, 2 ** 27, 1_000]);
   const plain = { name: 'plain', command: ['sleep', '86400'] };
@@ -24,6 +24,7 @@ export async function assertOnlyDaemonsAreProtected(): Promise<void> {
 
 /** The victim is a child of the main process. The container's limit is larger than the machine. */
 export async function assertMachineOomIsReported(): Promise<void> {
+  await first.type(`orion node cordon ${second.name}`);
   const before = await daemons();
   // The kernel grants a buffer that is just below the machine's memory, but cannot provide it.
   const kibibytes = Number(await first.root(`awk '/^MemTotal/ { print $2 - 4096 }' /proc/meminfo`));

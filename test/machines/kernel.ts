@@ -64,7 +64,6 @@ export const kernel: Scenario = (writer) => ({
   ...forEachProbe('is killed at its memory limit, reported and restarted', (probe) => probe.assertKilled()),
 
   'peer and agent are protected, and their workloads are not': assertOnlyDaemonsAreProtected,
-  "a kill by the machine's OOM killer is reported as such": assertMachineOomIsReported,
 
   'a second machine joins': async () => {
     await second.power('wipe');
@@ -79,4 +78,7 @@ export const kernel: Scenario = (writer) => ({
   'the limits are set again after the boot': async () => {
     for (const probe of probes) await probe.untilLimited();
   },
+
+  // Since the boot, the daemons were the first to read their programs, so those pages count as their protected memory.
+  "a kill by the machine's OOM killer is reported as such": assertMachineOomIsReported,
 });
