@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
 import { keptIn, writeKeptRecord } from '../../agent/volumes/layout.ts';
-import { exposureWarnings } from '../../agent/volumes/thin.ts';
+import { exposedFileOf, exposureWarnings } from '../../agent/volumes/thin.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
 import {
@@ -247,4 +247,16 @@ test('an index that gets its stamps after the promotion takes no write for damag
     ...rig.sender.findingsOf(volume.uid).paths,
     ...differences(next.data, holder.dataOf(next)),
   ]).toEqual([]);
+});
+
+test('kept data counts as shared if not even its warning can be written', async () => {
+  const { rig, volume, holder, push } = await library();
+  Object.assign(copierLimits, { affordableBytes: 100 * MiB });
+  await push(keeping(1));
+  // Fails the write, as a disk without inodes does.
+  fs.symlinkSync('absent/file', exposedFileOf(present(holder.kept()[0], 'it is kept').home));
+  await holder.copies.take(volume.uid, ({ data, isShared }) => {
+    expect(isShared).toBe(true);
+    fs.renameSync(data, rig.place());
+  });
 });

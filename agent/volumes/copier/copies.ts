@@ -128,9 +128,9 @@ export class Copies {
           if (host.isArriving?.(uid) !== true) this.#detached.delete(uid);
           else if (purpose === 'verify') {
             await this.#store.settle([uid]);
-            await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
+            const hasEnded = await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
             check();
-            this.#detached.set(uid, dependentsOf(this.#store.keptOf(uid), uid));
+            if (hasEnded) this.#detached.set(uid, dependentsOf(this.#store.keptOf(uid), uid));
           }
         }
         const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
@@ -224,8 +224,11 @@ export class Copies {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       await this.#unshare(uid);
-      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
-      await use({ ...copy, isShared: await isShared(this.#store.keptOf(uid), uid, new Work(copy.data, {})) });
+      const hasEnded = await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+      await use({
+        ...copy,
+        isShared: !hasEnded || (await isShared(this.#store.keptOf(uid), uid, new Work(copy.data, {}))),
+      });
       await this.#store.remove(uid);
     });
   }
@@ -314,15 +317,18 @@ export class Copies {
       await removeStaleLinks(entry, data, new Work(data, {}));
   }
 
-  /** X1 of thin-data.ts, once for each entry. A failure keeps no service down. */
-  async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<void> {
+  /** X1 of thin-data.ts, once for each entry. A failure keeps no service down, but returns false: an exposed entry may lack its mark. */
+  async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<boolean> {
     const { reserveBytes } = this.#options;
     const entries = dependentsOf(this.#store.keptOf(uid), uid).filter(
       (entry) => !this.#detached.get(uid)?.includes(entry),
     );
     const work = new Work(this.#store.directoryOf(uid), { ...options, reserveBytes });
     this.#detached.delete(uid);
-    await detach(entries, this.#store.baseOf(uid), { ...options, work }).catch(() => {});
+    return detach(entries, this.#store.baseOf(uid), { ...options, work }).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** Waits until the files of `uids` are current, or stay behind for another reader. Returns the function that releases them. */
