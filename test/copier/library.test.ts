@@ -106,7 +106,7 @@ test('kept data is exposed if a failover has no space for it, and a rotten copy 
   const entry = present(holder.kept()[0], 'it is kept').home;
   rot(holder.dataOf(volume), 'upload/1.jpg');
   const source = { uid: volume.uid, entry, to: rig.place(), mayRevert: true };
-  expect((await holder.copies.stageThin(source, [], {})).damage).toContain('upload/1.jpg');
+  expect((await holder.copies.stageThin(source, undefined, {})).damage).toContain('upload/1.jpg');
   await holder.restart(Number.MAX_SAFE_INTEGER);
   await holder.copies.take(volume.uid, ({ data }) => fs.renameSync(data, rig.place()));
   expect(exposureWarnings(keptIn(`${holder.directory}.kept`))).toHaveLength(1);
@@ -137,8 +137,9 @@ test('after a failover, kept data has its own database, and notices a lost photo
   expect(execFileSync('find', [live, '-type', 'f', '-links', '+1'], { encoding: 'utf8' })).toBe('');
   for (const name of ['hot', 'cold']) overwrite(join(live, 'db', name), MiB, 'later');
   expect(usedMiB(holder)).toBe(4);
+  fs.renameSync(join(live, 'upload'), join(live, 'renamed'));
   await expectKept(holder, original, live);
-  overwrite(join(live, 'upload/1.jpg'), 0, 'later');
+  overwrite(join(live, 'renamed/1.jpg'), 0, 'later');
   expect(await holder.restore(present(holder.kept()[0], 'it is kept'), rig.place(), live)).toContain(
     'upload/1.jpg',
   );

@@ -167,8 +167,8 @@ export class TestHolder implements Holder {
     to: string,
     live?: string,
   ): Promise<string | undefined> {
-    const bases = live === undefined ? [] : [{ data: live, index: undefined }];
-    return (await this.copies.stageThin({ uid, entry: home, to, mayRevert: false }, bases, {})).damage;
+    const volume = live === undefined ? undefined : { data: live, sent: undefined };
+    return (await this.copies.stageThin({ uid, entry: home, to, mayRevert: false }, volume, {})).damage;
   }
 
   dataOf({ uid }: SentVolume): string {

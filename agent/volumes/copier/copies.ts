@@ -21,14 +21,13 @@ import { copierLimits } from './limits.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
 import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.ts';
-import type { Base } from './remains.ts';
 import { revert, tryRevert } from './revert.ts';
 import type { Sender } from './sender.ts';
 import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
-import { copyThin, detach, isShared, withThin } from './thin-data.ts';
+import { basesOfLive, copyThin, detach, isShared, type Live, withThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
@@ -175,25 +174,31 @@ export class Copies {
    */
   async stageThin(
     { uid, entry, to, mayRevert }: ThinSource,
-    live: readonly Base[],
+    live: Live | undefined,
     options: CopyOptions,
   ): Promise<{ readonly damage: string | undefined; readonly reverts: boolean }> {
     const release = await this.#freeze([uid], false);
     // Transfers replace the index of the copy meanwhile.
     const [{ data, index }, file] = [this.#store.baseOf(uid), `${to}.index`];
+    const liveIndex = `${to}.live`;
     try {
       const { whole, reused } = this.#store.records.get(uid) ?? {};
       const known = mayRevert ? (this.#store.backlogs.get(uid)?.base ?? whole ?? reused) : undefined;
       if (known !== undefined) fs.linkSync(index, file);
       const work = new Work(dirname(to), { reserveBytes: this.#options.reserveBytes, ...options });
-      return await withThin(entry, [{ data, index: known ? file : index }, ...live], work, async (remains) =>
+      const scanning = new Work(dirname(to), {
+        reserveBytes: this.#options.reserveBytes,
+        signal: options.signal,
+      });
+      const bases = live === undefined ? [] : await basesOfLive(live, entry, liveIndex, scanning);
+      return await withThin(entry, [{ data, index: known ? file : index }, ...bases], work, async (remains) =>
         known?.key === remains.options.generation.key && !(await isIndexWithin('small', file, work))
           ? { reverts: true, damage: await tryRevert(remains, data, { ...known, file }) }
           : { reverts: false, damage: await copyThin(remains, to) },
       );
     } finally {
       release();
-      fs.rmSync(file, { force: true });
+      for (const one of [file, liveIndex]) fs.rmSync(one, { force: true });
     }
   }
 

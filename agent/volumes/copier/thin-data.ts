@@ -19,15 +19,17 @@ import type { Target } from './differ.ts';
 import { type Entry, namesOf, parentOf } from './entry.ts';
 import { batchesIn, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { runPass } from './pass.ts';
+import { inputOf, runPass } from './pass.ts';
 import { entriesOf } from './rebuild.ts';
 import type { Sealed } from './records.ts';
 import { type Base, pathName, Remains, savedIn } from './remains.ts';
 import { anyBusy } from './salvage.ts';
+import type { Outset } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
 import { isIndexWithin } from './sizes.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { syncFileSystem } from './tools.ts';
+import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
 /** Gives the directory `entry` all but its record. The file of the index must be durable. */
@@ -60,6 +62,40 @@ export async function withThin<T>(
     work,
   });
   return use(remains).finally(() => remains.close());
+}
+
+/** The directory of a volume, whether it exists or not, and the index of its last copy. */
+export interface Live {
+  readonly data: string;
+  readonly sent: (Sealed & { readonly outset: Outset }) | undefined;
+}
+
+/** Services may have renamed shared files since the last copy, so this writes a current index to `file`. */
+export async function basesOfLive(
+  { data, sent }: Live,
+  entry: string,
+  file: string,
+  work: Work,
+): Promise<Base[]> {
+  const key = readSeal(entry)?.key;
+  if (key === undefined || !isDirectory(data)) return [];
+  const previous = sent?.key === key ? { ...sent, sizeBytes: 0, entries: 0 } : undefined;
+  const scan = {
+    excluded: new Set<string>(),
+    previous,
+    outset: { timeMs: 0, mapped: new Set<bigint>() },
+    work,
+  };
+  const bases = [{ data, index: sent?.file }];
+  try {
+    fs.rmSync(file, { force: true });
+    await Tree.with(data, (tree) => runPass(inputOf({ ...scan, tree }), { key, targets: [], file, work }));
+    return [...bases, { data, index: file }];
+  } catch {
+    // A volume that cannot be read whole is a reason for a restore.
+    work.signal?.throwIfAborted();
+    return bases;
+  }
 }
 
 /** Sends a target what it lacks of the generation. Describes the damage of that part. */

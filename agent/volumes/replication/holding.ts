@@ -18,8 +18,8 @@ import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volum
 import type { Copies, ThinSource } from '../copier/copies.ts';
 import type { Heritage } from '../copier/findings.ts';
 import type { OpenCopy } from '../copier/records.ts';
-import type { Base } from '../copier/remains.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
+import type { Live } from '../copier/thin-data.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import type { PlaceGuard } from '../places/guard.ts';
 import type { CopierConfig, CopierState, Loan } from './calls.ts';
@@ -172,7 +172,7 @@ export class Holding {
     });
   }
 
-  stageThin(source: ThinSource, live: readonly Base[], work: Work): ReturnType<Copies['stageThin']> {
+  stageThin(source: ThinSource, live: Live, work: Work): ReturnType<Copies['stageThin']> {
     const onProgress = (doneBytes: number, totalBytes?: number): void =>
       work.onProgress({ activity: 'copying', doneBytes, totalBytes });
     return this.#lend([source.uid], work.signal, (signal) =>

@@ -119,8 +119,8 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
         copyLocally: (volumes, to) => owning.copyLocally(volumes, to, work),
         keepForRollout: (request) => owning.keepForRollout(request, work),
         stageThin: (source) => {
-          const index = recordedIndexIn(layout.pathOf('sending', source.uid))?.file;
-          return holding.stageThin(source, [{ data: directories.dataOf(source.name), index }], work);
+          const sent = recordedIndexIn(layout.pathOf('sending', source.uid));
+          return holding.stageThin(source, { data: directories.dataOf(source.name), sent }, work);
         },
       }),
     hold: (loan, { signal }) => holding.hold(loan, signal, lend(loan)),
