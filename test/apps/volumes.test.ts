@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { keptIn } from '../../agent/volumes/layout.ts';
 import type { Assignment, Event, Volume } from '../../src/model/objects.ts';
 import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
 import { Registry } from '../agent/containers/registry.ts';
@@ -196,6 +197,80 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     registry.close();
     expect(await lab.orion('volume', 'move', 'ahead', 'pi-2')).toMatchObject({ exitCode: 0 });
     expect((await lab.replicaOf('ahead')).spec.node).toBe('pi-2');
+  });
+
+  test('a Compose app with a library on a named disk goes back to its data from before a rollout', async () => {
+    const project = join(lab.directory, 'gallery');
+    const run = async (...args: string[]): Promise<void> => {
+      const { exitCode, stdout, stderr } = await lab.orionIn(project, ...args);
+      if (exitCode !== 0) throw new Error(stdout + stderr);
+    };
+    const start = async (script: string): Promise<void> => {
+      const gallery = {
+        image,
+        command: ['sh', '-ec', `${script}; touch /tmp/up; exec sleep 3600`],
+        healthcheck: { test: ['CMD', 'test', '-e', '/tmp/up'], interval: '1s', retries: 100 },
+        stop_grace_period: '0s',
+        volumes: ['library:/library', 'db:/db'],
+      };
+      const compose = {
+        services: { gallery },
+        volumes: { library: {}, db: {} },
+        'x-orion': { volumes: { library: { disk: 'hdd' } } },
+      };
+      fs.writeFileSync(join(project, 'compose.yaml'), JSON.stringify(compose));
+      await run('start', 'compose.yaml');
+    };
+    const service = 'gallery';
+    const sums = async (): Promise<string> => {
+      await lab.replicaOf(service);
+      return (await lab.exec(service, 'md5sum /db/* /library/*/*')).stdout;
+    };
+    const diskOf = (node: string): string => join(lab.directory, `hdd-${node}`);
+    fs.mkdirSync(project);
+    for (const node of ['pi-1', 'pi-2']) {
+      fs.mkdirSync(diskOf(node));
+      await run('node', 'disk', 'add', node, 'hdd', diskOf(node));
+    }
+    await start('true');
+    await run('node', 'uncordon', 'pi-2');
+    onTestFinished(() => run('node', 'cordon', 'pi-2'));
+    await lab.exec(
+      service,
+      'mkdir /library/old; for n in $(seq 20); do head -c 4194304 /dev/urandom > /library/old/$n; done',
+    );
+    const library = await lab.cluster.until('the library has a copy', async () =>
+      (await lab.cluster.list<Volume>('volumes')).find(
+        ({ status }) => status.disk === 'hdd' && status.copies?.[0] !== undefined,
+      ),
+    );
+    await lab.exec(service, 'echo rows > /db/rows');
+    const before = await sums();
+    expect(before.trim().split('\n')).toHaveLength(21);
+
+    const migration = 'echo migrated > /db/rows; cd /library; mv old new; rm new/1; echo x 1<> new/2';
+    await start(migration);
+    expect(await sums()).toContain('/library/new/2');
+    await run('volume', 'copy', 'app/gallery');
+    const keptOn = (node: string): ReturnType<typeof keptIn> =>
+      keptIn(join(diskOf(node), 'orion-volumes/.kept'));
+    expect(['pi-1', 'pi-2'].map(keptOn)).toMatchObject([[], [{ reason: 'rollout', isThin: true }]]);
+    const id = keptOn('pi-2')[0]?.id ?? '';
+    const inodeIn = (home: string, path: string): number =>
+      fs.statSync(join(diskOf('pi-2'), 'orion-volumes', home, 'data', path)).ino;
+    const inode = inodeIn(join('.copies', library.metadata.uid), 'new/3');
+
+    await run('rollout', 'undo', 'app/gallery');
+    await run('rollout', 'status', service);
+    await run('volume', 'restore', 'app/gallery', '--at', id, '--yes');
+    expect(await sums()).toBe(before);
+    expect(inodeIn(library.metadata.name, 'old/3')).toBe(inode);
+
+    // The entry outlasts the same mistake on the restored files.
+    expect(await lab.exec(service, migration)).toMatchObject({ exitCode: 0 });
+    await run('volume', 'restore', 'app/gallery', '--at', id, '--yes');
+    expect(await sums()).toBe(before);
+    await run('delete', 'app', 'gallery', '--yes');
   });
 
   test('a target that is a file in the image is reported, and leaves no volume behind', async () => {
