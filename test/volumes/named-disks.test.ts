@@ -7,18 +7,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { diskProblem, mountProblem } from '../../agent/mounts/guard.ts';
+import { resolveUsers } from '../../agent/users/users.ts';
 import { Copies } from '../../agent/volumes/copier/copies.ts';
 import { Journal } from '../../agent/volumes/copier/journal.ts';
 import { entriesIn } from '../../agent/volumes/directories.ts';
 import { keptIn } from '../../agent/volumes/layout.ts';
 import { withVolumePaths } from '../../agent/volumes/paths.ts';
+import { readDiskRecords } from '../../agent/volumes/places/disk-records.ts';
 import { NamedDisks } from '../../agent/volumes/places/named-disks.ts';
 import { MiB } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { orion } from '../cli/terminal.ts';
 import { isRoot, Rig, TestHolder } from '../copier/rig.ts';
+import { mainFile } from '../e2e/program.ts';
+import { whyNoNamespaces } from '../hosts/namespace.ts';
 import { journey } from '../journey.ts';
+import { systemRestic } from './backup-tools.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
 let rig: VolumeRig;
@@ -46,10 +52,7 @@ afterAll(() => {
   fs.rmSync(base, { recursive: true, force: true });
 });
 
-async function succeeds(...args: string[]): Promise<void> {
-  const { exitCode, stderr } = await rig.cli(...args);
-  if (exitCode !== 0) throw new Error(stderr);
-}
+const succeeds = (...args: string[]): Promise<void> => rig.succeeds(...args);
 
 async function roles(): Promise<{ owner: string; holder: string }> {
   await rig.untilCopied('db');
@@ -80,8 +83,48 @@ const inodeOf = (...path: string[]): number => fs.statSync(join(...path, 'data/l
 const copyOn = async (node: string): Promise<string> =>
   join(rootOf(node), '.copies', (await rig.volume('photos')).metadata.uid);
 
+const deployFilms = (volume: object = {}, sections: object = {}): Promise<void> =>
+  rig.apply('films', [notesService('films')], {
+    volumes: [{ name: 'films', disk: 'hdd', ...volume }],
+    ...sections,
+  });
+
+/** The service, the disk of its node and that of its holder have only this note. */
+async function expectFilms(note: string): Promise<void> {
+  expect(await rig.notes('films')).toEqual([note]);
+  const { metadata, status } = await rig.untilCopied('films');
+  const copy = join(rootOf(status.copies?.[0]?.node ?? ''), '.copies', metadata.uid);
+  for (const home of [join(rootOf(status.node ?? ''), 'films'), copy])
+    expect(fs.readFileSync(join(home, 'data/notes'), 'utf8')).toBe(`${note}\n`);
+}
+
+async function replaceDisk(node: string): Promise<void> {
+  unmount(node);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=400m', 'tmpfs', pathOf(node)]);
+  await untilDisk(node, 'missing');
+  expect(fs.readdirSync(pathOf(node))).toEqual([]);
+  await succeeds('node', 'disk', 'accept', node, 'hdd', '--yes');
+  await untilDisk(node, undefined);
+}
+
+const nobody = isRoot ? resolveUsers({ runAs: 'nobody' }).workloads : undefined;
+const asUser = { uid: nobody?.uid, gid: nobody?.gid, cwd: '/' };
+/** Of the services. An agent refuses one who cannot read its programs, or can write them. */
+const user = [process.execPath, mainFile].every(
+  (file) => spawnSync('test', ['-r', file, '-a', '!', '-w', file], asUser).status === 0,
+)
+  ? nobody
+  : undefined;
+
 describe.skipIf(!isRoot)('in a cluster', () => {
-  beforeAll(async () => void (rig = await VolumeRig.start()));
+  beforeAll(async () => {
+    rig = await VolumeRig.start({
+      agentArgs: user === undefined ? [] : ['--run-as', 'nobody'],
+      prepare: ({ directory }) => {
+        for (const path of [base, directory]) fs.chmodSync(path, 0o755);
+      },
+    });
+  });
   afterAll(() => rig.stop());
 
   journey('a group spans two disks', (step) => {
@@ -201,6 +244,99 @@ describe.skipIf(!isRoot)('in a cluster', () => {
       await rig.cluster.until('the holder has removed its data', () =>
         ['.kept', '.copies'].every((area) => entriesIn(join(rootOf(holder), area)).length === 0),
       );
+    });
+
+    step.for(['readonly', 'developer'])('the role %s may not add, remove or accept a disk', async (role) => {
+      const token = (await rig.cli('token', 'create', '--name', role, '--role', role)).stdout.trim();
+      unmount('node-1');
+      await untilDisk('node-1', 'missing');
+      for (const args of [
+        ['add', 'node-1', 'more', pathOf('more')],
+        ['rm', 'node-1', 'hdd'],
+        ['accept', 'node-1', 'hdd', '--yes'],
+      ]) {
+        const { exitCode, stderr } = await orion(['node', 'disk', ...args], {
+          ...rig.env,
+          ORION_TOKEN: token,
+        });
+        expect([exitCode === 0, stderr]).toEqual([false, expect.stringContaining('admin')]);
+      }
+      mount('node-1');
+      await untilDisk('node-1', undefined);
+    });
+
+    step('an import goes to the disk of its volume', async () => {
+      await deployFilms();
+      await rig.addNote('films', 'replaced');
+      const { node = '' } = (await rig.untilCopied('films')).status;
+      const source = join(pathOf(node), 'old-films');
+      fs.mkdirSync(source);
+      fs.writeFileSync(join(source, 'notes'), 'imported\n');
+      if (user !== undefined) execFileSync('chown', ['-R', `${user.uid}:${user.gid}`, source]);
+      const importing = (path: string): Promise<void> =>
+        succeeds('volume', 'import', 'films', '--from', `${node}:${path}`);
+      await expect(importing(pathOf(node))).rejects.toThrow('orion-volumes');
+      await importing(source);
+      await expectFilms('imported');
+      expect(keptOn(node)).toMatchObject([{ name: 'films', reason: 'replaced' }]);
+    });
+
+    step.skipIf(user === undefined)('a service of `--run-as` owns its files on the disk', async () => {
+      const { node = '' } = (await rig.volume('films')).status;
+      const [replica] = await rig.cluster.running('films');
+      for (const path of [`/proc/${replica?.status.pid}`, join(rootOf(node), 'films/data')])
+        expect(fs.statSync(path).uid).toBe(user?.uid);
+      const canList = (path: string): boolean =>
+        spawnSync('ls', [join(rootOf(node), path)], asUser).status === 0;
+      expect(['films/data', '.', '.kept', '.copies'].filter(canList)).toEqual(['films/data']);
+    });
+
+    step.skipIf(systemRestic === undefined)('a backup from the disk is restored to the disk', async () => {
+      fs.mkdirSync(pathOf('nas'));
+      await rig.client.putSecret('restic-key', 'password');
+      await deployFilms(
+        { backup: { to: 'nas', schedule: '0 0 29 2 *' } },
+        { backupTargets: [{ name: 'nas', repository: pathOf('nas'), password: 'restic-key' }] },
+      );
+      await succeeds('volume', 'backup', 'films');
+      await rig.addNote('films', 'undone');
+      await succeeds('volume', 'restore', 'films', '--yes');
+      await expectFilms('imported');
+      if (whyNoNamespaces === undefined) await succeeds('volume', 'test', 'films');
+    });
+
+    step('a replaced disk of a holder is accepted, and gets a new copy', async () => {
+      await replaceDisk((await rig.volume('films')).status.holders?.[0] ?? '');
+      await expectFilms('imported');
+    });
+
+    step('after a replaced disk of the owner, the volume waits for a failover', async () => {
+      const { node = '' } = (await rig.volume('films')).status;
+      await replaceDisk(node);
+      await rig.cluster.until(
+        'it has stopped',
+        async () => (await rig.cluster.running('films')).length === 0,
+      );
+      expect(fs.existsSync(join(rootOf(node), 'films'))).toBe(false);
+      await succeeds('volume', 'failover', 'films', '--yes');
+      await expectFilms('imported');
+    });
+
+    step('a disk is removed only once it has no data, and can be added again', async () => {
+      const nodes = rig.cluster.agents.map(({ id }) => id);
+      for (const node of nodes)
+        await expect(succeeds('node', 'disk', 'rm', node, 'hdd')).rejects.toThrow('films');
+      await succeeds('delete', 'service', 'films');
+      await succeeds('delete', 'volume', 'films', '--yes');
+      for (const node of nodes) {
+        await succeeds('node', 'disk', 'rm', node, 'hdd');
+        await rig.cluster.until(
+          'the agent has forgotten it',
+          () => readDiskRecords(rig.agent(node).dataDir).length === 0,
+        );
+        await succeeds('node', 'disk', 'add', node, 'hdd', pathOf(node));
+        await untilDisk(node, undefined);
+      }
     });
   });
 });

@@ -68,6 +68,12 @@ export class VolumeRig {
     return orion(args, this.env);
   }
 
+  /** Throws unless the command succeeds. */
+  async succeeds(...args: readonly string[]): Promise<void> {
+    const { exitCode, stderr } = await this.cli(...args);
+    if (exitCode !== 0) throw new Error(stderr);
+  }
+
   /** `spec`: further sections of the manifest, such as `volumes`. */
   async apply(owner: string, services: readonly ScriptService[], spec: object = {}): Promise<void> {
     const manifest = this.cluster.manifest(owner, services) as { spec: object };
