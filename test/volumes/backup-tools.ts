@@ -3,8 +3,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import { builtPath } from '../../src/platform/helper-programs.ts';
 import { findProgram } from '../agent/containers/engine.ts';
@@ -66,4 +69,38 @@ export async function serveAppendOnly(directory: string): Promise<string> {
   onTestFinished(() => void server.kill('SIGKILL'));
   await until('rclone listens', () => fetch(`http://${address}/`));
   return `rest:http://${address}`;
+}
+
+/** A proxy for a REST server, at which the data of `volume` waits until `open`. It ends with the test. */
+export async function gateUploads(
+  location: string,
+  volume: string,
+): Promise<{ repository: string; isReached: () => boolean; open: () => void }> {
+  const waiting: (() => void)[] = [];
+  let isOpen = false;
+  const server = createServer((incoming, outgoing) => {
+    const { method, headers, url = '' } = incoming;
+    const forward = (): void => {
+      const upstream = request(location.slice('rest:'.length) + url, { method, headers }, (response) =>
+        response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers)),
+      );
+      pipeline(
+        incoming,
+        upstream.on('error', () => outgoing.destroy()),
+        () => {},
+      );
+    };
+    if (!isOpen && method === 'POST' && url.startsWith(`/${volume}/data/`)) waiting.push(forward);
+    else forward();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  return {
+    repository: `rest:http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    isReached: () => waiting.length > 0,
+    open: () => {
+      isOpen = true;
+      for (const forward of waiting) forward();
+    },
+  };
 }

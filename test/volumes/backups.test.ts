@@ -1,16 +1,42 @@
 // Backups to an S3 server, restore tests and restores, in secure clusters of real processes.
 
-import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import {
+  appendFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, expect } from 'vitest';
+import { MiB } from '../../src/lib/limits.ts';
 import { orion } from '../cli/terminal.ts';
 import { whyNoNamespaces } from '../hosts/namespace.ts';
 import { journey } from '../journey.ts';
-import { rclone, s3Credentials, type S3Server, secretKey, serveS3, systemRestic } from './backup-tools.ts';
+import {
+  gateUploads,
+  rclone,
+  s3Credentials,
+  type S3Server,
+  secretKey,
+  serveAppendOnly,
+  serveS3,
+  systemRestic,
+} from './backup-tools.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
 const password = 'the-password-of-restic';
+
+const sumsOf = (cwd: string): string => execFileSync('sh', ['-c', 'cksum *'], { cwd, encoding: 'utf8' });
+
+const usedMiB = (directory: string): number =>
+  Number.parseInt(spawnSync('du', ['-sm', directory], { encoding: 'utf8' }).stdout);
 
 journey(
   'backups to rclone serve s3',
@@ -102,6 +128,88 @@ journey(
         expect(readdirSync(join(rig.agent(node).dataDir, 'volumes', '.scratch'))).toEqual([]);
       },
     );
+
+    /** More than restic reads ahead of its uploads. */
+    const filmMiB = 192;
+    const newDirectory = (): string => mkdtempSync(join(rig.cluster.directory, 'files-'));
+    const liveOf = async (name: string): Promise<string> =>
+      rig.dataOf(name, (await rig.volume(name)).status.node);
+
+    /** Changes both volumes of the album, and waits until the holder has committed that. */
+    async function changeAlbum(note: string): Promise<void> {
+      const numberOf = async (): Promise<number> =>
+        (await rig.volume('album')).status.copies?.[0]?.number ?? 0;
+      const [before, films] = [await numberOf(), await liveOf('films')];
+      const film = join(films, readdirSync(films)[0] ?? '');
+      for (const at of [0, filmMiB - 1])
+        execFileSync('dd', [`of=${film}`, 'bs=1M', `seek=${at}`, 'conv=notrunc', 'status=none'], {
+          input: note,
+        });
+      await rig.addNote('album', note);
+      await rig.succeeds('volume', 'copy', 'album');
+      renameSync(film, join(films, note));
+      await rig.succeeds('volume', 'copy', 'album');
+      await rig.cluster.until('the copy is newer', async () => (await numberOf()) > before);
+    }
+
+    step('copies continue while restic reads, and the backup is one generation', async () => {
+      const gate = await gateUploads(await serveAppendOnly(newDirectory()), 'films');
+      const names = ['album', 'films'];
+      await rig.apply('album', [notesService('album', { mounts: names.map((volume) => ({ volume })) })], {
+        together: true,
+        backupTargets: [{ name: 'slow', repository: gate.repository, password: 'restic-key' }],
+        volumes: names.map((name) => ({ name, backup: { to: 'slow', schedule: '0 0 29 2 *' } })),
+      });
+      const sums = async (): Promise<string[]> => (await Promise.all(names.map(liveOf))).map(sumsOf);
+      await rig.addNote('album', 'one');
+      writeFileSync(join(await liveOf('films'), 'one'), randomBytes(filmMiB * MiB));
+      for (const name of names) await rig.untilCopied(name);
+      const before = await sums();
+
+      const backup = rig.cli('volume', 'backup', 'app/album');
+      await rig.cluster.until('restic uploads the film', gate.isReached);
+      for (const note of ['two', 'three']) await changeAlbum(note);
+      gate.open();
+      expect(await backup).toMatchObject({ exitCode: 0 });
+
+      // A failover sends nothing, so it shows what the holder has.
+      const [latest, { node }] = [await sums(), (await rig.volume('album')).status];
+      await rig.pullPlug(node);
+      await rig.untilDown(node);
+      await rig.succeeds('volume', 'failover', 'album', '--yes');
+      expect(await rig.notes('album')).toEqual(['one', 'two', 'three']);
+      expect(await sums()).toEqual(latest);
+      rig.agent(node).start();
+
+      await rig.succeeds('volume', 'restore', 'app/album', '--yes');
+      expect(await rig.notes('album')).toEqual(['one']);
+      expect(await sums()).toEqual(before);
+    });
+
+    step('a holder exports one generation without a further copy, while copies continue', async () => {
+      for (const name of ['album', 'films']) await rig.untilCopied(name);
+      const films = await liveOf('films');
+      appendFileSync(join(films, 'one'), 'not yet copied');
+      const used = (): number => rig.cluster.agents.reduce((sum, { dataDir }) => sum + usedMiB(dataDir), 0);
+      const [before, usedBefore, unpacked] = [sumsOf(films), used(), newDirectory()];
+      const archive = new PassThrough();
+      const exported = rig.client.exportVolume('films', archive);
+      await Promise.race([once(archive, 'readable'), exported]);
+      await changeAlbum('four');
+      const holder = rig.agent((await rig.volume('films')).status.holders?.[0]);
+      expect(
+        execFileSync('ps', ['-ww', '-o', 'args=', '--ppid', `${holder.pid}`], { encoding: 'utf8' }),
+      ).toMatch(/tar --create .*\.copies/);
+      expect(used() - usedBefore).toBeLessThan(filmMiB / 10);
+
+      const tar = spawn('tar', ['-x', '-C', unpacked], { stdio: ['pipe', 'ignore', 'inherit'] });
+      const exited = once(tar, 'exit');
+      archive.pipe(tar.stdin);
+      await exported.finally(() => archive.end());
+      expect(await exited).toEqual([0, null]);
+      expect(sumsOf(unpacked)).toBe(before);
+      await rig.succeeds('volume', 'verify', 'films');
+    });
 
     step('a backup is restored after all machines were wiped', async () => {
       await rig.stop();
