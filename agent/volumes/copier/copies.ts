@@ -21,14 +21,13 @@ import { copierLimits } from './limits.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
 import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.ts';
-import type { Base } from './remains.ts';
 import { revert, tryRevert } from './revert.ts';
 import type { Sender } from './sender.ts';
 import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
-import { copyThin, detach, isShared, withThin } from './thin-data.ts';
+import { basesOfLive, copyThin, detach, isShared, type Live, withThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
@@ -128,9 +127,9 @@ export class Copies {
           if (host.isArriving?.(uid) !== true) this.#detached.delete(uid);
           else if (purpose === 'verify') {
             await this.#store.settle([uid]);
-            await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
+            const hasEnded = await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
             check();
-            this.#detached.set(uid, dependentsOf(this.#store.keptOf(uid), uid));
+            if (hasEnded) this.#detached.set(uid, dependentsOf(this.#store.keptOf(uid), uid));
           }
         }
         const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
@@ -175,25 +174,31 @@ export class Copies {
    */
   async stageThin(
     { uid, entry, to, mayRevert }: ThinSource,
-    live: readonly Base[],
+    live: Live | undefined,
     options: CopyOptions,
   ): Promise<{ readonly damage: string | undefined; readonly reverts: boolean }> {
     const release = await this.#freeze([uid], false);
     // Transfers replace the index of the copy meanwhile.
     const [{ data, index }, file] = [this.#store.baseOf(uid), `${to}.index`];
+    const liveIndex = `${to}.live`;
     try {
       const { whole, reused } = this.#store.records.get(uid) ?? {};
       const known = mayRevert ? (this.#store.backlogs.get(uid)?.base ?? whole ?? reused) : undefined;
       if (known !== undefined) fs.linkSync(index, file);
       const work = new Work(dirname(to), { reserveBytes: this.#options.reserveBytes, ...options });
-      return await withThin(entry, [{ data, index: known ? file : index }, ...live], work, async (remains) =>
+      const scanning = new Work(dirname(to), {
+        reserveBytes: this.#options.reserveBytes,
+        signal: options.signal,
+      });
+      const bases = live === undefined ? [] : await basesOfLive(live, entry, liveIndex, scanning);
+      return await withThin(entry, [{ data, index: known ? file : index }, ...bases], work, async (remains) =>
         known?.key === remains.options.generation.key && !(await isIndexWithin('small', file, work))
           ? { reverts: true, damage: await tryRevert(remains, data, { ...known, file }) }
           : { reverts: false, damage: await copyThin(remains, to) },
       );
     } finally {
       release();
-      fs.rmSync(file, { force: true });
+      for (const one of [file, liveIndex]) fs.rmSync(one, { force: true });
     }
   }
 
@@ -224,8 +229,11 @@ export class Copies {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       await this.#unshare(uid);
-      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
-      await use({ ...copy, isShared: await isShared(this.#store.keptOf(uid), uid, new Work(copy.data, {})) });
+      const hasEnded = await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+      await use({
+        ...copy,
+        isShared: !hasEnded || (await isShared(this.#store.keptOf(uid), uid, new Work(copy.data, {}))),
+      });
       await this.#store.remove(uid);
     });
   }
@@ -314,15 +322,18 @@ export class Copies {
       await removeStaleLinks(entry, data, new Work(data, {}));
   }
 
-  /** X1 of thin-data.ts, once for each entry. A failure keeps no service down. */
-  async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<void> {
+  /** X1 of thin-data.ts, once for each entry. A failure keeps no service down, but returns false: an exposed entry may lack its mark. */
+  async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<boolean> {
     const { reserveBytes } = this.#options;
     const entries = dependentsOf(this.#store.keptOf(uid), uid).filter(
       (entry) => !this.#detached.get(uid)?.includes(entry),
     );
     const work = new Work(this.#store.directoryOf(uid), { ...options, reserveBytes });
     this.#detached.delete(uid);
-    await detach(entries, this.#store.baseOf(uid), { ...options, work }).catch(() => {});
+    return detach(entries, this.#store.baseOf(uid), { ...options, work }).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** Waits until the files of `uids` are current, or stay behind for another reader. Returns the function that releases them. */
