@@ -202,7 +202,12 @@ function adopt(
     commitEpoch(overlay, volume, { node, origin: { kind: 'directory', epoch }, error });
   } else {
     const { origin: _origin, fence: _fence, holders, ...status } = withoutWork(overlay, volume.status, error);
-    const adopted: Volume['status'] = { ...status, phase: 'ready', node, epoch };
+    // Its mirror has the data of the directory that loses.
+    const adopted = withNewDevice(
+      overlay,
+      { ...volume, status: { ...status, phase: 'ready', node, epoch } },
+      true,
+    );
     overlay.put('volume', {
       ...volume,
       metadata: { ...volume.metadata, uid },
@@ -225,6 +230,8 @@ function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confi
   if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
   const { fence: _fence, ...status } = withNewDevice(overlay, volume, true);
   overlay.put('volume', { ...volume, status: { ...status, confirmedIn: overlay.clusterId } });
+  const isConverted = (status.device === undefined) !== (volume.status.device === undefined);
+  if (isConverted) stopReplicas(overlay, volume);
   return { kind: 'done' };
 }
 

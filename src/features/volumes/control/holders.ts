@@ -3,6 +3,7 @@
 // H2. One that is drained, long down or full, or cannot run the users although another node can, stays until each of its successors
 //     has a current copy.
 // H3. Nothing changes while the owner is not up, because no new copy can be made then.
+// H4. A node that has orders to discard its copy becomes a holder only afterwards. That copy would otherwise count for H2.
 
 import type { Node } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -18,6 +19,7 @@ import {
   volumeEpoch,
   hasCurrentCopy,
   isDown,
+  isServed,
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
@@ -71,8 +73,10 @@ export class HolderPass {
       (node) => node !== group.node && view.nodes.get(node) !== undefined,
     );
     const chosen = this.#select(group, owner, present);
-    const isComplete =
-      chosen.length === copiesWanted(group) && chosen.every((node) => hasCurrentCopy(group, node, states));
+    const hasCopy = (node: string): boolean => hasCurrentCopy(group, node, states);
+    const areOthersDiscarded = present.length > 0 && present.every(hasCopy) && isServed(group, states);
+    if (areOthersDiscarded && chosen.some((node) => !present.includes(node) && hasCopy(node))) return present; // H4
+    const isComplete = chosen.length === copiesWanted(group) && chosen.every(hasCopy);
     return isComplete ? chosen : [...new Set([...chosen, ...present])]; // H2
   }
 

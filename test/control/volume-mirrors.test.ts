@@ -1,0 +1,279 @@
+// The leader's side of synchronous volumes, with scripted reports. test/sim/whole/mirrors/ has the races.
+
+import { describe, expect, test } from 'vitest';
+import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
+import type { DeviceReport } from '../../src/protocol/agent/device-orders.ts';
+import { namesAt } from '../releases.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
+import { nodes } from './data-world.ts';
+
+const synchronous = { name: 'data', sync: true, size: '64Mi' };
+const machine = { arch: 'x64', gpus: [], disks: [], runtimes: [] };
+const able = { facts: { ...machine, sync: {} } };
+const unable = { facts: { ...machine, sync: { problem: 'it has no DRBD' } } };
+const released = { facts: machine, capabilities: namesAt(3) };
+
+interface Setup {
+  readonly agents?: Record<string, Parameters<CopyWorld['connect']>[1]>;
+  readonly volumes?: readonly (Record<string, unknown> & { name: string })[];
+  /** By node: how its reports differ from those of a node that does all at once. */
+  readonly says?: Record<string, Partial<DeviceReport>>;
+}
+
+type World = CopyWorld & Required<Pick<Setup, 'says'>>;
+
+/** The app has run on n1 with plain volumes, and with copies on n2, before it asks for `volumes`. */
+async function start({ agents = {}, volumes = [synchronous], says = {} }: Setup = {}): Promise<World> {
+  const services = { db: mounting(...volumes.map(({ name }) => name)) };
+  const world = Object.assign(await CopyWorld.with({ services }), { says });
+  const [connect, onReport] = [world.connect.bind(world), world.states.onReport.bind(world.states)];
+  const reports = new Map<string, DeviceReport[]>();
+  world.connect = (node) => connect(node, agents[node] ?? able);
+  world.states.onReport = (node, state) => {
+    reports.set(node, answersOf(world, node) ?? reports.get(node) ?? []);
+    onReport(node, { ...state, devices: reports.get(node) });
+  };
+  world.lab.raiseLevel(4);
+  for (const node of nodes) world.connect(node);
+  expect(world.applyApp({ services, volumes }).kind).not.toBe('refused');
+  await world.pass(6);
+  return world;
+}
+
+const answersOf = (world: World, node: string): DeviceReport[] | undefined =>
+  ordersByNode(world.facts)
+    .get(node)
+    ?.devices?.flatMap((order): DeviceReport | [] => {
+      const { name, uid, epoch, owner, device, sizeBytes, peer } = order;
+      const isOwner = owner === node;
+      if (isOwner && order.promotes !== undefined)
+        world.disk(node).directories.set(name, { name, uid, epoch });
+      if (isOwner ? (device ?? sizeBytes) === undefined : order.isUnneeded) return [];
+      return {
+        name,
+        uid,
+        link: device?.link,
+        phase: peer !== undefined ? 'complete' : device?.isCurrent ? 'broken' : 'ready',
+        capacityBytes: sizeBytes ?? 0,
+        ...(isOwner ? { drafted: sizeBytes === undefined ? 'directory' : 'device' } : { whole: device?.id }),
+        ...world.says[node],
+      };
+    });
+
+/** The owner, the mirror and its state, and the holders. */
+function roles(world: World): string {
+  const { node, mirror, holders = [] } = world.row().status;
+  return `${node}, ${mirror === undefined ? 'plain' : `${mirror.node ?? 'none'} ${mirror.state}`}, ${holders.join(' ')}`;
+}
+
+const replicas = ({ lab }: World): { id: string; isSync: unknown; onIsolation: unknown }[] =>
+  [...lab.state.assignments.values()]
+    .filter(({ spec }) => spec.desired === 'running')
+    .map(({ metadata, spec }) => ({
+      id: metadata.name,
+      isSync: spec.volumes?.[0]?.isSync,
+      onIsolation: spec.onIsolation,
+    }));
+
+test.each([
+  { from: { name: 'data' }, to: synchronous, after: 'n1, n3 current, n2', isSync: true, images: 2 },
+  { from: synchronous, to: { name: 'data' }, after: 'n1, plain, n2', isSync: undefined, images: 0 },
+])(
+  'a conversion waits for the draft, and then restarts the service: $after',
+  async ({ from, to, after, isSync, images }) => {
+    const world = await start({ volumes: [from] });
+    const [before, id] = [roles(world), replicas(world)[0]?.id];
+    world.says['n1'] = { drafted: undefined };
+    world.applyApp({ volumes: [to] });
+    await world.pass(3);
+    expect([roles(world), replicas(world)]).toMatchObject([before, [{ id }]]);
+    world.says['n1'] = {};
+    await world.pass(6);
+    expect([roles(world), replicas(world), world.where()]).toMatchObject([
+      after,
+      [{ isSync, onIsolation: undefined }],
+      ['db@n1'],
+    ]);
+    expect(replicas(world)[0]?.id).not.toBe(id);
+    expect([...world.states.current.values()].flatMap(({ devices = [] }) => devices)).toHaveLength(images);
+  },
+);
+
+describe('the mirror', () => {
+  test.each<[string, Setup, string]>([
+    ['is the node without a copy', {}, 'n1, n3 current, n2'],
+    ['displaces the holder if only that has DRBD', { agents: { n3: unable } }, 'n1, n2 current, n3'],
+    ['is no agent of 0.3.0', { agents: { n3: released } }, 'n1, n2 current, n3'],
+    ['is missing if no other node has DRBD', { agents: { n2: unable, n3: unable } }, 'n1, none missing, n2'],
+    ['needs an owner with DRBD', { agents: { n1: unable } }, 'n1, plain, n2'],
+    ['is not current before it has flushed', { says: { n3: { phase: 'syncing' } } }, 'n1, n3 syncing, n2'],
+    [
+      'is not current before the owner is bound',
+      { says: { n1: { phase: 'syncing' } } },
+      'n1, n3 syncing, n2',
+    ],
+    ['is not current in another link', { says: { n3: { link: 1 } } }, 'n1, n3 missing, n2'],
+  ])('%s', async (_, setup, expected) => {
+    expect(roles(await start(setup))).toBe(expected);
+  });
+
+  test.each<[string, (world: World) => unknown, number, string]>([
+    ['stays during a reboot', (world) => world.kill('n3'), 50, 'n1, n3 missing, n2'],
+    ['is replaced after a minute', (world) => world.kill('n3'), 70, 'n1, n2 current, n2'],
+    [
+      'does not go to a full node',
+      (world) => [world.kill('n3'), world.spareBytes.set('n2', 1e6)],
+      70,
+      'n1, n3 missing, n2',
+    ],
+    [
+      'leaves a draining node',
+      (world) => world.run({ kind: 'node.drain', name: 'n3' }),
+      5,
+      'n1, n2 current, n2',
+    ],
+    ['is promoted before the owner is down', (world) => world.kill('n1'), 4, 'n3, n1 missing, n2'],
+    [
+      'replaces an owner that has rebooted',
+      (world) => (world.says['n1'] = { phase: 'closed' }),
+      2,
+      'n3, n1 missing, n2',
+    ],
+    [
+      'stays current if both are down',
+      (world) => [world.kill('n1'), world.kill('n3')],
+      120,
+      'n1, n3 current, n2',
+    ],
+  ])('%s', async (_, strike, seconds, expected) => {
+    const world = await start();
+    strike(world);
+    await world.pass(seconds);
+    expect(roles(world)).toBe(expected);
+  });
+
+  test('keeps the only copy while a former holder discards its own', async () => {
+    const world = await start();
+    world.kill('n2');
+    world.run({ kind: 'node.drain', name: 'n2' });
+    await world.pass(15);
+    world.run({ kind: 'node.schedule', name: 'n2', schedulable: true });
+    world.connect('n2');
+    await world.pass(1);
+    expect(roles(world)).toBe('n1, n3 current, n3');
+    await world.pass(4);
+    expect([roles(world), world.copies()]).toEqual(['n1, n3 current, n2', ['n2']]);
+  });
+});
+
+test.each([
+  { files: { failover: { afterSeconds: 10, maxAgeSeconds: 100 } }, mirror: 'n2', early: [], late: ['db@n2'] },
+  { files: { failover: 'manual' }, mirror: 'n2', early: [], late: [] },
+  { files: { copies: 0 }, mirror: 'n3', early: ['db@n3'], late: ['db@n3'] },
+])('a mixed group fails over as its other volume allows: $files', async ({ files, mirror, early, late }) => {
+  const world = await start({ volumes: [synchronous, { name: 'files', ...files }] });
+  expect(roles(world)).toBe(`n1, ${mirror} current, n2`);
+  world.kill('n1');
+  await world.pass(7);
+  expect(world.where()).toEqual(early);
+  await world.pass(100);
+  expect(world.where()).toEqual(late);
+});
+
+test.each([
+  { isCopyNewer: false, says: {}, to: 'n3', age: /the mirror is 2 min/ },
+  { isCopyNewer: true, says: {}, to: 'n2', age: /the copy is (10\d s|1 min)/ },
+  { isCopyNewer: false, says: { whole: undefined }, to: 'n2', age: /the copy is 2 min/ },
+])('with a stale mirror, only a user fails over: $age', async ({ isCopyNewer, says, to, age }) => {
+  const world = await start();
+  if (!isCopyNewer) world.lagging.add('n2');
+  world.kill('n3');
+  await world.pass(25);
+  world.kill('n1');
+  world.says['n3'] = says;
+  world.connect('n3');
+  await world.pass(100);
+  expect([roles(world), world.failOver()]).toEqual(['n1, n3 missing, n2', undefined]);
+  await world.pass(3);
+  expect([world.where(), world.events('VolumeFailedOver')]).toEqual([
+    [`db@${to}`],
+    [expect.stringMatching(age)],
+  ]);
+  expect(world.row().status.device).toMatchObject({ since: 2, keepsBefore: 2 });
+});
+
+describe('after a restore of the cluster', () => {
+  test.each([
+    { hasFailedOver: false, after: 'n1, n3 current, n2' },
+    { hasFailedOver: true, after: 'n3, n1 current, n2' },
+  ])('the latest owner gets a new device: $after', async ({ hasFailedOver, after }) => {
+    const world = await start();
+    const [restore, { device }] = [world.backUp(), world.row().status];
+    if (hasFailedOver) world.kill('n1');
+    await world.pass(8);
+    restore();
+    expect([...ordersByNode(world.facts).values()].flatMap(({ devices = [] }) => devices)).toEqual([]);
+    await world.pass(8);
+    expect(roles(world)).toBe(after);
+    expect(world.row().status.device?.id).not.toBe(device?.id);
+  });
+
+  test('only a user promotes the mirror that the backup calls current', async () => {
+    const world = await start();
+    world.backUp()(['n3']);
+    await world.pass(120);
+    expect([world.where(), world.failOver()]).toEqual([[], undefined]);
+    expect(world.events('VolumeFailedOver')).toEqual([expect.stringMatching(/the mirror is 2 min/)]);
+  });
+
+  test('a later directory that turns up does not inherit the current mirror', async () => {
+    const world = await start();
+    const restore = world.backUp();
+    world.lagging.add('n2');
+    world.kill('n1');
+    await world.pass(8);
+    restore(['n1', 'n2']);
+    await world.pass(30);
+    expect(roles(world)).toBe('n1, n2 current, n2');
+    world.connect('n3');
+    await world.pass(1);
+    expect(roles(world)).toBe('n3, none missing, n2');
+  });
+
+  test('a conversion that was pending restarts the service', async () => {
+    const world = await start({ says: { n1: { drafted: undefined } } });
+    const id = replicas(world)[0]?.id;
+    world.backUp()();
+    world.says['n1'] = {};
+    await world.pass(8);
+    expect(replicas(world)).toMatchObject([{ isSync: true }]);
+    expect(replicas(world)[0]?.id).not.toBe(id);
+  });
+});
+
+describe('a holder with an agent of 0.3.0', () => {
+  test.each<[string, (world: World) => unknown]>([
+    [
+      '"isSwap"',
+      (world) => world.run({ kind: 'volume.begin', id: 'm', operation: 'move', name: 'data', to: 'n3' }),
+    ],
+    ['"kind":"mirror"', (world) => world.kill('n1')],
+  ])('gets orders without %s', async (text, act) => {
+    const world = await start({ agents: { n2: released } });
+    act(world);
+    await world.pass(6);
+    const orders = ordersByNode(world.facts);
+    expect(JSON.stringify(orders.get('n3'))).toContain(text);
+    expect(JSON.stringify(orders.get('n2'))).not.toMatch(/isSwap|mirror|devices/);
+    expect(world.disk('n2').copies.get('data')?.generation.epoch).toBe(world.row().status.epoch);
+  });
+
+  test('continues with a plain directory after a failover', async () => {
+    const world = await start({ agents: { n2: released } });
+    for (const node of ['n1', 'n3']) world.kill(node);
+    await world.pass(15);
+    expect(world.failOver()).toBeUndefined();
+    await world.pass(3);
+    expect([world.where(), world.row().status.device]).toEqual([['db@n2'], undefined]);
+  });
+});
