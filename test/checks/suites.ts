@@ -18,6 +18,7 @@ const simWhole = (seeds: number) =>
   search('sim-whole', `sim/whole/main.js --seeds ${seeds} --from $ORION_TEST_SEED`);
 const simVolumes = (seeds: number | string) =>
   search('sim-volumes', `sim/whole/volumes/main.js --seeds ${seeds}`);
+const simMirrors = (seeds: number) => search('sim-mirrors', `sim/whole/mirrors/main.js --seeds ${seeds}`);
 const crash = (size: string) => search('crash', `crash/main.js ${size} --seed $ORION_TEST_SEED`);
 
 /** Two run at once. */
@@ -53,7 +54,7 @@ export const landingTier: readonly Stage[] = [
   {
     name: 'searches',
     budgetMinutes: 2,
-    suites: [simVolumes(50), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')],
+    suites: [simVolumes(50), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')],
   },
   {
     name: 'journeys',
@@ -128,6 +129,7 @@ export const groups: readonly Stage[] = [
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
     withSizes({ SEEDS: [275, 675] }, simVolumes('$SEEDS')),
+    simMirrors(100),
     search('bitflip', 'bitflip/main.js --seed $ORION_TEST_SEED'),
     crash('--scripts 2 --cuts 100'),
   ]),

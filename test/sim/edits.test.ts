@@ -9,10 +9,11 @@ import { projectRoot } from '../e2e/program.ts';
 import { mutations } from './mutations/all.ts';
 import { applyEdits } from './mutations/mutation.ts';
 import { appMutations } from './whole/apps/mutations.ts';
+import { mirrorMutations } from './whole/mirrors/mutations.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
 import { volumeMutations } from './whole/volumes/mutations.ts';
 
-test.each([...mutations, ...wholeMutations, ...appMutations, ...volumeMutations])(
+test.each([...mutations, ...wholeMutations, ...appMutations, ...volumeMutations, ...mirrorMutations])(
   'the mutation applies to $file: $name',
   (mutation) => {
     const source = readFileSync(join(projectRoot, mutation.file), 'utf8');

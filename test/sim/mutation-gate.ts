@@ -65,6 +65,13 @@ export async function simulateVolumes(mutation: Mutation): Promise<(seed: number
   return (seed) => runVolumes(seed);
 }
 
+/** The same for synchronous volumes. */
+export async function simulateMirrors(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
+  const built = await rebuildWith(mutation, 'test/sim/whole/mirrors/run.ts');
+  const { runMirrors } = built as { readonly runMirrors: (seed: number) => Promise<Outcome> };
+  return (seed) => runMirrors(seed);
+}
+
 /** The same for the runs with apps. */
 export async function simulateApps(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
   const built = await rebuildWith(mutation, 'test/sim/whole/apps/run.ts');

@@ -9,6 +9,7 @@ import {
   seedsMax,
   simulate,
   simulateApps,
+  simulateMirrors,
   simulateVolumes,
   simulateWhole,
   type Verdict,
@@ -16,6 +17,7 @@ import {
 import { mutations } from './mutations/all.ts';
 import { runSeed, type SimResult } from './run.ts';
 import { appMutations } from './whole/apps/mutations.ts';
+import { mirrorMutations } from './whole/mirrors/mutations.ts';
 import { wholeMutants } from './whole/mutants.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
 import { runWhole } from './whole/run.ts';
@@ -87,5 +89,10 @@ export const suspects: readonly Suspect[] = [
     name: `whole: volumes: ${mutation.name}`,
     source: mutation.source,
     hunt: async (options: HuntOptions) => huntWhole(await simulateVolumes(mutation), options),
+  })),
+  ...mirrorMutations.map((mutation) => ({
+    name: `whole: mirrors: ${mutation.name}`,
+    source: mutation.source,
+    hunt: async (options: HuntOptions) => huntWhole(await simulateMirrors(mutation), options),
   })),
 ];

@@ -11,6 +11,7 @@ import { DesiredSet } from '../../../agent/session/desired.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { parseCapabilities } from '../../../src/model/capabilities.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../src/model/network/machine-probe.ts';
+import type { MachineFacts } from '../../../src/model/scheduling/machine-facts.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
 import {
   agentProtocolVersion,
@@ -32,6 +33,7 @@ const wallStartMs = 1_700_000_000_000;
 
 /** The part of an agent that keeps volumes. It outlives the agent, like a disk. */
 export interface AgentVolumes {
+  readonly facts?: MachineFacts;
   start(agent: {
     readonly send: (message: AgentUp) => void;
     readonly assigned: () => readonly Assigned[];
@@ -230,6 +232,7 @@ export class SimAgent {
       name: this.box.name,
       address: this.#options.probe === undefined ? '127.0.0.1' : this.box.name,
       labels: {},
+      facts: this.#options.volumes?.facts,
       capacity: { cpu: 4, memory: 1_000_000 },
       runtimes: this.#options.hasEngine ? ['command', 'container'] : ['command'],
       running: statuses.flatMap(({ assignmentId, pid, startedAt }) =>

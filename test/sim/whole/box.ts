@@ -138,10 +138,10 @@ export class SimBox {
     return program;
   }
 
-  /** A program that runs gets `onIsolation: stop`. */
+  /** A program that runs gets or loses `onIsolation: stop`. */
   isolate({ assignmentId, onIsolation }: Assigned): void {
     const program = this.programs.get(assignmentId);
-    if (program === undefined || onIsolation !== 'stop' || program.assigned.onIsolation === 'stop') return;
+    if (program === undefined || program.assigned.onIsolation === onIsolation) return;
     program.assigned = { ...program.assigned, onIsolation };
     this.#guard(program);
   }
@@ -178,6 +178,7 @@ export class SimBox {
   /** B2. */
   #guard(program: Program): void {
     this.#after(program, guardMs, () => {
+      if (program.assigned.onIsolation !== 'stop') return;
       if (this.#time.now - this.heardMs <= agentLimits.leaseKillMs) return this.#guard(program);
       this.#onSignal(program);
       this.#end(program, 137);

@@ -144,9 +144,11 @@ export class SimCopier {
   #capture({ volumes }: GroupOrder): Capture | undefined {
     const { place, time, wallMs } = this.#options;
     const capture = new Map<string, Captured>();
-    for (const { name, uid, epoch } of volumes) {
+    for (const { name, uid, epoch, operation } of volumes) {
       const directory = place.readable?.directories.get(uid);
       if (directory?.epoch !== epoch || directory.isBehind || place.trouble === 'full') return undefined;
+      if (directory.device === 'unreadable') return undefined;
+      if (operation?.isSwap === true) continue;
       const { rows, captured, isRotten } = directory;
       const number = (captured?.generation.number ?? 0) + Number(captured?.rows.length !== rows.length);
       const generation = { epoch, number, time: new Date(wallMs()).toISOString() };

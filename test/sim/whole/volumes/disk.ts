@@ -1,6 +1,7 @@
 // The disk on which a simulated node keeps volumes. The data of a volume is a list of rows.
 
 import type { Doubt } from '../../../../agent/volumes/copier/succession.ts';
+import type { ImageRecord } from '../../../../agent/volumes/devices/record.ts';
 import { emptyLineage, type Lineage } from '../../../../src/model/volumes/lineage.ts';
 import type { Generation } from '../../../../src/model/volumes/status-schema.ts';
 
@@ -22,6 +23,17 @@ export interface Directory extends Data {
   isBehind?: true;
   /** Its owner has found that it is rotten. */
   isKnownRotten?: true;
+  /** It is only the mount point of an image, and `rows` are those that were last read from that. */
+  device?: 'readable' | 'unreadable' | undefined;
+}
+
+/** Of a synchronous volume. A resync leaves it without rows until it ends. */
+export interface Image extends Data, Pick<ImageRecord, 'id' | 'epoch' | 'link' | 'isComplete' | 'isWhole'> {
+  rows: readonly number[];
+  /** The rows that a power cut leaves. */
+  flushed: readonly number[];
+  /** DRBD's own mark, which is durable at once. */
+  isConsistent: boolean;
 }
 
 export interface Copy extends Data {
@@ -38,6 +50,7 @@ export interface VolumeDisk {
   id: string | undefined;
   readonly directories: Map<string, Directory>;
   readonly copies: Map<string, Copy>;
+  readonly images: Map<string, Image>;
   readonly staged: Map<string, Data & { readonly operation: string }>;
   /** The index is the id. */
   readonly kept: Kept[];
@@ -47,6 +60,7 @@ export const emptyDisk = (id: string | undefined): VolumeDisk => ({
   id,
   directories: new Map(),
   copies: new Map(),
+  images: new Map(),
   staged: new Map(),
   kept: [],
 });
@@ -64,7 +78,7 @@ export const continues = (data: Pick<Data, 'rows'>, earlier: Pick<Data, 'rows'>)
   earlier.rows.length <= data.rows.length && earlier.rows.every((row, at) => data.rows[at] === row);
 
 /** All that a user could restore the volume from. */
-export const versionsOn = ({ directories, copies, kept }: VolumeDisk, uid: string): Data[] => [
-  ...[directories.get(uid), copies.get(uid)].flatMap((one) => one ?? []),
+export const versionsOn = ({ directories, copies, images, kept }: VolumeDisk, uid: string): Data[] => [
+  ...[directories.get(uid), copies.get(uid), images.get(uid)].flatMap((one) => one ?? []),
   ...kept.filter((one) => one.uid === uid),
 ];

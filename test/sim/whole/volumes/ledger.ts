@@ -72,7 +72,7 @@ export class VolumeLedger {
         staged: 'restore',
         directory: 'accept',
       } as const;
-      this.commits[kinds[origin?.kind ?? 'copy']] += 1;
+      this.commits[kinds[origin === undefined || origin.kind === 'mirror' ? 'copy' : origin.kind]] += 1;
       truth.epoch = epoch;
       if (isMove !== true) truth.rowsMin = Math.min(truth.rowsMin ?? Infinity, this.#reportedRows(uid));
     }

@@ -32,6 +32,7 @@ export interface NodeVolumesOptions extends Pick<CopierOptions, 'guard' | 'reach
   readonly time: VirtualTime;
   readonly prng: Prng;
   readonly ledger: VolumeLedger;
+  readonly devices?: () => VolumeState['devices'];
 }
 
 export class NodeVolumes implements AgentVolumes {
@@ -184,9 +185,10 @@ export class NodeVolumes implements AgentVolumes {
     for (const volume of this.place.trouble === 'full' ? [] : owned) {
       const { uid, epoch, origin } = volume;
       const source = this.#originOf(volume);
-      if (source === undefined) continue;
+      if (source === undefined || directories.get(uid)?.device !== undefined) continue;
       if (origin?.kind !== 'directory') this.#retire(disk, volume);
       const directory = directoryOf(source, epoch);
+      if (origin?.kind === 'mirror') directory.device = 'unreadable';
       // The target of a failover has not read its copy.
       const copy = origin?.kind === 'copy' ? copies.get(uid) : undefined;
       if (copy?.isRotten === true) directory.doubt = { ...copy.generation, cause: 'damage' };
@@ -202,6 +204,8 @@ export class NodeVolumes implements AgentVolumes {
     const directory = disk?.directories.get(uid);
     if (disk === undefined || origin === undefined || (directory?.epoch ?? 0) >= epoch) return undefined;
     if (origin.kind === 'directory') return directory?.epoch === origin.epoch ? directory : undefined;
+    const image = disk.images.get(uid);
+    if (origin.kind === 'mirror') return image?.isWhole && image.id === origin.device ? image : undefined;
     const [staged, copy] = [disk.staged.get(uid), disk.copies.get(uid)];
     if (origin.kind === 'staged') return staged?.operation === origin.operation ? staged : undefined;
     return copy !== undefined && compareGenerations(copy.generation, origin.generation) >= 0
@@ -215,7 +219,7 @@ export class NodeVolumes implements AgentVolumes {
     { uid, epoch, origin }: VolumeOrders['discard'][number],
   ): void {
     const directory = directories.get(uid);
-    if (directory === undefined || directory.epoch >= epoch) return;
+    if (directory === undefined || directory.epoch >= epoch || directory.device !== undefined) return;
     const { rows, captured, isRotten } = directory;
     directories.delete(uid);
     const hasMoved =
@@ -265,6 +269,7 @@ export class NodeVolumes implements AgentVolumes {
         .filter(isMissing)
         .map(({ name, uid, epoch }) => ({ name, uid, epoch })),
       faults,
+      devices: this.#options.devices?.(),
       copies: [...copies].map(([uid, { name, generation }]) => {
         const uptimeMs = this.copier.capturedMs.get(uid);
         return Object.assign({ name, uid, generation }, uptimeMs !== undefined && { uptimeMs });

@@ -18,17 +18,16 @@ import type { VolumeLedger } from './ledger.ts';
 export const volumeNames = ['data', 'files'];
 export const failoverMs = 10_000;
 
-export function applying(copies: number): CommandBody {
-  const failover = { afterSeconds: failoverMs / 1_000, maxAgeSeconds: 900 };
+export function applyingVolumes(names: readonly string[], policy: object): CommandBody {
   const store = {
     name: 'store',
     path: '/srv',
     command: '/bin/program good',
-    mounts: volumeNames.map((volume) => ({ volume })),
+    mounts: names.map((volume) => ({ volume })),
   };
   const spec = {
     services: [store],
-    volumes: volumeNames.map((name) => ({ name, copies, everySeconds: 2, failover })),
+    volumes: names.map((name) => ({ name, everySeconds: 2, ...policy })),
   };
   const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'store' }, spec };
   return {
@@ -37,6 +36,12 @@ export function applying(copies: number): CommandBody {
     prune: false,
   };
 }
+
+export const applying = (copies: number): CommandBody =>
+  applyingVolumes(volumeNames, {
+    copies,
+    failover: { afterSeconds: failoverMs / 1_000, maxAgeSeconds: 900 },
+  });
 
 export class Operator {
   readonly #prng: Prng;
