@@ -174,6 +174,7 @@ const spawners = new Set([
   'agent/runtimes/wasm/http/wasmtime.ts',
   'agent/upgrades/switch-main.ts',
   'agent/volumes/copier/tracking/inotify.ts',
+  'agent/volumes/devices/tunnel.ts',
   'agent/volumes/orders/copier-process.ts',
   'src/cli/commands/inspect/ui.ts',
   'src/cli/dev/child.ts',
@@ -205,6 +206,9 @@ const spawners = new Set([
   'tui/main.ts',
 ]);
 
+/** These connect DRBD, or reach the tunnel through its Unix socket. */
+const localConnectors = /^agent\/volumes\/devices\/(device|drbd|tunnel)\.ts$/;
+
 const bans: readonly Ban[] = [
   {
     where: (file) => /^(src|agent|tui)\//.test(file) && !spawners.has(file),
@@ -233,7 +237,8 @@ const bans: readonly Ban[] = [
   },
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
-    where: (file) => runsInNode(file) && !/^src\/(platform|proxy)\//.test(file),
+    where: (file) =>
+      runsInNode(file) && !/^src\/(platform|proxy)\//.test(file) && !localConnectors.test(file),
     pattern:
       /(?<![.#\w]|async )(fetch|connect|createConnection)\(|\bnew WebSocket\(|\b(net|tls|https?|http2)\.(connect|createConnection|get|request)\(|\b(connect|get|request|ClientRequest)\b.* from 'node:(net|tls|https?|http2)'/,
     instead: 'use request.ts, sockets.ts or peer-sockets.ts in src/platform/net/',
@@ -249,7 +254,9 @@ const bans: readonly Ban[] = [
     instead: 'use src/platform/pki/key-pairs.ts: a freshly generated KeyObject can deadlock the thread',
   },
   {
-    where: (file) => product(file) && file !== 'src/platform/fs/disk-space.ts',
+    // A synchronous volume also counts its inodes.
+    where: (file) =>
+      product(file) && !['src/platform/fs/disk-space.ts', 'agent/volumes/devices/device.ts'].includes(file),
     pattern: /\bstatfs(Sync)?\(/,
     instead: 'use src/platform/fs/disk-space.ts',
   },

@@ -4,9 +4,10 @@ import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';
 import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
-import { mirrorLimits } from './mirrors.ts';
 import { automaticFailover } from './policy.ts';
 import { automaticFailoverSchema, type VolumeSettings, volumeSettingsSchema } from './spec-schema.ts';
+
+const [sizeBytesMin, sizeBytesMax] = [64 * 1024 ** 2, 8 * 1024 ** 4];
 
 const { afterSeconds, maxAgeSeconds } = automaticFailoverSchema.shape;
 
@@ -78,7 +79,7 @@ function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
 
 function sizeProblem(size: number | undefined): string | undefined {
   if (size === undefined) return '`sync` reserves its space in advance: add a size, such as 20Gi';
-  const fits = size >= mirrorLimits.sizeBytesMin && size <= mirrorLimits.sizeBytesMax;
+  const fits = size >= sizeBytesMin && size <= sizeBytesMax;
   return fits ? undefined : 'must be from 64Mi to 8Ti';
 }
 

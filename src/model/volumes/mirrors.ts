@@ -12,8 +12,6 @@ import type { Node, Volume } from '../objects.ts';
 import { isCache } from './policy.ts';
 
 export const mirrorLimits = {
-  sizeBytesMin: 64 * 1024 ** 2,
-  sizeBytesMax: 8 * 1024 ** 4,
   /** A volume is nearly full from this share of its space or inodes. */
   fullPercent: 90,
   /** An owner that has lost its mirror and has not asked to continue for this long has lost the leader, too. */
