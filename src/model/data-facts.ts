@@ -9,6 +9,7 @@ import { activeBindings, keptVolumesOf } from './services/binding.ts';
 import { hasOneReplica } from './services/image-volumes.ts';
 import { volumeNamesOf } from './services/volumes.ts';
 import { protectLabel } from './volumes/conversion.ts';
+import { failsOverByItself } from './volumes/policy.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
 export const nodeLabel = 'orion/node';
@@ -116,7 +117,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(typeof node === 'string' && { node }),
     isProtected: protectLabel in metadata.labels,
     ...(spec.imageVolumes && {
-      imageVolumes: { isAutomatic: typeof spec.imageVolumes.failover === 'object' },
+      imageVolumes: { isAutomatic: failsOverByItself(spec.imageVolumes) },
     }),
   };
 }
@@ -135,7 +136,7 @@ function volumeFactsOf({ metadata, spec, status }: Volume, imported: ReadonlySet
     name,
     ...(owner !== undefined && { owner }),
     hasData: status.phase === 'ready',
-    isAutomatic: typeof spec.failover === 'object',
+    isAutomatic: failsOverByItself(spec),
     isImported: imported.has(owner ?? ''),
     ...(original && { original }),
   };

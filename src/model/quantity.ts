@@ -16,6 +16,12 @@ export function parseBytes(quantity: string | number): number | undefined {
   return wholeBytes(Number(match[1]) * (unit === undefined ? 1 : (unitBytes[unit] ?? Number.NaN)));
 }
 
+/** Exactly, in the largest unit that divides it: `20Gi`. */
+export function exactSize(bytes: number): string {
+  const [unit = '', size = 1] = Object.entries(unitBytes).findLast(([, one]) => bytes % one === 0) ?? [];
+  return `${bytes / size}${unit}`;
+}
+
 /** In mebibytes, with at most one decimal: `80.2Mi`. */
 export const mebibytes = (bytes: number): string => `${Number((bytes / 1024 ** 2).toFixed(1))}Mi`;
 

@@ -17,6 +17,7 @@ import { type CopyWorld, mounting } from './copy-world.ts';
 import { nodes } from './data-world.ts';
 import { finish } from './finish.ts';
 import { HintWorld } from './hint-world.ts';
+import { addMirrors, synchronous } from './mirror-world.ts';
 
 const numRuns = Number(process.env['ORION_SURVIVAL_RUNS'] ?? 30);
 
@@ -314,3 +315,26 @@ test(
     );
   },
 );
+
+test.each([
+  ['a cache', { copies: 0 }, true],
+  ['a second mirror', synchronous, true],
+  ['a copied volume', { failover: 'auto' }, false],
+])('only current mirrors and a quorum lose nothing, next to %s', async (_, other, isLossless) => {
+  const world = await CopyWorld.with({ services: {} });
+  const devices = addMirrors(world);
+  devices.phase = 'syncing';
+  world.applyApp({
+    services: { db: mounting('data', 'other') },
+    volumes: [synchronous, { ...other, name: 'other' }],
+  });
+  await world.pass(8);
+  expect(summaryOf(shopIn(world))).toBe('manual: stale-copy?');
+  expect(survivalLine(shopIn(world))).toContain(`on ${world.status().mirror?.node} by itself.`);
+  delete devices.phase;
+  await world.pass(4);
+  expect(summaryOf(shopIn(world))).toBe('yes:');
+  expect(survivalLine(shopIn(world)).includes('loses nothing')).toBe(isLossless);
+  expect(world.status().losesNothing ?? false).toBe(isLossless);
+  expect(shopIn(world, { voters: ['n1'] }).status.losesNothing).toBeUndefined();
+});

@@ -2,10 +2,13 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { checkSync } from '../../src/cli/install/synchronous.ts';
 import { planVolumeLoss } from '../../src/features/volumes/control/loss.ts';
 import { present } from '../../src/lib/assert.ts';
+import { failoverWarning } from '../../src/views/explain/volume-text.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount, nodes } from './data-world.ts';
+import { addMirrors, synchronous } from './mirror-world.ts';
 
 const failover = { afterSeconds: 10, maxAgeSeconds: 100 };
 const automatic = { name: 'data', failover };
@@ -460,4 +463,75 @@ test('under any faults, a group runs on one node at a time, stays together, and 
     ]);
   });
   await fc.assert(property, { numRuns: 25 });
+});
+
+describe('the status of a synchronous volume', () => {
+  async function mirrored(settings: object = {}, able?: readonly string[]) {
+    const world = await CopyWorld.with({ services: {} });
+    const devices = addMirrors(world, able);
+    world.applyApp({ volumes: [{ ...synchronous, ...settings }] });
+    await world.pass(8);
+    return { world, devices, mirror: world.status().mirror?.node ?? '' };
+  }
+
+  function questionIn(world: CopyWorld): string {
+    const status = world.status();
+    const target = present(status.failover?.targets[0], 'it can fail over');
+    return failoverWarning({ ...world.row(), status }, target, { nodeOf: () => undefined, nowMs: 0 }).join(
+      ' ',
+    );
+  }
+
+  test('says what the loss of either node would do', async () => {
+    const { world, mirror } = await mirrored();
+    expect(world.status()).toMatchObject({ usedPercent: 5, losesNothing: true });
+    expect(world.status().warnings).toBeUndefined();
+    expect(['n1', mirror].flatMap((node) => planVolumeLoss(node, world.facts).volumes)).toMatchObject([
+      { outcome: 'failsOver', losesNothing: true, text: expect.stringMatching(/mirror.*loses nothing/) },
+      { outcome: 'losesCopy', text: expect.stringContaining('loses its mirror') },
+    ]);
+    expect(checkSync('no module', [world.row()]).state).toBe('warning');
+  });
+
+  test('names what the other nodes lack, which is then a fault for doctor', async () => {
+    const { world } = await mirrored({}, ['n1']);
+    expect(world.status().warnings).toEqual([expect.stringMatching(/no mirror: n2 .*drbd-utils/)]);
+    expect([[], [world.row()]].map((all) => checkSync('no module', all).state)).toEqual(['good', 'wrong']);
+  });
+
+  test.each([
+    [nodes, /until its files are converted/],
+    [['n2'], /n1 .*drbd-utils.*volume move/],
+  ])('warns until it is converted, with DRBD on %j', async (able, warning) => {
+    const world = await CopyWorld.with();
+    addMirrors(world, able);
+    world.applyApp({ volumes: [synchronous] });
+    expect(world.status().warnings).toEqual([expect.stringMatching(warning)]);
+  });
+
+  test('warns about its size, which can only grow', async () => {
+    const { world, devices } = await mirrored();
+    Object.assign(devices, { usedPercent: 90, capacityBytes: 2 ** 31 });
+    await world.pass(1);
+    expect(world.status().warnings?.join()).toMatch(/90 % full.*`size: 2Gi`/);
+    const resize = (size: string) => world.applyApp({ volumes: [{ ...synchronous, size }] });
+    expect(JSON.stringify(resize('512Mi'))).toMatch(/volumes\[0\].size.*cannot shrink/);
+    expect(resize('2Gi').kind).toBe('applied');
+  });
+
+  test.each([
+    [false, /mirror.*loses nothing/],
+    [true, /stale mirror.* \d+ s old/],
+  ])('is not lost while only its mirror is left (stale: %s)', async (isStale, text) => {
+    const { world, mirror } = await mirrored({ failover: 'manual' });
+    if (isStale) world.kill(mirror);
+    await world.pass(2);
+    for (const node of nodes.filter((one) => one !== mirror)) world.kill(node);
+    if (isStale) world.connect(mirror);
+    world.disk(mirror).copies.clear();
+    await world.pass(20);
+    expect(world.status().lost).toBeUndefined();
+    expect(world.status().warnings?.[0]).toMatch(text);
+    expect(questionIn(world)).toMatch(text);
+  });
 });

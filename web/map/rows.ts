@@ -79,7 +79,7 @@ function serviceRow(service: Service, routes: readonly Route[], world: World): M
 }
 
 function volumeRow(volume: Volume, world: World, nowMs: number): MapRow {
-  const { node: home, copies = [], holders = [] } = volume.status;
+  const { node: home, copies = [], holders = [], mirror } = volume.status;
   const subject = itemOf(volume, world);
   const copyOn = (node: string): Placed => {
     const copy = { ref: subject.ref, node, isCopy: true } as const;
@@ -89,9 +89,18 @@ function volumeRow(volume: Volume, world: World, nowMs: number): MapRow {
     const state = isUp ? stateSpan('ready') : span('unavailable', 'warn');
     return { ...copy, text: `copy, ${ageOf(time, presentMs(volume.status.asOf, nowMs))} old`, state };
   };
+  const mirrorOn = (node: string): Placed => {
+    const state = mirror?.state === 'current' ? stateSpan('ready') : span(mirror?.state ?? '', 'warn');
+    return { ref: subject.ref, node, isCopy: true, text: 'mirror', state };
+  };
+  const others = new Set([
+    ...holders,
+    ...copies.map(({ node }) => node),
+    ...(mirror?.node === undefined ? [] : [mirror.node]),
+  ]);
   const placed = [
     ...(home === undefined ? [] : [{ ...subject, text: 'data', node: home }]),
-    ...Array.from(new Set([...holders, ...copies.map(({ node }) => node)]), copyOn),
+    ...Array.from(others, (node) => (node === mirror?.node ? mirrorOn(node) : copyOn(node))),
   ];
   return { subject, labels: volume.metadata.labels, routes: [], uses: [], placed };
 }

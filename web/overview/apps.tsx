@@ -84,13 +84,15 @@ const verdicts = {
 
 /** The verdict and the first obstacle. It unfolds to all obstacles, with their hints. */
 function Survival(app: AppView): VNode {
-  const { survives, obstacles } = app.status;
+  const { survives, obstacles, losesNothing } = app.status;
   const [first] = obstacles;
   const isEarly = survives === 'no' && survivalTone(app.status) !== 'bad';
   return (
     <details class="survival small">
       <summary>
-        <span class={survivalTone(app.status)}>{verdicts[survives] + (isEarly ? ' yet' : '')}</span>
+        <span class={survivalTone(app.status)}>
+          {verdicts[survives] + (isEarly ? ' yet' : '') + (losesNothing ? ', and loses nothing' : '')}
+        </span>
         {first && <span class="dim">: {withCode(first.message)}</span>}
       </summary>
       {obstacles.length < 2 ? (

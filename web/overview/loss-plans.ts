@@ -25,6 +25,7 @@ function inputsOf({ objects, cluster, stats }: World): string {
     [...objects.Volume.values()].map(({ status }) => [
       status.copies?.map(({ node }) => node).sort(),
       status.warnings?.length,
+      status.losesNothing,
     ]),
     cluster?.term,
     cluster?.peers.map((peer) => [peer.voter, absenceOf(peer) === undefined]),

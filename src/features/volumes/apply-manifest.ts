@@ -9,6 +9,7 @@ import { limits } from '../../lib/limits.ts';
 import type { Manifest, ObjectChange } from '../../model/command.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import type { ServiceSpec, Volume } from '../../model/objects.ts';
+import { exactSize } from '../../model/quantity.ts';
 import { imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
@@ -68,16 +69,32 @@ export const createVolumes: SectionApplier = (overlay, command) => {
     const message = accessProblem(overlay, mention);
     return message === undefined ? [] : [{ path: mention.path, message }];
   });
+  const specs = settingsIn(overlay, command);
+  for (const [name, settings] of specs) {
+    const message = shrinkProblem(overlay.get('volume', name), settings);
+    if (message === undefined) continue;
+    const listed = mentions.find((one) => one.name === name && !one.isExternal && one.path.endsWith('.name'));
+    issues.push({ path: listed?.path.replace(/name$/, 'size') ?? 'spec.imageVolumes.size', message });
+  }
   if (issues.length > 0) return refused('CONFLICT', ['volume-unusable'], issues.slice(0, limits.issuesMax));
-  for (const name of updateSpecs(overlay, command)) {
+  for (const name of updateSpecs(overlay, specs)) {
     if (changes.get(name)?.action !== 'created')
       changes.set(name, { kind: 'Volume', name, action: 'updated' });
   }
   return { kind: 'applied', changes: [...changes.values()] };
 };
 
-/** Returns the names of the volumes that it has changed. One that its manifest no longer lists keeps its spec, except with `prune`. */
-function updateSpecs(overlay: Overlay, { manifests, prune }: CommandOf<'manifest.apply'>): readonly string[] {
+function shrinkProblem(volume: Volume | undefined, { sync, size = 0 }: VolumeSettings): string | undefined {
+  const before = volume?.spec.size ?? 0;
+  if (volume?.status.device === undefined || sync !== true || size >= before) return undefined;
+  return `the volume "${volume.metadata.name}" cannot shrink: keep ${exactSize(before)}, or remove \`sync\`, and set it again after the conversion`;
+}
+
+/** By volume. One that its manifest no longer lists keeps its spec, except with `prune`. */
+function settingsIn(
+  overlay: Overlay,
+  { manifests, prune }: CommandOf<'manifest.apply'>,
+): ReadonlyMap<string, VolumeSettings> {
   const specs = new Map<string, VolumeSettings>();
   // The copies and backups of a volume that nothing mounts any more go on.
   for (const manifest of prune ? manifests : []) {
@@ -99,6 +116,11 @@ function updateSpecs(overlay: Overlay, { manifests, prune }: CommandOf<'manifest
   for (const { name, external, ...spec } of manifests.flatMap(({ sections }) => sections?.volumes ?? [])) {
     if (external !== true) specs.set(name, spec);
   }
+  return specs;
+}
+
+/** Returns the names of the volumes that it has changed. */
+function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings>): readonly string[] {
   return [...specs].flatMap(([name, listed]) => {
     const volume = overlay.get('volume', name);
     const spec = specOf(listed, volume);

@@ -6,6 +6,7 @@ import { policyOf } from '../../model/volumes/policy.ts';
 import type { Metric } from '../../server/telemetry/registry.ts';
 import type { VolumeFacts } from './control/copies.ts';
 import { copiesOf } from './control/live-status.ts';
+import { usedPercentOf } from './control/mirror-status.ts';
 import { directoryIn } from './control/states.ts';
 
 export function volumeMetrics(facts: VolumeFacts, isLeading: () => boolean): readonly Metric[] {
@@ -47,6 +48,13 @@ export function volumeMetrics(facts: VolumeFacts, isLeading: () => boolean): rea
       'Copies that the spec of a volume asks for.',
       ({ spec }) => policyOf(spec).copies,
     ),
+    gauge('volume_mirror_current', 'Whether a synchronous volume has a current mirror.', ({ spec, status }) =>
+      spec.sync === true ? Number(status.mirror?.state === 'current') : undefined,
+    ),
+    gauge('volume_used_ratio', 'Used share of the space or inodes of a synchronous volume.', (volume) => {
+      const percent = usedPercentOf(volume, facts);
+      return percent === undefined ? undefined : percent / 100;
+    }),
     gauge(
       'volume_size_bytes',
       'Size of the files of a volume.',

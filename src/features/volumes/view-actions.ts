@@ -1,6 +1,7 @@
 // The actions on volumes. A row shows the progress of their work, and a message its result.
 
 import type { Node, Volume } from '../../model/objects.ts';
+import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { confirmedFailover, failoverTarget, failoverWarning } from '../../views/explain/volume-text.ts';
 import type { KindAction, Names } from '../../views/kinds/kind-view.ts';
 import type { Write } from '../../views/model/messages.ts';
@@ -53,7 +54,7 @@ export const volumeActions: readonly KindAction<Volume>[] = [
   {
     key: 'F',
     hint: 'failover',
-    description: 'continue from its newest copy when its node or disk is lost',
+    description: 'continue from its mirror or copy when its node or disk is lost',
     role: 'developer',
     label: (one) => (isStranded(one) ? 'Fail over' : undefined),
     urgentHint: (one) => (isStranded(one) ? 'failover' : undefined),
@@ -62,7 +63,11 @@ export const volumeActions: readonly KindAction<Volume>[] = [
   deleteAction('Volume', () => 'its data and its copies are lost permanently'),
 ];
 
-function move({ metadata: { name }, status }: Volume, world: World): Outcome {
+function move(volume: Volume, world: World): Outcome {
+  const {
+    metadata: { name },
+    status,
+  } = volume;
   const onText = (text: string): Outcome => {
     const to = text.trim();
     if (!world.nodes.has(to)) return say(`there is no node "${to}"`);
@@ -77,7 +82,12 @@ function move({ metadata: { name }, status }: Volume, world: World): Outcome {
       [write(`move volume/${name} to ${to}`, (client) => client.volume(name).move(to), done)],
     );
   };
-  return { kind: 'prompt', title: `Move ${name} to node`, text: status.holders?.[0] ?? '', onText };
+  return {
+    kind: 'prompt',
+    title: `Move ${name} to node`,
+    text: currentMirrorOf(volume) ?? status.holders?.[0] ?? '',
+    onText,
+  };
 }
 
 function failover(volume: Volume, world: World): Outcome {

@@ -38,10 +38,14 @@ const toneOf = (volume: Volume): Tone | undefined => tones[stateOf(volume)];
 const sizeOf = ({ status }: Volume): string =>
   status.sizeBytes === undefined ? '' : formatBytes(status.sizeBytes);
 
-/** `pi-2:12s,pi-3:4m` */
-function copiesOf({ status: { copies, phase } }: Volume, nowMs: number): string {
+/** `pi-2:12s,pi-3:4m`, or `pi-2:mirror,pi-3:4m` */
+function copiesOf({ status: { copies, phase, mirror } }: Volume, nowMs: number): string {
   if (copies === undefined || phase !== 'ready') return '';
-  return copies.map(({ node, time }) => `${node}:${ageOf(time, nowMs)}`).join(',') || 'none';
+  const mirrors =
+    mirror?.node === undefined
+      ? []
+      : [`${mirror.node}:${mirror.state === 'current' ? 'mirror' : mirror.state}`];
+  return [...mirrors, ...copies.map(({ node, time }) => `${node}:${ageOf(time, nowMs)}`)].join(',') || 'none';
 }
 
 /** The age of the last success. */
@@ -74,6 +78,7 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
     { title: 'Size', value: sizeOf(volume) },
     { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
     { title: 'Group', value: status.groupedWith ? `with ${status.groupedWith.join(', ')}` : '' },
+    ...mirrorFacts(volume, nowMs),
     ...copyFacts(volume, nowMs),
     { title: 'Failover', value: failoverText(volume) },
     { title: 'Backup to', value: spec.backup?.to ?? 'nowhere' },
@@ -92,6 +97,25 @@ function directoryText({ metadata: { name }, spec, status }: Volume): string {
   return disk === undefined
     ? `volumes/${name}/data in the agent's directory`
     : `${diskDirectory}/${name}/data on the disk ${disk}`;
+}
+
+function mirrorFacts(
+  { spec: { size }, status: { mirror, usedPercent } }: Volume,
+  nowMs: number,
+): readonly Fact[] {
+  if (mirror === undefined) return [];
+  const used = usedPercent === undefined ? '' : `, ${usedPercent} % used`;
+  return [
+    { title: 'Capacity', value: size === undefined ? '' : formatBytes(size) + used },
+    {
+      title: 'Mirror',
+      value:
+        mirror.node === undefined
+          ? 'none'
+          : `${mirror.node}: ${mirror.state} for ${ageOf(mirror.since, nowMs)}`,
+      tone: mirror.state === 'current' ? 'good' : 'warn',
+    },
+  ];
 }
 
 function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
@@ -121,7 +145,10 @@ function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
 function failoverText({ spec, status }: Volume): string {
   const { failover } = policyOf(spec);
   if (followsGroup({ spec, status }) && status.fence !== undefined) return 'automatic, with its group';
+  if (status.losesNothing === true)
+    return `${failover === 'manual' ? failover : 'automatic'}, to its mirror, which loses nothing`;
   if (failover === 'manual') return failover;
+  if (status.mirror !== undefined) return 'automatic, only to a current mirror';
   const waiting = status.fence?.acknowledged === true ? '' : '; not yet acknowledged by its node';
   return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${waiting}`;
 }
@@ -181,7 +208,8 @@ export const volumeView: KindView<Volume> = {
     },
     {
       title: 'NOTE',
-      cell: (one) => activityText(one) || (risk(one)?.why ?? ''),
+      cell: (one) =>
+        activityText(one) || (risk(one)?.why ?? (one.status.losesNothing ? 'a failover loses nothing' : '')),
       tone: (one) => (activityText(one) === '' ? risk(one)?.tone : undefined),
       isCut: true,
     },

@@ -11,7 +11,7 @@ export type VolumePolicy = {
 /** What `failover: auto` in a manifest stands for. */
 export const automaticFailover = { afterSeconds: 60, maxAgeSeconds: 900 } as const;
 
-export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
+export const policyOf = (spec: Omit<VolumeSpec, 'backup'>): VolumePolicy => ({
   copies: spec.copies ?? 1,
   everySeconds: spec.everySeconds ?? 60,
   pauseSeconds: spec.pauseSeconds ?? 5,
@@ -21,7 +21,8 @@ export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
   keepBeforeRollout: spec.keepBeforeRollout ?? 1,
 });
 
-export const failsOverByItself = (spec: VolumeSpec): boolean => policyOf(spec).failover !== 'manual';
+export const failsOverByItself = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
+  policyOf(spec).failover !== 'manual';
 
 /** A volume with neither copies nor backups has data that can be rebuilt. */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>

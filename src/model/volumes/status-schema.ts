@@ -337,6 +337,10 @@ export const liveStatusShape = {
   disk: z.string().optional().describe('The named disk on which its node has the data.'),
   sizeBytes: z.number().min(0).optional().describe('The size of its files.'),
   usedPercent: z.number().min(0).optional().describe('With `device`: how full it is.'),
+  losesNothing: z
+    .literal(true)
+    .optional()
+    .describe('Its group can fail over to its mirror now, with every synced write.'),
   bytesPerDay: z.number().min(0).optional().describe('What its copies write to each holder.'),
   pause: pauseSchema.optional().describe('The last changed copy.'),
   progress: progressSchema.optional().describe('The work in progress.'),

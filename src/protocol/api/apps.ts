@@ -26,7 +26,7 @@ const obstacle = z.strictObject({
     .describe(
       'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
         'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; ' +
-        'cache: its volumes would start empty; stale-copy: only a user may choose the copy; manual-failover: only the setting is missing; pending: it is still being set up.',
+        'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),
   message: z.string().describe('A short sentence, without a full stop.'),
   hint: z.string().exactOptional().describe('What removes the obstacle.'),
@@ -41,9 +41,15 @@ export type Obstacle = z.infer<typeof obstacle>;
 const names = (description: string): z.ZodReadonly<z.ZodArray<z.ZodString>> =>
   z.array(z.string()).readonly().describe(description);
 
+const losesNothing = z
+  .literal(true)
+  .exactOptional()
+  .describe('Its volumes, except caches, continue from current mirrors with every synced write.');
+
 const appLoss = z.strictObject({
   node: z.string().describe('The node that is lost.'),
   survives,
+  losesNothing,
   to: names('The nodes on which the app would continue, as far as they are known.'),
   obstacles: z.array(obstacle).readonly().describe('Lasting ones first, and the most serious of them first.'),
 });
@@ -55,6 +61,7 @@ export const appViewSchema = z
     metadata: z.strictObject({ name: z.string().describe('Name of the app.') }),
     status: z.strictObject({
       survives: survives.describe('The worst outcome in `losses`. yes: by itself; manual: after a failover.'),
+      losesNothing,
       obstacles: z.array(obstacle).readonly().describe('Those of all losses, each once. Empty for yes.'),
       nodes: names('The nodes that have its replicas or its data.'),
       services: names('Its services.'),

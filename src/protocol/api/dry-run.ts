@@ -38,6 +38,10 @@ export const plannedVolume = z
       .describe(
         'failsOver: by itself; waits: for a manual failover; lost: it has no whole copy; losesCopy: it keeps running.',
       ),
+    losesNothing: z
+      .literal(true)
+      .exactOptional()
+      .describe('With failsOver: its group continues from current mirrors.'),
     text: z.string().describe('What is lost and what waits, as a sentence that follows the name.'),
   })
   .describe('One volume that the loss of a node affects.');

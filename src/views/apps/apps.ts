@@ -6,6 +6,7 @@ import { asService } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
 import type { AppView } from '../../protocol/api/apps.ts';
 import { type Span, span, type Tone } from '../model/cells.ts';
 import { stateIn } from '../model/service-state.ts';
@@ -92,8 +93,10 @@ function protectionOf(services: readonly Service[], world: World): Span {
     status.copies?.some(({ node }) => world.nodes.get(node)?.status.state === 'ready'),
   );
   const backup = backupText(volumes);
-  const text = `${isCopied ? 'copied' : 'no copy'}, ${backup}`;
-  if (!isCopied) return span(text, 'warn');
+  const isMirrored = losslessTargetOf(volumes) !== undefined;
+  const copied = isCopied ? 'copied' : 'no copy';
+  const text = `${isMirrored ? 'mirrored' : copied}, ${backup}`;
+  if (!isCopied && !isMirrored) return span(text, 'warn');
   if (volumes.some(({ status }) => status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
   return span(text, backup === 'backed up' ? 'good' : 'plain');
 }

@@ -29,6 +29,9 @@ export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
 export const survivalTone = ({ survives, obstacles }: Pick<AppLoss, 'survives' | 'obstacles'>): Tone =>
   survives === 'no' && outlookOf(obstacles) !== 'no' ? 'warn' : tones[survives];
 
+export const survivalText = ({ status: { survives, losesNothing } }: AppView): string =>
+  losesNothing ? `${survives}, loses nothing` : survives;
+
 export const obstacleText = ({ message, hint }: Obstacle): string =>
   hint === undefined ? message : `${message}. To change that: ${hint}`;
 
@@ -52,11 +55,17 @@ export function survivalLine({ metadata: { name }, status }: AppView): string {
   const nodes = losses.map(({ node }) => node);
   const lost = nodes.length > namedNodesMax ? `any of ${nodes.length} nodes` : listed(nodes, 'or');
   const to = losses.length === 1 ? (losses[0]?.to ?? []) : [];
-  return `${name} ${predicateOf({ name, node: lost || 'a machine', to, obstacles: status.obstacles })}`;
+  return `${name} ${predicateOf({ ...status, name, node: lost || 'a machine', to })}`;
 }
 
 /** That line for one node, without the name at its start. */
-export function predicateOf({ name, node, to, obstacles }: Omit<PlannedApp, 'survives'>): string {
+export function predicateOf({
+  name,
+  node,
+  to,
+  obstacles,
+  losesNothing,
+}: Omit<PlannedApp, 'survives'>): string {
   const outlook = outlookOf(obstacles);
   const reasons = obstacles.filter(
     (one) => isLasting(one) && (outlook !== 'no' || !allowsManualFailover(one)),
@@ -66,7 +75,11 @@ export function predicateOf({ name, node, to, obstacles }: Omit<PlannedApp, 'sur
   const why = first && `${obstacleText({ ...first, message: first.message + more })}.`;
   if (outlook === 'no') return `does not survive the loss of ${node}: ${why}`;
   const where = to.length === 0 || to.length > namedNodesMax ? '' : ` on ${listed(to, 'and')}`;
-  const how = outlook === 'yes' ? 'by itself.' : `only after \`orion volume failover app/${name}\`: ${why}`;
+  const loss = losesNothing ? ', and loses nothing' : '';
+  const how =
+    outlook === 'yes'
+      ? `by itself${loss}.`
+      : `only after \`orion volume failover app/${name}\`${loss}: ${why}`;
   const passing = obstacles.find((one) => !isLasting(one));
   if (passing !== undefined && outlook !== survivalWith(obstacles)) {
     const now = survivalWith(obstacles) === 'no' ? '' : ' by itself';

@@ -28,7 +28,9 @@ const about = (names: readonly string[], text: (names: string) => string): reado
 export function verdictOf(plan: LossResponse): Verdict {
   const { placement, volumes = [], continuing = [], ending = [], quorum, address } = plan;
   const volumesThat = (outcome: PlannedVolume['outcome']): readonly string[] =>
-    volumes.filter((one) => one.outcome === outcome).map(({ name }) => `volume/${name}`);
+    volumes
+      .filter((one) => one.outcome === outcome && one.losesNothing !== true)
+      .map(({ name }) => `volume/${name}`);
   const moving = placement.filter(({ node }) => node !== null).map(({ service }) => service);
   const unplaced = placement.filter(({ node }) => node === null).map(({ service }) => service);
   const running = new Set([...continuing, ...moving]);
@@ -59,7 +61,8 @@ export function verdictOf(plan: LossResponse): Verdict {
     interrupted,
     (names) => `${names} would restart on another node`,
   );
-  return { answer: 'yes', reason };
+  const isMirrored = volumes.some(({ losesNothing }) => losesNothing);
+  return { answer: 'yes', reason: isMirrored ? `${reason}; the failover loses nothing` : reason };
 }
 
 export function quorumText({ quorum }: LossResponse): string {

@@ -89,23 +89,34 @@ export const confirmedFailover = ({ node, copy }: FailoverTarget): FailoverBody 
 /** The sentences that a user confirms. */
 export function failoverWarning(
   { metadata: { name }, status: { node, groupedWith = [], failover, asOf } }: Volume,
-  { node: to, copy, newerOn, obstacle }: FailoverTarget,
+  { node: to, copy, mirror, newerOn, obstacle }: FailoverTarget,
   { nodeOf, nowMs }: { readonly nodeOf: (name: string) => Node | undefined; readonly nowMs: number },
 ): readonly string[] {
   const isAway = node !== undefined && nodeOf(node)?.status.state !== 'ready';
   const { emptied = [] } = failover ?? {};
   const [first, ...others] = [name, ...groupedWith].filter((one) => !emptied.includes(one));
+  const isLossless = mirror === 'current';
+  const source = mirror === undefined ? 'copy' : 'stale mirror';
   const lines = [
-    copy &&
-      `volume/${first} continues on ${to}, from a copy that is ${secondsText(secondsSince(copy.time, presentMs(asOf, nowMs)))} old.`,
-    copy && `Writes after ${timeText(copy.time)} are lost.`,
+    isLossless && `volume/${first} continues on ${to}, from its mirror, and loses nothing.`,
+    !isLossless &&
+      copy &&
+      `volume/${first} continues on ${to}, from a ${source} that is ${secondsText(secondsSince(copy.time, presentMs(asOf, nowMs)))} old.`,
+    !isLossless && copy && `Writes after ${timeText(copy.time)} are lost.`,
     newerOn &&
       `The copy on ${newerOn} is newer, and is given up. To use it instead, pass --to ${newerOn}, and --force if its services cannot run there.`,
     copy && others.length > 0 && `These volumes fail over with it: ${others.join(', ')}.`,
     ...emptied.map((one) => `volume/${one} has no copy, and starts empty.`),
     obstacle && `Its services cannot run on ${to}, and stay down.`,
     isAway &&
+      !isLossless &&
       `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,
   ];
   return lines.filter((line) => typeof line === 'string');
+}
+
+/** The result of a failover to `target`. */
+export function failedOverText({ node, mirror }: FailoverTarget): string {
+  if (mirror === 'current') return `failed over to its mirror on ${node}, which loses nothing`;
+  return `failed over to ${mirror === undefined ? '' : 'its stale mirror on '}${node}`;
 }

@@ -254,6 +254,11 @@ function trustText({ spec, status }: Node): string {
   return status.defaultTrust === undefined ? '' : texts[status.defaultTrust];
 }
 
+function syncText({ sync }: Node['status']): string {
+  if (sync === undefined) return '';
+  return sync.problem === undefined ? 'yes' : `no: ${sync.problem}`;
+}
+
 function nodeFacts(node: Node, { nowMs, usage }: KindContext): readonly Fact[] {
   const { spec, status } = node;
   const { capacity, allocated } = status;
@@ -271,6 +276,7 @@ function nodeFacts(node: Node, { nowMs, usage }: KindContext): readonly Fact[] {
     { title: 'Runtimes', value: runtimesText(status) },
     { title: 'Engine', value: status.engineProblem ?? '', tone: 'bad' },
     { title: 'Git', value: status.git === false ? 'not installed' : '' },
+    { title: 'Sync volumes', value: syncText(status) },
     { title: 'Lacks', value: status.lacks?.join('\n') ?? '', tone: 'warn' },
     { title: 'Architecture', value: status.arch ?? '' },
     { title: 'GPUs', value: gpuModels(capacity.gpus) },

@@ -62,7 +62,7 @@ function effectOnApp(app: PlannedApp): Effect {
   return {
     name: `app/${name}`,
     outcome: span(outcome, survivalTone(app)),
-    why: obstacles[0]?.message ?? '',
+    why: obstacles[0]?.message ?? (app.losesNothing ? 'loses nothing' : ''),
     ref: undefined,
   };
 }
@@ -87,9 +87,9 @@ const volumeOutcomes: Readonly<Record<PlannedVolume['outcome'], Span>> = {
   losesCopy: span('stays', 'warn'),
 };
 
-const effectOnVolume = ({ name, outcome, text }: PlannedVolume): Effect => ({
+const effectOnVolume = ({ name, outcome, text, losesNothing }: PlannedVolume): Effect => ({
   name: `volume/${name}`,
-  outcome: volumeOutcomes[outcome],
+  outcome: losesNothing ? span('the mirror', 'good') : volumeOutcomes[outcome],
   why: text,
   ref: { kind: 'Volume', name },
 });

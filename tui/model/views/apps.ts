@@ -3,7 +3,7 @@
 import type { AppView } from '../../../src/protocol/api/apps.ts';
 import { type App, appsOf } from '../../../src/views/apps/apps.ts';
 import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
-import { survivalTone } from '../../../src/views/apps/survival.ts';
+import { survivalText, survivalTone } from '../../../src/views/apps/survival.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { valueOf } from '../../../src/views/model/response.ts';
@@ -25,17 +25,23 @@ function linesOf({ world }: ViewContext): readonly Line[] {
   const apps = appsOf(world, endpointsIn(world), valueOf(response));
   if (apps.length === 0) return [[span(' no apps', 'dim')]];
   const width = Math.max(4, ...apps.map(({ name }) => name.length)) + 2;
+  const verdictWidth = Math.max(8, ...apps.map(({ view }) => verdictOf(view).length)) + 2;
   return [
     ...(response !== undefined && 'error' in response ? [[span(` ${response.error}`, 'bad')]] : []),
-    [span(` ${'NAME'.padEnd(width)}${'STATE'.padEnd(11)}${'SURVIVES'.padEnd(10)}DATA`, 'title')],
-    ...apps.flatMap((app) => [rowOf(app, width)].concat(obstacleLines(app.view))),
+    [span(` ${'NAME'.padEnd(width)}${'STATE'.padEnd(11)}${'SURVIVES'.padEnd(verdictWidth)}DATA`, 'title')],
+    ...apps.flatMap((app) => [rowOf(app, { width, verdictWidth })].concat(obstacleLines(app.view))),
   ];
 }
 
-const rowOf = ({ name, state, data, view }: App, width: number): Line => [
+const verdictOf = (view: AppView | undefined): string => (view === undefined ? '-' : survivalText(view));
+
+const rowOf = (
+  { name, state, data, view }: App,
+  { width, verdictWidth }: Readonly<Record<'width' | 'verdictWidth', number>>,
+): Line => [
   span(` ${name.padEnd(width)}`, 'strong'),
   span(state.padEnd(11), stateTones[state]),
-  span((view?.status.survives ?? '-').padEnd(10), view === undefined ? 'dim' : survivalTone(view.status)),
+  span(verdictOf(view).padEnd(verdictWidth), view === undefined ? 'dim' : survivalTone(view.status)),
   data,
   span(
     view === undefined || view.status.nodes.length === 0 ? '' : `, on ${namesText(view.status.nodes)}`,

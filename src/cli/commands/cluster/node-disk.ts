@@ -95,9 +95,12 @@ const mayBeOn = ({ spec, status }: Volume, disk: string, node: string): boolean 
   (status.node === node && status.outage !== undefined && status.sizeBytes === undefined);
 
 function lossOf({ metadata: { name }, status }: Volume, node: string): string | undefined {
+  if (status.mirror?.node === node)
+    return `Its mirror of volume/${name} is given up, and so is any copy there.`;
   if (status.holders?.includes(node) === true) return `Its copy of volume/${name} is given up.`;
   if (status.node !== node || status.phase !== 'ready') return undefined;
   const loss = `The files of volume/${name} on that disk are given up`;
+  if (status.losesNothing === true) return `${loss}: a failover to its mirror loses nothing.`;
   if ((status.copies ?? []).length > 0)
     return `${loss}: \`orion volume failover ${name}\` continues from a copy.`;
   return status.backup === undefined

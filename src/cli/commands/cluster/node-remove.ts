@@ -74,6 +74,8 @@ export class NodeRemoveCommand extends OutputCommand {
 function lossOf({ metadata: { name }, status }: Volume, node: string): string | undefined {
   if (status.phase !== 'ready') return undefined;
   const copies = (status.copies ?? []).map((copy) => copy.node);
+  if (status.mirror?.node === node && status.mirror.state === 'current')
+    return `${node} has the mirror of volume/${name}, which ${status.node} owns.`;
   if (status.node !== node) {
     // Even an owner that is connected may have lost its disk.
     return copies.length === 1 && copies[0] === node
@@ -81,6 +83,7 @@ function lossOf({ metadata: { name }, status }: Volume, node: string): string | 
       : undefined;
   }
   const owns = `${node} owns volume/${name}`;
+  if (status.losesNothing === true) return `${owns}. A failover to its mirror loses nothing.`;
   if (copies.length > 0)
     return `${owns}, and writes since its last copy are lost. Afterwards, \`orion volume failover ${name}\` continues from that copy.`;
   return status.backup === undefined

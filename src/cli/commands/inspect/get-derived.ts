@@ -4,7 +4,13 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
-import { obstacleText, readSurvival, survivalLine, survivalTone } from '../../../views/apps/survival.ts';
+import {
+  obstacleText,
+  readSurvival,
+  survivalLine,
+  survivalText,
+  survivalTone,
+} from '../../../views/apps/survival.ts';
 import { stateTones } from '../../../views/model/states.ts';
 import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
@@ -25,7 +31,7 @@ const appColumns: readonly Column<App>[] = [
   },
   {
     title: 'SURVIVES',
-    cell: ({ view }) => view?.status.survives ?? '',
+    cell: ({ view }) => (view === undefined ? '' : survivalText(view)),
     tone: ({ view }) => view && terminalTone(survivalTone(view.status)),
   },
   { title: 'NODES', cell: ({ view }) => view?.status.nodes.join(',') ?? '', isWide: true },

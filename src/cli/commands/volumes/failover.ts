@@ -5,7 +5,12 @@ import { present } from '../../../lib/assert.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
-import { confirmedFailover, failoverTarget, failoverWarning } from '../../../views/explain/volume-text.ts';
+import {
+  confirmedFailover,
+  failedOverText,
+  failoverTarget,
+  failoverWarning,
+} from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
 import { objectsNow } from '../inspect/observe.ts';
 import { type AppVolumes, leadsOf } from './app-volumes.ts';
@@ -17,7 +22,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Continue from a copy when the node or disk of a volume or an app is lost.',
     details:
-      'States the age of the copy, and asks for confirmation: writes since then are lost. All volumes of a service or app fail over together; those with `copies: 0` start empty. It is refused if the services cannot run on any node with a copy. A node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
+      'States the age of the copy, and asks for confirmation: writes since then are lost. The current mirror of a synchronous volume loses nothing. All volumes of a service or app fail over together; those with `copies: 0` start empty. It is refused if the services cannot run on any node with a copy. A node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
     examples: [
       ['Use the newest copy', '$0 volume failover db'],
       ['All volumes of an app', '$0 volume failover app/photos'],
@@ -44,7 +49,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     const { volume, target } = present(moved, 'each volume fails over');
     await this.report(
       volume,
-      volume.status.phase === 'ready' && target.copy ? `failed over to ${target.node}` : 'failed over',
+      volume.status.phase === 'ready' && target.copy ? failedOverText(target) : 'failed over',
     );
   }
 
@@ -53,10 +58,16 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     const all = leadsOf(app);
     const lost = all.filter(({ status }) => status.outage !== undefined);
     const leads = lost.length > 0 ? lost : all;
-    await this.#failOver(leads, `the app ${app.name}`, `app/${app.name}`);
-    await this.reportApp(app, await this.readGroups(app, leads), ({ status }) =>
+    const moved = await this.#failOver(leads, `the app ${app.name}`, `app/${app.name}`);
+    const mirrorOf = (name: string): FailoverTarget['mirror'] =>
+      moved[
+        leads.findIndex(
+          ({ metadata, status }) => metadata.name === name || status.groupedWith?.includes(name),
+        )
+      ]?.target.mirror;
+    await this.reportApp(app, await this.readGroups(app, leads), ({ metadata, status }) =>
       status.phase === 'ready' && (status.origin?.kind === 'copy' || status.origin?.kind === 'mirror')
-        ? `failed over to ${status.node}`
+        ? failedOverText({ node: status.node ?? '', mirror: mirrorOf(metadata.name) })
         : 'starts empty',
     );
   }

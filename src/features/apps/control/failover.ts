@@ -8,7 +8,12 @@ import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { obstacleOnNode } from '../../../model/volumes/operations.ts';
 import { holderDiskHint } from '../../../model/volumes/places.ts';
-import { automaticFailoverOf, decidingVolumes, isCache } from '../../../model/volumes/policy.ts';
+import {
+  automaticFailoverOf,
+  decidingVolumes,
+  failsOverByItself,
+  isCache,
+} from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { protectHint } from '../../../views/apps/survival.ts';
@@ -18,6 +23,7 @@ import { planFailover } from '../../volumes/control/failover-plan.ts';
 import { chooseAutomatically, chooseCopy, lastWriteOf, unreported } from '../../volumes/control/failover.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
 import type { HolderPass } from '../../volumes/control/holders.ts';
+import { mirrorGapOf } from '../../volumes/control/mirror-status.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { addMachineHint, isProtectable, pending } from './hints.ts';
 import { awaitedPath, fitsOn, misfitsOn, openNodes } from './misfits.ts';
@@ -63,9 +69,23 @@ export function forecastFailover(
       : { to: now.to, obstacles: misfitsOn(unit, [now.to], facts) };
   const waiting = due.length > 0 ? [pending(`${volumesHave(due)} not been created yet`)] : [];
   const settings = settingObstacles(group, now?.refusal, facts);
-  const all = [...settings, ...waiting, ...(now?.obstacles ?? []), ...obstacles];
-  return { to, obstacles: all, refusal: now?.refusal };
+  const mirrors = isDown(node, facts.view) ? [] : mirrorObstacles(group, facts);
+  const all = [...settings, ...waiting, ...mirrors, ...(now?.obstacles ?? []), ...obstacles];
+  const isCatchingUp = mirrors.length > 0 && all.every(({ isPassing }) => isPassing);
+  const mirror = group.volumes.map(({ status }) => status.mirror?.node).find(Boolean);
+  return { to: isCatchingUp ? mirror : to, obstacles: all, refusal: now?.refusal };
 }
+
+/** Until its conversion, a volume fails over like any other. */
+const mirrorObstacles = ({ volumes }: VolumeGroup, facts: SurvivalFacts): readonly Obstacle[] =>
+  volumes.flatMap((volume): Obstacle[] => {
+    const gap = volume.status.device && mirrorGapOf(volume, facts);
+    if (gap === undefined) return [];
+    const message = `${volumesText([volume])} ${gap.text}`;
+    return [
+      { kind: 'stale-copy', message, ...(gap.hint === undefined ? { isPassing: true } : { hint: gap.hint }) },
+    ];
+  });
 
 /** `to` is undefined if no failover would be accepted now. */
 function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
@@ -79,13 +99,16 @@ function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
   const to = target.node;
   if (automaticFailoverOf(group.volumes, facts.view.level) === undefined) return { to, obstacles: [] };
   if (isDown(group.node, facts.view)) return { to, obstacles: [nodeDown(group, choice.reason)] };
+  if (mirrorObstacles(group, facts).length > 0) return { to, obstacles: [] };
   const copy = chooseCopy(group, lastWriteMs, facts);
   if (copy.kind === 'chosen')
     return { to, obstacles: [{ kind: 'manual-failover', message: choice.reason, isPassing: true }] };
   const message = `the volume ${nameOf(group)} does not fail over by itself, because ${copy.reason}`;
+  const isMirrored = group.volumes.some(({ status }) => status.device !== undefined);
+  const step = isMirrored ? 'see `orion describe volume' : 'run `orion volume copy';
   return {
     to,
-    obstacles: [{ kind: 'stale-copy', message, hint: `run \`orion volume copy ${nameOf(group)}\`` }],
+    obstacles: [{ kind: 'stale-copy', message, hint: `${step} ${nameOf(group)}\`` }],
   };
 }
 
@@ -119,7 +142,7 @@ function settingObstacles(
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];
   const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));
   const manual = decidingVolumes(volumes, view.level).filter(
-    (one) => isCopied(one) && typeof one.spec.failover !== 'object',
+    (one) => isCopied(one) && !failsOverByItself(one.spec),
   );
   const obstacles: Obstacle[] = [];
   if (uncopied.length > 0)

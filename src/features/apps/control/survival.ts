@@ -6,16 +6,18 @@
 
 import { groupBy } from '../../../lib/group-by.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
-import type { Service } from '../../../model/objects.ts';
+import type { Service, Volume } from '../../../model/objects.ts';
 import { needsOf } from '../../../model/scheduling/app.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
 import { quorumWithout } from '../../../server/control/machine-loss.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
 import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
 import { survivalWith } from '../../../views/apps/survival.ts';
-import { groupsIn } from '../../volumes/control/groups.ts';
+import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
 import { HolderPass } from '../../volumes/control/holders.ts';
+import { losesNothing } from '../../volumes/control/mirror-status.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { addMachineHint } from './hints.ts';
@@ -62,7 +64,7 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
   const quorums = new Map([...outcomes.keys()].map((node) => [node, quorumObstacles(node, facts)]));
   return apps.map((app) => {
     const nodes = homesOf(app);
-    const losses = nodes.map((node) => lossOf(app, node, outcomes.get(node), quorums.get(node)));
+    const losses = nodes.map((node) => lossOf(app, node, facts, outcomes.get(node), quorums.get(node)));
     const found = [
       ...losses.flatMap((loss) => loss.obstacles),
       ...app.units.flatMap((unit) => survey.unplaced.get(unit) ?? []),
@@ -75,6 +77,11 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
       metadata: { name: app.name },
       status: {
         survives: survivalWith(obstacles),
+        ...(isLossless(
+          app.units.flatMap(({ volumes }) => volumes),
+          obstacles,
+          facts,
+        ) && { losesNothing: true }),
         obstacles,
         nodes,
         services: sortedUnique(names.filter((name) => jobNameOf(name) === undefined)),
@@ -95,7 +102,7 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
     quorum.length > 0 && replicas.some((one) => isRunning(one) && one.spec.onIsolation === 'stop');
   return survey.apps
     .filter(({ units }) => units.some((unit) => outcomes.has(unit) || stops(unit)))
-    .map((app) => Object.assign({ name: app.name }, lossOf(app, node, outcomes, quorum)));
+    .map((app) => Object.assign({ name: app.name }, lossOf(app, node, facts, outcomes, quorum)));
 }
 
 function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
@@ -166,18 +173,35 @@ function outcomesWithout(
 function lossOf(
   { units }: SurveyedApp,
   node: string,
+  facts: SurvivalFacts,
   outcomes: ReadonlyMap<Unit, Outcome> | undefined,
   quorum: readonly Obstacle[] = [],
 ): AppLoss {
   const own = units.flatMap((unit) => outcomes?.get(unit) ?? []);
   const obstacles = ordered([...quorum, ...own.flatMap((one) => one.obstacles)]);
+  const volumes = units.flatMap((unit) => unit.volumes).filter(({ status }) => status.node === node);
   const isStuck = quorum.length > 0 || own.some(({ to }) => to.length === 0);
   return {
     node,
     survives: survivalWith(obstacles),
+    ...(isLossless(volumes, obstacles, facts) && { losesNothing: true }),
     to: isStuck ? [] : sortedUnique(own.flatMap(({ to }) => to)),
     obstacles,
   };
+}
+
+function isLossless(
+  volumes: readonly Volume[],
+  obstacles: readonly Obstacle[],
+  facts: SurvivalFacts,
+): boolean {
+  const withData = volumes.filter((one) => one.status.phase === 'ready' && !isCache(one));
+  const groups = new Set(withData.map((one) => groupIn(facts.view, one)));
+  return (
+    survivalWith(obstacles) !== 'no' &&
+    groups.size > 0 &&
+    [...groups].every((one) => losesNothing(one, facts))
+  );
 }
 
 function quorumObstacles(name: string, { view, cluster }: SurvivalFacts): readonly Obstacle[] {

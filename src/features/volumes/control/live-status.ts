@@ -7,18 +7,20 @@ import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { disksOf, holderDiskHint, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
-import { policyOf } from '../../../model/volumes/policy.ts';
-import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
+import { failsOverByItself, policyOf } from '../../../model/volumes/policy.ts';
+import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { targetWarnings } from '../../../model/volumes/targets.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
-import { type Candidate, isOwnerOutdated } from './candidates.ts';
+import { type Candidate, isOwnerOutdated, mirrorStateOf } from './candidates.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import { type Plan, planFailover } from './failover-plan.ts';
 import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
+import { mirrorAsCopy } from './mirror-facts.ts';
+import { losesNothing, mirrorGapOf, mirrorWarnings, usedPercentOf } from './mirror-status.ts';
 import { copyIn, directoryIn } from './states.ts';
 import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivors.ts';
 
@@ -41,6 +43,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const groupedWith = group.volumes.map((one) => one.metadata.name).filter((name) => name !== metadata.name);
   const { sizeBytes, bytesPerDay, pause, disk } =
     directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
+  const usedPercent = usedPercentOf(volume, facts);
   const warnings = [
     ...warningsOf(volume, copies, facts),
     ...writersWarningsOf(volume, rowsOf(facts.view)),
@@ -59,6 +62,8 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(facts.view.level >= 4 &&
         (copies[0] ?? status.backup) !== undefined && { asOf: new Date(states.wallMs()).toISOString() }),
       ...(sizeBytes !== undefined && { sizeBytes }),
+      ...(usedPercent !== undefined && { usedPercent }),
+      ...(status.mirror !== undefined && losesNothing(group, facts) && { losesNothing: true }),
       ...(bytesPerDay !== undefined && { bytesPerDay }),
       ...(disk !== undefined && { disk }),
       ...(pause !== undefined && { pause }),
@@ -106,6 +111,7 @@ function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonl
     .named(volume.metadata.name)
     .filter(({ uid, isNew }) => uid !== volume.metadata.uid && !isNew && !facts.states.isDeleted(uid));
   return [
+    ...mirrorWarnings(volume, facts),
     ...(isCopied(volume) ? copyWarnings(volume, group, copies, facts) : []),
     ...diskWarnings(volume, facts),
     ...failoverWarnings(volume, group, copies, facts),
@@ -145,7 +151,9 @@ function outageOf(volume: Volume, group: VolumeGroup, facts: VolumeFacts): strin
 }
 
 const isLost = (volume: Volume, facts: VolumeFacts): boolean =>
-  unreportedNodes(facts).length === 0 && survivorsOf(volume, facts).length === 0;
+  unreportedNodes(facts).length === 0 &&
+  survivorsOf(volume, facts).length === 0 &&
+  [...facts.states.current.keys()].every((node) => mirrorAsCopy(volume, node, facts) === undefined);
 
 /** How the users of an unavailable volume can run again. */
 function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string {
@@ -158,12 +166,12 @@ function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string 
   if (!isAutomatic(group) || !isFailed) return manual;
   const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
   return choice.kind === 'chosen'
-    ? `it will fail over to ${copyText(choice.candidate, facts)}${emptiedText(choice.failover.emptied?.map((one) => one.name))}`
+    ? `it will fail over to ${candidateText(choice.candidate, facts)}${emptiedText(choice.failover.emptied?.map((one) => one.name))}`
     : `it does not fail over by itself, because ${choice.reason}; ${manual}`;
 }
 
 const isAutomatic = ({ volumes }: VolumeGroup): boolean =>
-  volumes.some(({ spec }) => policyOf(spec).failover !== 'manual');
+  volumes.some(({ spec }) => failsOverByItself(spec));
 
 function shownPlan({ metadata }: Volume, group: VolumeGroup, facts: VolumeFacts): FailoverPlan {
   const { targets, emptied, refusal } = planFailover(group, metadata.name, facts);
@@ -174,19 +182,25 @@ function shownPlan({ metadata }: Volume, group: VolumeGroup, facts: VolumeFacts)
 export function manualWay(plan: Plan, facts: VolumeFacts): string {
   const target = chooseTarget(plan);
   if (typeof target === 'string') return target;
-  const { node, copy, newerOn } = target;
+  const { node, copy, mirror, newerOn } = target;
   const command = `\`orion volume failover ${plan.subject}\``;
   if (copy === undefined)
     return `${command} gives up the data of ${plan.emptied.join(', ')}, and starts empty`;
   const older = newerOn === undefined ? '' : `, since ${newerOn} with its newer copy cannot run its services`;
-  return `${command} continues from ${copyText({ to: node, time: copy.time }, facts)}${older}${emptiedText(plan.emptied)}`;
+  return `${command} continues from ${sourceText({ node, mirror }, copy.time, facts)}${older}${emptiedText(plan.emptied)}`;
 }
 
 const emptiedText = (names: readonly string[] = []): string =>
   names.length === 0 ? '' : `; ${names.join(', ')} ${names.length === 1 ? 'starts' : 'start'} empty`;
 
-export const copyText = ({ to, time }: Pick<Candidate, 'to' | 'time'>, { states }: VolumeFacts): string =>
-  `the copy on ${to}, which is ${secondsText(secondsSince(time, states.wallMs()))} old`;
+function sourceText({ node, mirror }: FailoverTarget, time: string, { states }: VolumeFacts): string {
+  if (mirror === 'current') return `the mirror on ${node}, which loses nothing`;
+  const age = secondsText(secondsSince(time, states.wallMs()));
+  return `the ${mirror === undefined ? 'copy' : 'stale mirror'} on ${node}, which is ${age} old`;
+}
+
+export const candidateText = (candidate: Candidate, facts: VolumeFacts): string =>
+  sourceText({ node: candidate.to, mirror: mirrorStateOf(candidate) }, candidate.time, facts);
 
 function copyWarnings(
   volume: Volume,
@@ -238,8 +252,8 @@ function failoverWarnings(
   copies: Copies,
   facts: VolumeFacts,
 ): readonly string[] {
-  if (policyOf(volume.spec).failover === 'manual' || copies.length === 0 || !isServed(group, facts.states))
-    return [];
+  if (mirrorGapOf(volume, facts) !== undefined) return []; // It has its own warning.
+  if (!failsOverByItself(volume.spec) || copies.length === 0 || !isServed(group, facts.states)) return [];
   const choice = chooseAutomatically(group, facts.states.wallMs(), facts);
   return choice.kind === 'refused' ? [`it would not fail over by itself now, because ${choice.reason}`] : [];
 }

@@ -3,14 +3,16 @@
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
-import { isCache } from '../../../model/volumes/policy.ts';
+import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
+import { failsOverByItself, isCache } from '../../../model/volumes/policy.ts';
 import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
-import { isOwnerOutdated } from './candidates.ts';
+import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { planFailover } from './failover-plan.ts';
 import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { groupsIn } from './groups.ts';
-import { copiesOf, copyText, manualWay } from './live-status.ts';
+import { candidateText, copiesOf, manualWay } from './live-status.ts';
+import { losesNothing } from './mirror-status.ts';
 
 interface VolumeLoss {
   readonly volumes: readonly PlannedVolume[];
@@ -22,22 +24,39 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
   const volumes: PlannedVolume[] = [];
   const failovers = new Map<string, string>();
   for (const group of groupsIn(facts.view)) {
-    if (holdersOf(group).includes(node))
-      volumes.push(...group.volumes.filter(isCopied).map((one) => lostCopy(one, group, node, facts)));
+    for (const one of group.volumes) {
+      const copy =
+        holdersOf(group).includes(node) && isCopied(one) ? lostCopy(one, group, node, facts) : undefined;
+      const loss = one.status.mirror?.node === node ? lostMirror(one, group, copy, facts) : copy;
+      if (loss !== undefined) volumes.push(loss);
+    }
     if (group.node !== node) continue;
     const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
     if (choice.kind !== 'chosen') {
       volumes.push(...group.volumes.map((one) => stranded(one, group, choice.reason, facts)));
       continue;
     }
-    const text = `fails over to ${copyText(choice.candidate, facts)}; later writes are lost`;
+    const isLossless = losesNothing(group, facts);
     for (const one of group.volumes) {
-      const fate = isCopied(one) ? text : `has \`copies: 0\`, and starts empty on ${choice.candidate.to}`;
-      volumes.push({ name: one.metadata.name, outcome: 'failsOver', text: fate });
+      const text = failoverText(one, choice.candidate, isLossless, facts);
+      volumes.push({
+        name: one.metadata.name,
+        outcome: 'failsOver',
+        text,
+        ...(isLossless && { losesNothing: true }),
+      });
     }
     for (const { metadata } of group.users) failovers.set(metadata.name, choice.candidate.to);
   }
   return { volumes, failovers };
+}
+
+function failoverText(volume: Volume, candidate: Candidate, isLossless: boolean, facts: VolumeFacts): string {
+  if (!isCopied(volume)) return `has \`copies: 0\`, and starts empty on ${candidate.to}`;
+  if (isLossless) return `fails over to ${candidateText(candidate, facts)}`;
+  return volume.status.mirror === undefined
+    ? `fails over to ${candidateText(candidate, facts)}; later writes are lost`
+    : `fails over to the mirror on ${candidate.to}, but other volumes of its group continue from older copies`;
 }
 
 function stranded(
@@ -58,11 +77,12 @@ function stranded(
     return { name, outcome: 'lost', text: `has ${lossText(status, facts)}; ${way}` };
   if (isEmptied)
     return { name, outcome: 'waits', text: `has \`copies: 0\`, and starts empty in a failover: ${way}` };
-  const why = typeof spec.failover === 'object' ? ` (${reason})` : '';
+  const why = failsOverByItself(spec) ? ` (${reason})` : '';
+  const loss = best.mirror === undefined ? ', which loses the writes since its copy' : '';
   return {
     name,
     outcome: 'waits',
-    text: `needs a manual failover${why}, which loses the writes since its copy: ${way}`,
+    text: `needs a manual failover${why}${loss}: ${way}`,
   };
 }
 
@@ -78,8 +98,32 @@ function lostCopy(volume: Volume, group: VolumeGroup, node: string, facts: Volum
     .filter((holder) => holder !== node && !isDown(holder, facts.view));
   if (left.length > 0)
     return { name, outcome: 'losesCopy', text: `loses a copy, and keeps one on ${left.join(', ')}` };
-  if (!isDown(group.node, facts.view) && !isOwnerOutdated(group, facts))
+  const mirror = currentMirrorOf(volume) ?? node;
+  if (isAvailable(group, facts) || (mirror !== node && !isDown(mirror, facts.view)))
     return { name, outcome: 'losesCopy', text: 'loses its only copy' };
   const text = `is already unavailable on ${group.node}, and would have ${lossText(volume.status, facts)}`;
   return { name, outcome: 'lost', text };
+}
+
+const isAvailable = (group: VolumeGroup, facts: VolumeFacts): boolean =>
+  !isDown(group.node, facts.view) && !isOwnerOutdated(group, facts);
+
+/** `copy`: the loss of the copy that the same node holds. */
+function lostMirror(
+  volume: Volume,
+  group: VolumeGroup,
+  copy: PlannedVolume | undefined,
+  facts: VolumeFacts,
+): PlannedVolume {
+  const {
+    metadata: { name },
+    status,
+  } = volume;
+  const left = copy ?? lostCopy(volume, group, status.mirror?.node ?? '', facts);
+  if (left.outcome === 'lost') return left;
+  const effect = isAvailable(group, facts)
+    ? `continues on ${group.node}${currentMirrorOf(volume) === undefined ? '' : ' after a short stall'}`
+    : 'with it the writes since its copy';
+  const also = copy === undefined ? '' : `; it also ${copy.text}`;
+  return { name, outcome: 'losesCopy', text: `loses its mirror, and ${effect}${also}` };
 }

@@ -1,0 +1,110 @@
+// Describes the protection of synchronous volumes, for their status, alerts and forecasts. It decides nothing. Pure.
+
+import { MiB } from '../../../lib/limits.ts';
+import type { Volume } from '../../../model/objects.ts';
+import { exactSize } from '../../../model/quantity.ts';
+import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { losslessTargetOf, mirrorLimits, obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
+import type { VolumeFacts } from './copies.ts';
+import { planFailover } from './failover-plan.ts';
+import { groupIn } from './groups.ts';
+import { deviceOn, phaseOn } from './mirror-facts.ts';
+
+/** A hint names the obstacles of at most this many nodes. */
+const namedNodesMax = 3;
+
+/** Whether a failover would be accepted after the loss of the owner, and would keep every synced write of the group. */
+export function losesNothing(group: VolumeGroup, facts: VolumeFacts): boolean {
+  if (losslessTargetOf(group.volumes) === undefined) return false;
+  const target = chooseTarget(planFailover(group, group.volumes[0]?.metadata.name ?? '', facts, true));
+  return typeof target !== 'string' && target.mirror === 'current';
+}
+
+interface MirrorGap {
+  /** Follows the name of the volume. */
+  readonly text: string;
+  /** Absent if the gap closes by itself. */
+  readonly hint?: string | undefined;
+}
+
+/** Why a volume with `sync` has no current mirror. */
+export function mirrorGapOf(volume: Volume, facts: VolumeFacts): MirrorGap | undefined {
+  const { view, states } = facts;
+  const { metadata, spec, status } = volume;
+  const { node: owner = '', mirror } = status;
+  if (spec.sync !== true || status.phase !== 'ready' || mirror?.state === 'current') return undefined;
+  const failing = [owner, mirror?.node ?? ''].find((node) =>
+    states.current.get(node)?.warnings.some(({ uid }) => uid === metadata.uid),
+  );
+  const hint =
+    failing && `fix the problem that ${failing} reports in \`orion describe volume ${metadata.name}\``;
+  if (mirror === undefined) {
+    const row = view.nodes.get(owner);
+    const obstacle = row && obstacleToSync(row);
+    if (obstacle === undefined) return { text: 'is not synchronous until its files are converted', hint };
+    return {
+      text: 'is not synchronous',
+      hint: `${obstacle}; or run \`orion volume move ${metadata.name} NODE\``,
+    };
+  }
+  if (mirror.node === undefined) return { text: 'has no mirror', hint: hint ?? nodeHint(volume, facts) };
+  if (mirror.state === 'syncing') return { text: `has a mirror on ${mirror.node} that is still catching up` };
+  const isUp = view.nodes.get(mirror.node)?.status.state === 'ready';
+  return {
+    text: `is not connected to its mirror on ${mirror.node}`,
+    hint: isUp
+      ? hint
+      : [
+          `bring ${mirror.node} back`,
+          ...obstaclesOfOthers(volume, facts).filter(Boolean).slice(0, namedNodesMax),
+        ].join('; '),
+  };
+}
+
+/** For each node without a role: why it cannot be the mirror, apart from its free space. */
+function obstaclesOfOthers(volume: Volume, { view }: VolumeFacts): readonly (string | undefined)[] {
+  const disks = disksOf(groupIn(view, volume).volumes);
+  return [...view.nodes.values()]
+    .filter(({ metadata: { name } }) => name !== volume.status.node && name !== volume.status.mirror?.node)
+    .map((node) => {
+      const { name } = node.metadata;
+      if (node.status.state !== 'ready') return `bring ${name} back`;
+      if (node.spec.drain !== undefined) return `${name} is drained`;
+      return obstacleToSync(node) ?? obstacleInDisks(node, disks);
+    });
+}
+
+/** The leader chooses a mirror only once the owner is ready for it. */
+function nodeHint(volume: Volume, facts: VolumeFacts): string | undefined {
+  const obstacles = obstaclesOfOthers(volume, facts);
+  if (obstacles.every(Boolean)) return obstacles.slice(0, namedNodesMax).join('; ') || 'add a node';
+  if (phaseOn(volume.status.node, volume, facts) !== 'ready') return undefined;
+  return `another node needs ${exactSize(volume.spec.size ?? 0)} of free space on a working disk`;
+}
+
+export const gapText = ({ text, hint }: MirrorGap): string =>
+  hint === undefined ? text : `${text}: ${hint}`;
+
+export const usedPercentOf = (volume: Volume, facts: VolumeFacts): number | undefined =>
+  volume.status.device && deviceOn(volume.status.node, volume, facts)?.usedPercent;
+
+export const fullText = (percent: number): string =>
+  `is ${percent} % full: raise its \`size\`, or delete files`;
+
+export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly string[] {
+  const { sync, size = Infinity } = volume.spec;
+  if (sync !== true) return [];
+  const gap = mirrorGapOf(volume, facts);
+  const percent = usedPercentOf(volume, facts) ?? 0;
+  const { capacityBytes = 0 } = deviceOn(volume.status.node, volume, facts) ?? {};
+  const isLarger = volume.status.device !== undefined && capacityBytes >= size + MiB; // An image has whole mebibytes.
+  return [
+    ...(gap === undefined ? [] : [`it ${gapText(gap)}`]),
+    ...(percent >= mirrorLimits.fullPercent ? [`it ${fullText(percent)}`] : []),
+    ...(isLarger
+      ? [`it is larger than its \`size\`, and never shrinks: set \`size: ${exactSize(capacityBytes)}\``]
+      : []),
+  ];
+}
