@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { BackupWorld, manifest } from '../control/backup-world.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
+import { addMirrors, synchronous } from '../control/mirror-world.ts';
 import { AlertWorld, channels } from './alert-world.ts';
 
 test('a dead machine gives one alert for all that it took down, resolved when it is back', async () => {
@@ -415,4 +416,21 @@ test('without channels and rules, only the problems that peers report are record
   it.deadPeers.clear();
   await it.after(20);
   expect(it.status('peer-corruption')).toBeUndefined();
+});
+
+test('a synchronous volume fires when it is nearly full or has lost its mirror, but not in its first sync', async () => {
+  const it = await AlertWorld.with({});
+  const devices = addMirrors(it.world, ['n1', 'n2']);
+  devices.phase = 'syncing';
+  it.world.applyApp({ volumes: [synchronous] });
+  expect(await it.after(50)).toEqual([]);
+  delete devices.phase;
+  devices.usedPercent = 93;
+  expect(await it.after(40)).toEqual(['firing volume-filling data']);
+  devices.usedPercent = 50;
+  expect(await it.after(60)).toEqual(['resolved volume-filling data']);
+  it.world.kill('n2');
+  expect(await it.after(60)).toContain('firing volume-no-mirror data');
+  it.world.connect('n2');
+  expect(await it.after(60)).toContain('resolved volume-no-mirror data');
 });

@@ -87,6 +87,8 @@ export const coverage: readonly Entry[] = [
   alerted('Volume.outage Volume.lost Volume.failover', 'volume-unavailable'),
   alerted('Volume.heldBack', 'volume-held-back'),
   alerted('Volume.holders Volume.hadHolder', 'volume-no-holder'),
+  alerted('Volume.mirror Volume.mirror.state Volume.device', 'volume-no-mirror'),
+  alerted('Volume.usedPercent', 'volume-filling'),
   alerted('Volume.copies', 'volume-copy-old'),
   alerted('Volume.warnings Volume.backup.retentionError', 'volume-at-risk', 'volume-damaged'),
   alerted(
@@ -138,7 +140,10 @@ export const coverage: readonly Entry[] = [
      Run.history.message Volume.results Volume.results.error Service.hooks`,
   ),
   exempt('The replica runs on another node, or has an alert.', 'NodesUsable=StartFailed'),
-  exempt('It matters only to a workload that then fits no node.', 'Node.lacks Node.paths.state=missing'),
+  exempt(
+    'It matters only to a workload that then fits no node.',
+    'Node.lacks Node.sync.problem Node.paths.state=missing',
+  ),
   exempt(
     'It describes the alerts themselves.',
     'view=Alert Alert.state Alert.noData Alert.incidents Alert.incidents.state',
@@ -183,6 +188,6 @@ export const coverage: readonly Entry[] = [
      Upgrade.done Upgrade.current
      Volume.node Volume.epoch Volume.usedBy Volume.abandonedEpoch Volume.fromImage Volume.origin Volume.original
      Volume.fence Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
-     Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk`,
+     Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk Volume.losesNothing Service.needsSync Job.needsSync`,
   ),
 ];

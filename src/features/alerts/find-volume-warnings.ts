@@ -10,6 +10,8 @@ import { builtInDelayMs } from './limits.ts';
 const ofVolume: readonly BuiltInName[] = [
   'volume-copy-old',
   'volume-no-holder',
+  'volume-no-mirror',
+  'volume-filling',
   'volume-damaged',
   'backup-old',
 ];
@@ -26,7 +28,14 @@ export const findVolumeWarnings = (facts: Facts): readonly Finding[] =>
 
 function findingsOf(facts: Facts, volume: Volume): readonly Finding[] {
   const { name: subject } = volume.metadata;
-  const { node = '', holders = [], usedBy, outage, warnings = [] } = withLiveStatus(volume, facts).status;
+  const {
+    node = '',
+    holders = [],
+    groupedWith = [],
+    usedBy,
+    outage,
+    warnings = [],
+  } = withLiveStatus(volume, facts).status;
   const nodes = [node, ...holders];
   // On a single machine, that warning is no news. Elsewhere it has `volume-no-holder`.
   const shown = warnings.filter((one) => one !== noHolderWarning).map((one) => one.split('\n', 1)[0]);
@@ -49,6 +58,7 @@ function findingsOf(facts: Facts, volume: Volume): readonly Finding[] {
   }
   const causes = [
     ...about(ofVolume, subject),
+    ...groupedWith.flatMap((one) => about(['volume-no-mirror'], one)),
     ...nodes.flatMap((one) => about(ofNode, one)),
     ...about(ofTarget, volume.spec.backup?.to),
   ];

@@ -1,21 +1,29 @@
-// Finds volumes whose copies or backups are too old, or that have fewer holders than copies.
+// Finds volumes whose copies or backups are too old, that lack a holder or a mirror, or that are nearly full.
 
 import type { Volume } from '../../model/objects.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
+import { mirrorLimits } from '../../model/volumes/mirrors.ts';
 import { holderDiskHint } from '../../model/volumes/places.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import { isCopied } from '../volumes/control/copies.ts';
 import { groupIn } from '../volumes/control/groups.ts';
 import { overdueSecondsOf } from '../volumes/control/live-status.ts';
+import { fullText, gapText, mirrorGapOf, usedPercentOf } from '../volumes/control/mirror-status.ts';
 import { copyIn } from '../volumes/control/states.ts';
 import { type Facts, type Finding, isNodeReady, withoutOutput } from './finding.ts';
-import { builtInDelayMs } from './limits.ts';
+import { alertLimits, builtInDelayMs } from './limits.ts';
 
 export const findVolumes = (facts: Facts): readonly Finding[] =>
   [...facts.view.table('volume').values()]
     .filter(({ status }) => status.phase === 'ready')
-    .flatMap((volume) => [oldCopy(facts, volume), unheldVolume(facts, volume), oldBackup(facts, volume)])
+    .flatMap((volume) => [
+      oldCopy(facts, volume),
+      unheldVolume(facts, volume),
+      oldBackup(facts, volume),
+      unmirroredVolume(facts, volume),
+      fillingVolume(facts, volume),
+    ])
     .filter((finding) => finding !== undefined);
 
 /** Only connected nodes are judged: the others have `node-down`. */
@@ -67,6 +75,35 @@ function unheldVolume({ view }: Facts, volume: Volume): Finding | undefined {
         : `Volume ${name} has ${state}. Add a node, free disk space on one, or lower \`copies\`.`,
     forMs: builtInDelayMs.volume,
   };
+}
+
+function unmirroredVolume(facts: Facts, volume: Volume): Finding | undefined {
+  const { name } = volume.metadata;
+  const { node = '', device } = volume.status;
+  const gap = mirrorGapOf(volume, facts);
+  if (gap === undefined) return undefined;
+  const about = { alert: 'volume-no-mirror', subject: name };
+  if (!facts.states.current.has(node)) return { kind: 'unknown', ...about };
+  const isFirstSync = device?.stale === undefined && gap.hint === undefined;
+  return {
+    kind: 'problem',
+    ...about,
+    severity: 'warning',
+    summary: `Volume ${name} ${gapText(gap)}. Its latest writes are only on ${node}.`,
+    forMs: isFirstSync ? builtInDelayMs.catchUp : builtInDelayMs.volume,
+  };
+}
+
+function fillingVolume(facts: Facts, volume: Volume): Finding | undefined {
+  if (volume.status.device === undefined) return undefined;
+  const { name } = volume.metadata;
+  const about = { alert: 'volume-filling', subject: name };
+  const percent = usedPercentOf(volume, facts);
+  if (percent === undefined) return { kind: 'unknown', ...about };
+  if (percent < mirrorLimits.fullPercent * (1 - alertLimits.hoverShare)) return undefined;
+  if (percent < mirrorLimits.fullPercent) return { kind: 'hovering', ...about };
+  const summary = `Volume ${name} ${fullText(percent)}.`;
+  return { kind: 'problem', ...about, severity: 'warning', summary, forMs: builtInDelayMs.volume };
 }
 
 function oldBackup(facts: Facts, { metadata: { name }, spec, status }: Volume): Finding | undefined {

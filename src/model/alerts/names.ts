@@ -41,6 +41,8 @@ export const builtInNames = [
   'volume-held-back',
   'clock-skew',
   'volume-no-holder',
+  'volume-no-mirror',
+  'volume-filling',
   'volume-damaged',
   'backup-target-missing',
   'backup-check-failed',
