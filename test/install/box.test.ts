@@ -20,8 +20,10 @@ import {
 import { ownName, ownPlace } from '../../src/cli/install/own-name.ts';
 import type { Runner } from '../../src/cli/install/runner.ts';
 import { bootstrapMachine } from '../../src/cli/install/set-up.ts';
+import { assertDevicesClosed } from '../../src/cli/install/synchronous.ts';
 import { loadCluster } from '../../src/platform/config/cluster.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
+import { folderWith } from '../importing/folder.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 const machine: InstalledMachine = {
@@ -136,4 +138,17 @@ test('copies and kept data count as volumes, so that clearing a machine leaves t
   }
   clearMachine(directory);
   expect(volumesIn(directory)).toEqual(['db', 'shop']);
+});
+
+test('a mirror counts as a volume, and is not removed while the kernel uses it', () => {
+  const directory = folderWith({ 'agent/volumes/.devices/u1/device.json': '{"name":"db"}' });
+  const device = `${directory}/agent/volumes/.devices/u1`;
+  const removal = (files: Record<string, string>) => () =>
+    assertDevicesClosed(directory, { root: folderWith(files) });
+  expect(volumesIn(directory)).toEqual(['db']);
+  expect(removal({ 'sys/block/loop0/loop/backing_file': '/var/other.img\n' })).not.toThrow();
+  expect(removal({ 'sys/block/loop0/loop/backing_file': `${device}/image\n` })).toThrow(/start the agent/);
+  expect(
+    removal({ 'proc/self/mountinfo': `9 1 147:9000 / ${device}/root rw - ext4 /dev/drbd9000 rw` }),
+  ).toThrow(/start the agent/);
 });

@@ -77,6 +77,7 @@ test('rules are added only with consent, and for the ports that this machine use
     '8061/tcp',
     '9060/tcp',
     '9160/tcp',
+    '9260/tcp',
     '7060/udp',
     'to 247.0.0.0/8',
   ]);

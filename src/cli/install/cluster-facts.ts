@@ -7,7 +7,7 @@ import { isOrionError } from '../../lib/errors.ts';
 import type { Http, HttpRequest } from '../../lib/http.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import { addressName } from '../../model/network/shared-address.ts';
-import type { Node, Service } from '../../model/objects.ts';
+import type { Node, Service, Volume } from '../../model/objects.ts';
 import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
@@ -21,6 +21,7 @@ export interface ClusterFacts {
   readonly proxyProblems: readonly string[];
   readonly openToDevelopers: readonly OpenObject[];
   readonly nodes?: readonly Node[];
+  readonly volumes?: readonly Volume[];
   /** The ports of services and routes that this machine serves to others. */
   readonly published?: readonly Port[];
   readonly hasBackupTargets?: boolean;
@@ -37,19 +38,31 @@ export async function askCluster(
   if (machine.role === 'agent') return undefined;
   try {
     const client = clientOfPeer(machine, directory);
-    const [stats, { status }, nodes, services, jobs, routes, settings, targets, repositories, shared] =
-      await Promise.all([
-        client.stats(),
-        client.get('nodes', machine.name),
-        client.listAll('nodes'),
-        client.listAll('services'),
-        client.listAll('jobs'),
-        client.listAll('routes'),
-        client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
-        client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
-        client.listAll('repositories').catch(() => undefined),
-        client.get('addresses', addressName).catch(() => undefined),
-      ]);
+    const [
+      stats,
+      { status },
+      nodes,
+      services,
+      jobs,
+      routes,
+      settings,
+      targets,
+      repositories,
+      shared,
+      volumes,
+    ] = await Promise.all([
+      client.stats(),
+      client.get('nodes', machine.name),
+      client.listAll('nodes'),
+      client.listAll('services'),
+      client.listAll('jobs'),
+      client.listAll('routes'),
+      client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
+      client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
+      client.listAll('repositories').catch(() => undefined),
+      client.get('addresses', addressName).catch(() => undefined),
+      client.listAll('volumes').catch(() => undefined),
+    ]);
     const peer = stats.cluster.peers.find(({ id }) => id === machine.name);
     const node = stats.nodes[machine.name];
     return {
@@ -60,6 +73,7 @@ export async function askCluster(
       },
       proxyProblems: status.proxy?.problems ?? [],
       nodes: nodes.items,
+      volumes: volumes?.items ?? [],
       published: publishedPorts(
         services.items,
         routes.items.length > 0 ? status.proxy?.routePorts : undefined,

@@ -2,6 +2,7 @@
 
 import { Option } from 'clipanion';
 import { existsSync } from 'node:fs';
+import { findSyncProblem } from '../../../agent/volumes/devices/support.ts';
 import { addressOfUrl } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Node } from '../../model/objects.ts';
@@ -23,6 +24,7 @@ import { isSetUpByHand, locateMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { directoryOfServices } from './services.ts';
+import { checkSync } from './synchronous.ts';
 import { agentUnit, installedDaemons, programOfUnit } from './units.ts';
 
 const columns: readonly Column<Finding>[] = [
@@ -41,7 +43,7 @@ export class DoctorCommand extends MachineCommand {
     category: 'This machine',
     description: 'Check this machine, before and after it joins a cluster.',
     details:
-      "Checks services, ports, firewall, clock, disk, certificates and names, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
+      "Checks services, ports, firewall, clock, disk, certificates, names and the support for synchronous volumes, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
     examples: [["Open orion's ports in ufw or firewalld", '$0 doctor --fix']] as [string, string][],
   };
 
@@ -70,6 +72,9 @@ export class DoctorCommand extends MachineCommand {
     ];
     const host = (): Host => ({ system, directory, place: placeOfMachine(machine, directory), members });
     if (this.fix) await this.#openFirewall(host(), machine !== undefined);
+    const node = cluster?.nodes?.find(({ metadata }) => metadata.name === machine?.name);
+    // The agent may be root although this command is not.
+    const syncProblem = findSyncProblem(node?.status.lacks === undefined);
     const findings = [
       ...(isByHand ? [] : await examine({ machine, directory, neighbours, system })),
       ...(await runChecks(
@@ -77,6 +82,7 @@ export class DoctorCommand extends MachineCommand {
         undefined,
         openPortsHint,
       )),
+      { check: 'sync', ...checkSync(syncProblem, cluster?.volumes) },
       ...examineProbes(cluster?.nodes),
       ...(await this.#examineUnits(cluster)),
       ...examineTrust(cluster?.nodes),

@@ -161,7 +161,7 @@ export const volumeRoots = (directory: string): readonly string[] => [
 const visibleIn = (path: string): readonly string[] =>
   existsSync(path) ? readdirSync(path).filter((name) => !name.startsWith('.')) : [];
 
-/** Also those of which the machine has only a copy or kept data: that may be all that is left (agent/volumes/layout.ts). */
+/** Also those of which the machine has only a copy, a mirror or kept data: that may be all that is left (agent/volumes/layout.ts). */
 export const volumesIn = (directory: string): readonly string[] => [
   ...new Set(volumeRoots(directory).flatMap(volumesAt)),
 ];
@@ -171,7 +171,12 @@ function volumesAt(root: string): readonly string[] {
     visibleIn(join(root, area)).map(
       (entry) => /"name": ?"([^"]+)"/.exec(readOr(join(root, area, entry, record)))?.[1] ?? entry,
     );
-  return [...visibleIn(root), ...namesIn('.copies', 'copy.json'), ...namesIn('.kept', 'kept.json')];
+  return [
+    ...visibleIn(root),
+    ...namesIn('.copies', 'copy.json'),
+    ...namesIn('.kept', 'kept.json'),
+    ...namesIn('.devices', 'device.json'),
+  ];
 }
 
 const entriesBesideVolumes = (path: string): readonly string[] =>

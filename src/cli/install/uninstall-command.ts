@@ -23,6 +23,7 @@ import {
 } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import { directoryLeftBehind, Services } from './services.ts';
+import { assertDevicesClosed } from './synchronous.ts';
 
 export class UninstallCommand extends MachineCommand {
   static override paths = [['uninstall']];
@@ -79,6 +80,7 @@ export class UninstallCommand extends MachineCommand {
     if (!this.yes) await confirm(this.context, consequence);
     else this.say(consequence);
     await programs.stopAgent(agentDirectory(directory), { services: true });
+    assertDevicesClosed(directory, this.system);
     if (installed.length > 0) await services.remove();
     // An agent that was not running has left them.
     if (this.system.isRoot) await new MachineNames(agentDirectory(directory), this.system.root).remove();

@@ -43,13 +43,14 @@ function obstacleToAdd(overlay: Overlay, node: Node, { name, path }: NamedDisk):
   return undefined;
 }
 
-/** The route has checked the data that the node reports. A holder may give up a disk that has failed. */
+/** The route has checked the data that the node reports. A holder or a mirror may give up a disk that has failed. */
 export function removeDisk(overlay: Overlay, { name, disk }: CommandOf<'node.removeDisk'>): ApplyResult {
   const node = overlay.get('node', name);
   if (node === undefined) return notFound('Node', name);
   if (!hasNamedDisk(node, disk)) return refused('NOT_FOUND', ['no-such-disk', name, disk]);
   const user = overlay.volumes().find(({ spec, status }) => {
-    const holders = placeProblem(node, disk) === undefined ? (status.holders ?? []) : [];
+    const others = [...(status.holders ?? []), status.mirror?.node, status.device?.stale?.node];
+    const holders = placeProblem(node, disk) === undefined ? others : [];
     return spec.disk === disk && [status.node, status.operation?.to, ...holders].includes(name);
   });
   if (user !== undefined) return refused('CONFLICT', ['disk-in-use', name, disk, user.metadata.name]);

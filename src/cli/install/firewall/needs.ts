@@ -34,10 +34,10 @@ export function placeOfMachine(machine: InstalledMachine | undefined, directory:
 }
 
 export function needsOf({ system, directory, place }: Host): readonly Need[] {
-  const { api, relay, copies, files, discovery } = defaultPorts;
+  const { api, relay, copies, files, mirrors, discovery } = defaultPorts;
   // A node without a peer serves the API while it holds the shared address.
   const ofPeer = place === undefined ? [api] : [place.api.port, place.raft.port];
-  const ports = [...ofPeer, readRelayPort(agentDirectory(directory)) ?? relay, copies, files];
+  const ports = [...ofPeer, readRelayPort(agentDirectory(directory)) ?? relay, copies, files, mirrors];
   const has = (program: string): boolean =>
     ['usr', 'usr/local', 'snap'].some((prefix) => existsSync(`${system.root}/${prefix}/bin/${program}`));
   // Docker resolves names within the container, and admits its own traffic. A machine without an engine may get Podman later.
