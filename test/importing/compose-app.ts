@@ -1,6 +1,7 @@
 // The result of importing a Compose project, as a cluster would store it.
 
 import { join } from 'node:path';
+import type { ComposeDraft } from '../../src/importing/compose/compose.ts';
 import type { LoadOptions } from '../../src/importing/compose/load/project.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import type { DataReport } from '../../src/importing/compose/translate/storage.ts';
@@ -19,6 +20,7 @@ export class ComposeApp {
   readonly summary: readonly string[];
   readonly stored: readonly StoredValue[];
   readonly data: DataReport;
+  readonly draft: ComposeDraft;
 
   /** The project is named `app`, unless `options` has a name, even an undefined one. */
   constructor(directory: string, options: Partial<LoadOptions> = {}, cluster?: Cluster) {
@@ -32,6 +34,7 @@ export class ComposeApp {
     this.summary = summaryOf(draft);
     this.stored = draft.stored;
     this.data = draft.data;
+    this.draft = draft;
   }
 
   /** Throws if it is not valid. */

@@ -7,10 +7,13 @@ import {
   planProtection,
   type Situation,
 } from '../../src/cli/commands/services/protect/plan.ts';
+import { suggestSync } from '../../src/cli/commands/services/protect/suggest-sync.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import type { Protection } from '../../src/importing/compose/translate/storage.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../src/model/data-facts.ts';
+import { documentOf, parseManifests } from '../../src/model/manifest/manifest.ts';
+import type { Node } from '../../src/model/objects.ts';
 import type { Finding } from '../../src/model/volumes/conversion-schema.ts';
 import { ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
@@ -348,6 +351,33 @@ describe('x-orion', () => {
       { name: expect.stringMatching(/^app-up-/), failover, backup: { to: 'nas' }, everySeconds: 30 },
     ]);
     expect(app.service('web').imageVolumes).toEqual({ failover, backup: { to: 'nas' } });
+  });
+
+  test('sets sync and size, except for caches, and the manifest can be written and read again', () => {
+    const app = started(
+      withExtension({ sync: true, size: '1Gi', volumes: { cache: { copies: 0 }, db: { size: 2 ** 31 } } }),
+    );
+    const [cache, db] = app.manifest.sections?.volumes ?? [];
+    expect([cache?.sync, db]).toEqual([undefined, { name: 'app-db', sync: true, size: 2 ** 31 }]);
+    expect(app.service('web').imageVolumes).toEqual({ sync: true, size: 2 ** 30 });
+    expect(parseManifests(JSON.stringify(documentOf(app.manifest)), 'json')).toEqual([app.manifest]);
+    expect(started(withExtension({ sync: true })).text).toMatch(/EDIT: .*add a size/);
+  });
+
+  test('is suggested for a database without sync, if two nodes can mirror it', () => {
+    const node = { metadata: { name: 'pi' }, status: { sync: {} } } as Node;
+    const suggestion = (image: string, nodes: readonly Node[], extension = {}): string | undefined => {
+      const file = {
+        services: { db: { image, volumes: ['db:/data'] } },
+        volumes: { db: {} },
+        'x-orion': extension,
+      };
+      return suggestSync(started(projectOf({}, file)).draft, nodes);
+    };
+    expect(suggestion('postgres:17', [node, node])).toContain('"db": { sync: true');
+    expect(suggestion('postgres:17', [node])).toBeUndefined();
+    expect(suggestion('postgres:17', [node, node], { sync: false })).toBeUndefined();
+    expect(suggestion('mongo-express', [node, node])).toBeUndefined();
   });
 
   test('decides over the failover that --protect would set', () => {

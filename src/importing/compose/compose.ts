@@ -115,6 +115,7 @@ const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataRe
   engineVolumes: storage.engineVolumes,
   sent: [...storage.sent],
   hasCopies: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).copies !== 0,
+  setsSync: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).sync !== undefined,
   diskOf: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).disk,
 });
 

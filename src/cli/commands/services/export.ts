@@ -11,6 +11,7 @@ import { briefService, inOrder } from '../../../model/manifest/brief-service.ts'
 import { askedIn, askedInJob, documentOf, togetherFor } from '../../../model/manifest/manifest.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Channel, Job, Route, Secret, Service, Volume } from '../../../model/objects.ts';
+import { exactSize } from '../../../model/quantity.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
@@ -107,7 +108,9 @@ interface Known {
 /** The volumes and the generated secrets that the `workloads` of `owner` use, and all its alert rules and channels. */
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
   const entryOf = ({ metadata, spec }: Known['volumes'][number]): object =>
-    metadata.owner === owner ? { name: metadata.name, ...spec } : { name: metadata.name, external: true };
+    metadata.owner === owner
+      ? { name: metadata.name, ...spec, ...(spec.size !== undefined && { size: exactSize(spec.size) }) }
+      : { name: metadata.name, external: true };
   const { imageVolumes } = imageVolumesFor(workloads);
   // The volume for a VOLUME of an image is listed only if it has settings of its own.
   const isListed = ({ metadata, spec: settings }: Volume): boolean =>

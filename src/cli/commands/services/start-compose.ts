@@ -35,6 +35,7 @@ import {
   type ProtectionPlan,
 } from './protect/plan.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
+import { suggestSync } from './protect/suggest-sync.ts';
 import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { readLosses } from './read-losses.ts';
@@ -134,6 +135,8 @@ export class ComposeStart {
     const { draft } = this;
     const plan = this.#plan;
     await this.#confirmLosses(manifests);
+    const suggestion = this.#protection.isAsked ? suggestSync(draft, this.#state.nodes) : undefined;
+    if (suggestion !== undefined) say(printable(suggestion));
     if (plan !== undefined && plan.rows.length > 0) {
       say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
       const asks = plan.conversions.length > 0 || (this.#request.protect && plan.hasChoices);

@@ -69,6 +69,7 @@ export interface DataReport {
   readonly sent: readonly string[];
   readonly diskOf: (volume: string) => string | undefined;
   readonly hasCopies: (volume: string) => boolean;
+  readonly setsSync: (volume: string) => boolean;
 }
 
 interface Inputs {

@@ -19,10 +19,10 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const { protect: _protect, volumes: _volumes, local: _local, ...written } = storage.extension;
   const defaults: VolumeSettings = { ...(isAutomatic(app) && { failover: 'auto' }), ...written };
   const settingsOf = (own: VolumeSettings): VolumeSettings => {
-    const { failover, ...others } = { ...defaults, ...own };
-    // A volume without copies does not inherit `failover`.
-    const isInherited = own.failover === undefined && others.copies === 0;
-    return failover === undefined || isInherited ? others : { ...others, failover };
+    const { failover, sync, ...others } = { ...defaults, ...own };
+    // A volume without copies inherits neither `failover` nor `sync`.
+    if (others.copies === 0 && (own.copies === 0 || sync !== true)) return { ...others, ...own };
+    return { ...others, ...(sync !== undefined && { sync }), ...(failover !== undefined && { failover }) };
   };
   const own = ownSettingsOf(app);
   const names = new Set([...members.values()].flatMap(mountsOf).flatMap(({ volume }) => volume ?? []));

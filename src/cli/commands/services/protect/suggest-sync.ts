@@ -1,0 +1,31 @@
+// Suggests synchronous volumes for the databases of an app that `orion start --protect` protects. Pure.
+
+import { relative } from 'node:path';
+import type { ComposeDraft } from '../../../../importing/compose/compose.ts';
+import type { Mount } from '../../../../importing/compose/translate/host-paths.ts';
+import { shortNameOf } from '../../../../importing/image-ports.ts';
+import type { Node } from '../../../../model/objects.ts';
+import { obstacleToSync } from '../../../../model/volumes/mirrors.ts';
+
+const databases =
+  /^(postgres(ql)?|postgis|pgvector|pgvecto-rs|pgautoupgrade|timescaledb(-ha)?|mysql(-server)?|mariadb|percona(-server)?|mongo(db)?|couchdb|influxdb|neo4j)$/;
+
+/** Undefined if the file sets `sync` for these volumes, to either value. */
+export function suggestSync(
+  { services, data, directory }: ComposeDraft,
+  nodes: readonly Node[],
+): string | undefined {
+  if (nodes.filter((node) => obstacleToSync(node) === undefined).length < 2) return undefined;
+  const volumes = services
+    .filter((service) => databases.test(shortNameOf(String(service.get('image')))))
+    .flatMap((service) => (service.get('mounts') ?? []) as readonly Mount[])
+    .flatMap(({ volume, readOnly }) => (readOnly === true ? [] : (volume ?? [])))
+    .filter((volume) => data.hasCopies(volume) && !data.setsSync(volume));
+  const written = (key: string): string =>
+    key.startsWith(`${directory}/`) ? `./${relative(directory, key)}` : key;
+  const entries = [...data.converted]
+    .filter(([, volume = '']) => volumes.includes(volume))
+    .map(([key]) => `${JSON.stringify(written(key))}: { sync: true, size: 10Gi }`);
+  if (entries.length === 0) return undefined;
+  return `A failover loses the database's writes since its last copy. To keep them, add \`x-orion: { volumes: { ${entries.join(', ')} } }\`, with a size that fits its data.`;
+}
