@@ -6,7 +6,8 @@ import { PrefetchController } from '../../src/features/prefetch/controller.ts';
 import { planPrefetches } from '../../src/features/prefetch/plan.ts';
 import { assignedSchema } from '../../src/protocol/agent/assigned-schema.ts';
 import { BackupWorld, manifest, secret } from './backup-world.ts';
-import { type CopyWorld, mounting } from './copy-world.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
+import { addMirrors, synchronous } from './mirror-world.ts';
 
 const services = [
   {
@@ -81,4 +82,23 @@ test('an image that fails is retried with a back-off, is reported once, and dela
   }
   expect(asked.join()).toMatch(/^app-db,app-web(,app-db){3,6}$/);
   expect(onFailure).toHaveBeenCalledOnce();
+});
+
+test('the node of a mirror gets the images, too', async () => {
+  const world = await CopyWorld.with({ services: {} });
+  addMirrors(world);
+  world.run(
+    manifest(
+      { services: [{ name: 'db', image: 'db:1', ...mounting('data') }], volumes: [synchronous] },
+      'app',
+    ),
+  );
+  await world.pass(8);
+  const id = world.rows('db')[0]?.metadata.name ?? '';
+  world.run(world.lab.reporting(id, 'running', { image: { id: 'id', digests: ['db@sha256:1'] } }));
+  expect(
+    planPrefetches(world.lab.state)
+      .map(({ node }) => node)
+      .sort(),
+  ).toEqual(['n2', 'n3']);
 });

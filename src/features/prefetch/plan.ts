@@ -1,4 +1,4 @@
-// Decides which images the holders of volumes need for a failover.
+// Decides which images the holders of volumes need for a failover. The node of a mirror counts as a holder.
 //
 // F1. A holder needs the images of all services that move with a volume: those of their current revisions, and of earlier ones that
 //     still have a replica. A revision counts once it has run, because only that resolves its tag.
@@ -35,7 +35,8 @@ export function planPrefetches(view: View): readonly Prefetch[] {
     const unit = unitOf(service, view);
     for (const { metadata } of unit.members) seen.add(metadata.name);
     const rows = unit.members.flatMap((member) => revisionsInUse(view, member));
-    return holdersOf(unit)
+    const mirrors = unit.volumes.flatMap(({ status }) => status.mirror?.node ?? []);
+    return [...new Set([...mirrors, ...holdersOf(unit)])]
       .flatMap((name) => view.nodes.get(name) ?? [])
       .filter((node) => agentSupports(node, 'level4') && node.status.runtimes?.includes('container'))
       .flatMap((node) => rows.flatMap((row) => prefetchOf(view, row, node) ?? []));
