@@ -28,7 +28,7 @@ export function addMirrors(
       if (device === undefined || !pair.includes(node)) return [];
       const alone = mirror?.state === 'current' ? 'broken' : 'ready';
       const phase = pair.every((one = '') => control.liveNodes.has(one)) ? 'complete' : alone;
-      return {
+      const report: DeviceReport = {
         name,
         uid,
         link: device.link,
@@ -36,8 +36,8 @@ export function addMirrors(
         phase,
         capacityBytes: 2 ** 30,
         usedPercent: 5,
-        ...overrides,
       };
+      return Object.assign(report, overrides);
     });
   const onReport = states.onReport.bind(states);
   states.onReport = (node, state) => onReport(node, { ...state, devices: devicesOn(node) });

@@ -13,7 +13,7 @@ import { survivalLine } from '../../src/views/apps/survival.ts';
 import { demoCluster } from '../tui/demo-cluster.ts';
 import { like } from '../wording.ts';
 import { applyingApp } from './app-world.ts';
-import { type CopyWorld, mounting } from './copy-world.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
 import { nodes } from './data-world.ts';
 import { finish } from './finish.ts';
 import { HintWorld } from './hint-world.ts';

@@ -357,7 +357,7 @@ describe('x-orion', () => {
     const app = started(
       withExtension({ sync: true, size: '1Gi', volumes: { cache: { copies: 0 }, db: { size: 2 ** 31 } } }),
     );
-    const [cache, db] = app.manifest.sections?.volumes ?? [];
+    const [db, cache] = app.manifest.sections?.volumes ?? [];
     expect([cache?.sync, db]).toEqual([undefined, { name: 'app-db', sync: true, size: 2 ** 31 }]);
     expect(app.service('web').imageVolumes).toEqual({ sync: true, size: 2 ** 30 });
     expect(parseManifests(JSON.stringify(documentOf(app.manifest)), 'json')).toEqual([app.manifest]);

@@ -16,15 +16,17 @@ export function suggestSync(
   nodes: readonly Node[],
 ): string | undefined {
   if (nodes.filter((node) => obstacleToSync(node) === undefined).length < 2) return undefined;
-  const volumes = services
-    .filter((service) => databases.test(shortNameOf(String(service.get('image')))))
-    .flatMap((service) => (service.get('mounts') ?? []) as readonly Mount[])
-    .flatMap(({ volume, readOnly }) => (readOnly === true ? [] : (volume ?? [])))
-    .filter((volume) => data.hasCopies(volume) && !data.setsSync(volume));
+  const volumes = new Set(
+    services
+      .filter((service) => databases.test(shortNameOf(String(service.get('image')))))
+      .flatMap((service) => (service.get('mounts') ?? []) as readonly Mount[])
+      .flatMap(({ volume, readOnly }) => (readOnly === true ? [] : (volume ?? [])))
+      .filter((volume) => data.hasCopies(volume) && !data.setsSync(volume)),
+  );
   const written = (key: string): string =>
     key.startsWith(`${directory}/`) ? `./${relative(directory, key)}` : key;
   const entries = [...data.converted]
-    .filter(([, volume = '']) => volumes.includes(volume))
+    .filter(([, volume = '']) => volumes.has(volume))
     .map(([key]) => `${JSON.stringify(written(key))}: { sync: true, size: 10Gi }`);
   if (entries.length === 0) return undefined;
   return `A failover loses the database's writes since its last copy. To keep them, add \`x-orion: { volumes: { ${entries.join(', ')} } }\`, with a size that fits its data.`;
