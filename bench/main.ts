@@ -28,6 +28,7 @@ import { benchStartUp } from './start-up.ts';
 import { benchSteady } from './steady.ts';
 import { stealMeter } from './steal.ts';
 import { benchStorage } from './storage.ts';
+import { benchSync } from './sync.ts';
 import { benchTuiHeap } from './tui-heap.ts';
 import { benchTui } from './tui.ts';
 import { benchVolumes } from './volumes/volumes.ts';
@@ -97,6 +98,7 @@ const benches: Readonly<
   },
   steady: { usage: 'steady [MINUTES]', run: () => benchSteady(count(10)) },
   storage: { usage: 'storage [ENTRIES]', run: () => benchStorage(count(1_000_000)) },
+  sync: { usage: 'sync [RUNS]', run: () => benchSync(count(3)) },
   tui: { usage: 'tui [SECONDS]', run: () => benchTui(count(20)) },
   'tui-heap': { usage: 'tui-heap [THOUSANDS]', run: () => benchTuiHeap(count(2_000)) },
   volumes: { usage: 'volumes [COPIES] [PART...]', run: () => benchVolumes(count(5), process.argv.slice(4)) },

@@ -116,6 +116,17 @@ export const groups: readonly Stage[] = [
   ]),
 
   group('data', [
+    needing(
+      'drbd podman postgres restic restic-current uml',
+      program('sync', 'sync/main.js --life', slotsMax),
+    ),
+    needing('drbd podman postgres uml', {
+      ...withSizes(
+        { FAULTS: [13, 52] },
+        program('sync-faults', 'sync/main.js --faults $FAULTS --seed $ORION_TEST_SEED', slotsMax),
+      ),
+      timeout: '75m',
+    }),
     program('chaos-volumes', 'chaos/main.js --scenario volumes'),
     needing(
       'file-systems',

@@ -15,7 +15,7 @@ import { equip, tokenFor } from '../e2e/locked.ts';
 import { mainFile } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { run } from '../machines/machine.ts';
-import { supplyImage } from '../machines/supplies.ts';
+import { postgresPrograms, supplyImage } from '../machines/supplies.ts';
 import { byFormerOwners, Client, postgres, sqlite } from './clients.ts';
 import { agentDirectory, Guest } from './guest.ts';
 
@@ -46,6 +46,16 @@ export async function enterNamespaces(): Promise<void> {
 export const sqliteCommand = (port: number, directory: string): string =>
   `exec busybox nc -ll -p ${port} -e sqlite3 -batch -bail ${directory}/db`;
 
+/** initdb is slow in a guest, and survives no restart. So the image has a database, with which the volume starts. */
+const addDatabase = (image: string): Promise<string> =>
+  run('sh', [
+    '-ec',
+    `cd /dev/shm; setpriv --reuid=nobody ${postgresPrograms()}/initdb -U postgres --auth=trust --locale=C --wal-segsize=1 data
+    echo 'host all all all trust' >> data/pg_hba.conf
+    printf 'max_wal_size = 16MB\\nshared_buffers = 8MB\\nrecovery_init_sync_method = syncfs\\n' >> data/postgresql.conf
+    tar -f ${image} --delete ./data; tar -rf ${image} --owner=:999 --group=:999 ./data`,
+  ]);
+
 export type Step = readonly [name: string, run: () => Promise<unknown>];
 
 export class Fleet {
@@ -75,6 +85,7 @@ export class Fleet {
     );
     const image = join(directory, 'postgres.tar');
     await supplyImage({ root: join(directory, 'image'), busybox: '/bin/busybox', file: image });
+    await addDatabase(image);
     for (const guest of guests) await guest.create();
     const load = `podman import -q -c 'CMD ["/start"]' -c 'STOPSIGNAL SIGINT' ${image} localhost/postgres; sync`;
     await Promise.all(guests.map((guest) => guest.powerOn().then(() => guest.run(load))));
@@ -142,7 +153,7 @@ export class Fleet {
       },
     ];
     const volumes = [
-      { name: 'db', sync: true, size: '160Mi' },
+      { name: 'db', sync: true, size: '80Mi' },
       { name: 'notes', ...notes },
     ];
     const manifest = {

@@ -51,11 +51,14 @@ export class Guest {
       `ip tuntap add ${this.name} mode tap vnet_hdr; ip link set ${this.name} master lan up`,
     ]);
     const command = [
+      // As the CPU weight of its unit does. Its children get the normal priority.
+      'chrt --reset-on-fork --other 0 nice -n -15',
       process.execPath,
+      '--no-opt',
       mainFile,
       ...args.map((one) => (one === dataDir ? agentDirectory : one)),
     ];
-    const env = 'ORION_NAMES=off NODE_OPTIONS=--v8-pool-size=1';
+    const env = 'ORION_NAMES=off NODE_OPTIONS="--v8-pool-size=1 --max-semi-space-size=1"';
     fs.writeFileSync(`${dataDir}.sh`, `echo $$ > /run/agent.pid; ${env} exec ${command.join(' ')}`);
   }
 

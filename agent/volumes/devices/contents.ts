@@ -11,17 +11,21 @@ import { isOrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durable-file.ts';
 import { makeDirectory } from '../../files.ts';
-import { mountsWithin } from '../../mounts/mount-points.ts';
+import { failedMountPoints, mountsWithin } from '../../mounts/mount-points.ts';
 import { isDirectory, isEmpty, removeAll, type VolumeDirectories } from '../directories.ts';
 import { keptRecordOf, moveDurably } from '../layout.ts';
 import type { VolumeHost } from '../orders/extension.ts';
 import { dataName, onDeviceName } from '../paths.ts';
+import { findFailure } from '../places/disk-errors.ts';
 import type { Work } from '../replication/jobs.ts';
+import { dependentsOf, passOn, setHeirs } from '../thin.ts';
 import type { Image } from './image.ts';
 import { tool } from './tools.ts';
 
 /** In the image. `lost+found` would keep a database from starting in its root. */
 const homeName = 'volume';
+/** An attempt to copy files out also fails when the copier restarts. */
+const attemptsMax = 5;
 
 export interface ContentsHost extends Pick<VolumeHost, 'layout' | 'run'> {
   readonly directories: VolumeDirectories;
@@ -31,6 +35,7 @@ export class Contents {
   readonly #volume: VolumeId;
   readonly #image: Image;
   readonly #host: ContentsHost;
+  #failures = 0;
 
   constructor(volume: VolumeId, image: Image, host: ContentsHost) {
     this.#volume = volume;
@@ -50,6 +55,11 @@ export class Contents {
     return mountsWithin(this.#data).includes(this.#data);
   }
 
+  /** Whether ext4 has found an error. */
+  get isReadOnly(): boolean {
+    return this.isMounted && (findFailure(this.#data) !== undefined || failedMountPoints().has(this.#data));
+  }
+
   async mount(): Promise<void> {
     const root = await this.#image.mount();
     await this.#clear();
@@ -62,7 +72,7 @@ export class Contents {
     if (mount !== undefined) throw new Error(`${mount} is a mount point: unmount it, or remove \`sync\``);
     const directory = join(await this.#image.mount(), homeName);
     await this.#host
-      .run('mirrorTree', { from: this.#data, directory, isFinal }, work)
+      .run('mirrorTree', { from: this.#data, directory, isFinal, reserveBytes: 0 }, work)
       .catch((error: unknown) => {
         throw isOrionError(error, 'DISK_FULL') ? new Error('its files do not fit: raise `size`') : error;
       });
@@ -71,9 +81,15 @@ export class Contents {
   /** C1. */
   async useImage(): Promise<void> {
     writeDurably(this.#flag, '');
-    const removal = this.#host.layout.discard(this.#data);
-    fs.mkdirSync(this.#data, 0);
-    await removal;
+    const { layout } = this.#host;
+    await layout.withScratch(async (directory) => {
+      fs.renameSync(this.#data, join(directory, dataName));
+      fs.mkdirSync(this.#data, 0);
+      // Thin kept data cannot share files with an image, which leaves this node with each failover (N2 of thin.ts).
+      const kept = layout.keptNextTo(directory);
+      setHeirs(directory, dependentsOf(kept, this.#volume.uid));
+      passOn(directory, kept);
+    }, layout.sites.around(this.#data));
   }
 
   async copyOut(isFinal: boolean, work: Work): Promise<void> {
@@ -88,9 +104,13 @@ export class Contents {
     if (!fs.existsSync(file)) return makeDirectory(join(plain, dataName));
     const isCopied = await this.copyOut(true, work).then(
       () => true,
-      () => false,
+      (error: unknown) => {
+        if (!work.signal.aborted && (isOrionError(error, 'DISK_FULL') || ++this.#failures >= attemptsMax))
+          return false;
+        throw error;
+      },
     );
-    work.signal.throwIfAborted();
+    this.#failures = 0;
     await this.#image.close();
     if (isCopied) return;
     await removeAll(plain);

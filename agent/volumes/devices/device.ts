@@ -206,13 +206,16 @@ export class Device {
     if (isBarred(uid)) {
       if (kernel?.disk === 'failed' && this.image.record?.isWhole === true && this.image.record.isComplete)
         return ['spoil', () => this.#spoil()];
-      return kernel === undefined ? 'failed' : close;
+      if (kernel !== undefined) return close;
+      if (this.image.record?.isWhole === true) this.image.forget(); // Its disk may be replaced.
+      return 'failed';
     }
     const marker = unlessUnreadable(() => directories.markerOf(name));
     const epoch = marker?.uid === uid ? marker.epoch : 0;
     if (epoch > order.epoch) return 'idle';
+    const isLost = order.owner === nodeId && order.device?.isCurrent === true && epoch < order.epoch;
+    if (isLost) return kernel === undefined ? 'failed' : close;
     if (directories.isOnDevice(name) && (marker?.uid ?? uid) === uid) {
-      if (marker === undefined) return kernel === undefined ? 'failed' : close;
       if (epoch < order.epoch) return this.#stepOfFormerOwner(order);
       if (order.owner !== nodeId) return 'idle';
       return order.device === undefined ? this.#stepOutOfImage() : this.#stepOfOwner(order);
@@ -266,8 +269,10 @@ export class Device {
     const facts = this.#factsOf(order);
     const step = ownerStep(facts);
     const { record, kernel } = image;
-    const hasGrown = record !== undefined && image.reservedBytes > record.sizeBytes;
+    const hasGrown =
+      record !== undefined && this.#background === undefined && image.reservedBytes > record.sizeBytes;
     if (kernel?.isPrimary === true && kernel.disk === 'good' && record?.isWhole === true) {
+      if (this.#contents.isReadOnly) return ['close', () => image.close()]; // The next mount repairs it.
       if (isInLink(facts) && !isBound(facts) && !kernel.isFrozen) {
         if (!this.#contents.isMounted) return ['mount', () => this.#contents.mount()];
         if (hasGrown) return ['grow', () => goAlone(this.image.minor).then(() => image.grow())];
@@ -365,7 +370,9 @@ export class Device {
     const { image } = this;
     const facts = this.#factsOf(order);
     const { sizeBytes } = present(order.peer, 'a mirror listens for its peer');
-    if (image.record === undefined) await this.#create();
+    if (sizeBytes > roundedSize(order.sizeBytes ?? Infinity))
+      throw new Error('its image is larger than its `size`: raise that');
+    if (image.record === undefined || !fs.existsSync(image.pathOf('root'))) await this.#create();
     await image.reserve(sizeBytes);
     await image.close();
     const { id, pair, isSuspect, isOpen } = present(image.record, 'it was created');

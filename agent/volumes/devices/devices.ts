@@ -6,17 +6,19 @@ import { mebibytes } from '../../../src/model/quantity.ts';
 import type { VolumeClaim } from '../../../src/model/services/volume-schema.ts';
 import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
-import { copierLimits } from '../copier/limits.ts';
 import type { Staging } from '../orders/extension.ts';
 import { Device, type DeviceHost } from './device.ts';
+import { closeLoopback } from './drbd.ts';
+import { assertSpace } from './image.ts';
 import { readImageRecord } from './record.ts';
-import { tool } from './tools.ts';
+import { script, tool } from './tools.ts';
 import { Tunnel, type TunnelConfig } from './tunnel.ts';
 
 /** Adds to the stall after the loss of a mirror. It reads one file in /proc for each volume. */
 const pollMs = 200;
 /** What needs no haste is looked at with every so many polls. */
 const slowPolls = 10;
+const firewallPolls = 50;
 /** The journal and the tables of ext4 take about this share of an image. */
 const overheadShare = 0.05;
 
@@ -110,9 +112,11 @@ export class Devices {
     const { sizeBytes } = this.#orders.find(({ uid }) => uid === volume.uid) ?? {};
     if (sizeBytes === undefined) return;
     const bytes = Number.parseInt(await tool('du', '-sB1', dirname(data)), 10);
-    const reserveBytes = Math.min(copierLimits.reserveBytes, sizeBytes * copierLimits.reserveShare);
-    if (bytes + reserveBytes + sizeBytes * overheadShare > sizeBytes)
+    if (bytes > sizeBytes * (1 - overheadShare))
       throw new Error(`its ${mebibytes(bytes)} do not fit the volume: raise its \`size\` first`);
+    // The files that it replaces are copied out of their image, which then makes room for the new one.
+    const { usedPercent = 100 } = this.#devices.get(volume.uid)?.report() ?? {};
+    assertSpace(dirname(data), (sizeBytes * usedPercent) / 100);
   }
 
   /** Of a deleted volume. */
@@ -149,6 +153,9 @@ export class Devices {
     seen.kernel = kernel;
     this.#timer = isDue ? undefined : setTimeout(() => this.#poll(), pollMs);
     if (!isDue) return;
+    // A reload of the firewall removes the rule. The next connection reports a failure.
+    if (seen.polls % firewallPolls === 0 && this.#all.some(({ passage }) => passage !== undefined))
+      script(closeLoopback).catch(() => {});
     try {
       this.review();
       const reports = JSON.stringify(this.state());

@@ -33,6 +33,13 @@ const metaBytesOf = (sizeBytes: number): number => (2 + Math.ceil(sizeBytes / 32
 /** With a multiple of 64 blocks, DRBD forgets at each attach whether the last 64 need a resync (`bm_count_bits`). */
 export const roundedSize = (bytes: number): number => Math.ceil(bytes / MiB) * MiB + 4_096;
 
+/** Leaves the reserve that copies leave. */
+export function assertSpace(path: string, bytes: number): void {
+  const { freeBytes, sizeBytes } = readDiskSpaceSync(path);
+  const spareBytes = freeBytes - Math.min(copierLimits.reserveBytes, sizeBytes * copierLimits.reserveShare);
+  if (bytes > spareBytes) throw new Error(`its disk lacks ${mebibytes(bytes - spareBytes)}: free some space`);
+}
+
 /** I2. */
 const abandoned = new Set<number>();
 
@@ -44,7 +51,7 @@ async function removeAbandoned(): Promise<void> {
 
 interface ImageOptions {
   readonly uid: string;
-  /** See places/memory.ts. */
+  /** A private directory that lasts until the next boot. */
   readonly memory: string;
   readonly directory: () => string;
   /** Kills the replicas, and returns whether any still runs or starts. */
@@ -97,6 +104,7 @@ export class Image {
     // Copy-on-write would need further space for each write.
     if (isOnBtrfs(directory)) await tool('chattr', '+C', directory);
     makeDirectory(join(directory, 'root'));
+    this.forget();
     const flags = { isComplete: false, isWhole: false, isOpen: false, isSuspect: true };
     writeWhole(recordFileIn(directory), { name, epoch: 0, link: 0, pair: 0, sizeBytes: 0, ...flags });
   }
@@ -114,11 +122,7 @@ export class Image {
   async reserve(sizeBytes: number): Promise<void> {
     const missingBytes = sizeBytes - this.reservedBytes;
     if (missingBytes <= 0) return;
-    const disk = readDiskSpaceSync(this.pathOf(''));
-    const spareBytes =
-      disk.freeBytes - Math.min(copierLimits.reserveBytes, disk.sizeBytes * copierLimits.reserveShare);
-    if (missingBytes > spareBytes)
-      throw new Error(`its disk lacks ${mebibytes(missingBytes - spareBytes)}: free some space`);
+    assertSpace(this.pathOf(''), missingBytes);
     await script(
       'cd "$1"; fallocate -l $2 meta; fallocate -l $3 image; sync meta image .',
       this.pathOf(''),
@@ -131,8 +135,9 @@ export class Image {
   async grow(): Promise<void> {
     for (const loop of this.#slot?.loops ?? []) await tool('losetup', '--set-capacity', loop);
     await tool('drbdsetup', 'resize', this.minor, '--assume-peer-has-space');
-    await tool('resize2fs', devicePathOf(this.minor));
-    this.update({ sizeBytes: this.reservedBytes });
+    await tool('resize2fs', devicePathOf(this.minor)).finally(() =>
+      this.update({ sizeBytes: this.reservedBytes }),
+    );
   }
 
   /** `isNew`: DRBD takes its blocks for unknown. */
@@ -191,7 +196,13 @@ export class Image {
       this.update({ isSuspect: true });
     }
     const source = isPrimary ? devicePathOf(this.minor) : this.pathOf('image');
-    await tool('mount', '-t', 'ext4', '-o', 'noatime,nodev,noinit_itable,errors=remount-ro', source, root);
+    // As at a boot, e2fsck reads all only if ext4 has found an error. Status 1 means that it has fixed that.
+    const check = isPrimary ? 'e2fsck -p $1 >&2 || [ $? = 1 ]' : ':';
+    await script(
+      `${check}; mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro "$1" "$2"`,
+      source,
+      root,
+    );
     return root;
   }
 

@@ -22,7 +22,8 @@ const idleMs = 60_000;
 
 const [path = ''] = process.argv.slice(2);
 let config: TunnelConfig | undefined;
-let connections = 0;
+/** To other nodes. */
+const connections = new Set<Socket>();
 /** On the owner, by key: where DRBD connects. */
 const entrances = new Map<
   string,
@@ -38,13 +39,13 @@ const transport = new NodeTransport({
 });
 
 const idle = setTimeout(() => {
-  if (connections === 0 && config?.listens !== true && entrances.size === 0) process.exit(0);
+  if (connections.size === 0 && config?.listens !== true && entrances.size === 0) process.exit(0);
 }, idleMs);
 
 function join(local: Socket, remote: Socket): void {
-  connections += 1;
+  connections.add(remote);
   remote.once('close', () => {
-    connections -= 1;
+    connections.delete(remote);
     idle.refresh();
   });
   for (const [from, to] of [
@@ -93,6 +94,9 @@ async function configure(next: TunnelConfig): Promise<TunnelStatus> {
     server.close();
     entrances.delete(key);
   }
+  // After `orion cluster lock`, the next link has TLS.
+  for (const socket of connections)
+    if (next.credentials !== undefined && !('encrypted' in socket)) socket.destroy();
   transport.onMembers();
   await transport.configure(next);
   for (const passage of next.passages) {

@@ -1,6 +1,7 @@
 // Connects the synchronous volumes (../devices/) to the reconciler. A node without any does not load their code.
 
 import { messageOf } from '../../../src/lib/errors.ts';
+import { hash128 } from '../../../src/lib/hash.ts';
 import type { VolumeClaim } from '../../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
@@ -8,7 +9,6 @@ import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
 import type { Devices, DevicesHost } from '../devices/devices.ts';
-import { memoryDirectoryOf } from '../places/memory.ts';
 import type { ExtensionState, Staging, VolumeExtension } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
@@ -83,7 +83,7 @@ export class Synchronous implements VolumeExtension {
       ...this.#options,
       layout,
       directories,
-      memory: memoryDirectoryOf(directory),
+      memory: `/run/orion-devices-${hash128(directory)}`,
       identity: () => ({ credentials: credentials.current, members: members(), insecure }),
       isCutOff: () => lease.isOver,
       isAccepted: (uid) =>

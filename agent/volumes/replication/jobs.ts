@@ -62,9 +62,13 @@ export const jobs = {
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
     }),
   /** One at a time, since an aborted one may still write. */
-  mirrorTree: (mirror: Mirror, { signal, onProgress }: JobContext) => {
+  mirrorTree: (
+    { reserveBytes, ...mirror }: Mirror & Pick<MirrorOptions, 'reserveBytes'>,
+    { signal, onProgress }: JobContext,
+  ) => {
     const options: MirrorOptions = {
       signal,
+      reserveBytes,
       mappedInodes: allMappedInodes,
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
     };

@@ -80,11 +80,14 @@ function chooseMirror(
   const present =
     volumes.map(currentMirrorOf).find(Boolean) ??
     volumes.map(({ status }) => status.mirror?.node).find(Boolean);
+  // One that has just returned gets the time to connect.
+  const isBack = volumes.every((one) => (phaseOn(present, one, facts) ?? 'failed') !== 'failed');
+  const patienceMs = mirrorLimits.replaceMs * (isBack ? 2 : 1);
   const isOverdue = volumes.some(
     ({ status: { mirror } }) =>
       mirror?.state === 'missing' &&
       mirror.node === present &&
-      Math.abs(states.wallMs() - Date.parse(mirror.since)) > mirrorLimits.replaceMs,
+      Math.abs(states.wallMs() - Date.parse(mirror.since)) > patienceMs,
   );
   const hasSpace = (name: string): boolean =>
     volumes.every(({ spec: { disk } }) => {

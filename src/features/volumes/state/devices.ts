@@ -15,7 +15,7 @@ export function withNewDevice(overlay: Overlay, { spec, status }: Volume, keepsE
   if (spec.sync !== true || node === undefined || obstacleToSync(node) !== undefined)
     return withoutDevice(status);
   const { index, clusterId, time } = overlay;
-  const keepsBefore = keepsEarlier ? status.epoch : status.device?.keepsBefore;
+  const keepsBefore = keepsEarlier || status.device === undefined ? status.epoch : status.device.keepsBefore;
   const device: Device = {
     id: `${clusterId.slice(0, 16)}-${index.toString(36)}`,
     since: status.epoch,
