@@ -51,7 +51,7 @@ const addDatabase = (image: string): Promise<string> =>
   run('sh', [
     '-ec',
     `cd /dev/shm; setpriv --reuid=nobody ${postgresPrograms()}/initdb -U postgres --auth=trust --locale=C --wal-segsize=1 data
-    echo 'host all all all trust' >> data/pg_hba.conf
+    echo 'host all all all trust' >> data/pg_hba.conf; sed -i /timezone/d data/postgresql.conf
     printf 'max_wal_size = 16MB\\nshared_buffers = 8MB\\nrecovery_init_sync_method = syncfs\\n' >> data/postgresql.conf
     tar -f ${image} --delete ./data; tar -rf ${image} --owner=:999 --group=:999 ./data`,
   ]);
