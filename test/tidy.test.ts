@@ -206,8 +206,8 @@ const spawners = new Set([
   'tui/main.ts',
 ]);
 
-/** These connect DRBD, or reach the tunnel through its Unix socket. */
-const localConnectors = /^agent\/volumes\/devices\/(device|drbd|tunnel)\.ts$/;
+/** It uses only a Unix socket. */
+const localConnector = 'agent/volumes/devices/tunnel.ts';
 
 const bans: readonly Ban[] = [
   {
@@ -237,8 +237,7 @@ const bans: readonly Ban[] = [
   },
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
-    where: (file) =>
-      runsInNode(file) && !/^src\/(platform|proxy)\//.test(file) && !localConnectors.test(file),
+    where: (file) => runsInNode(file) && !/^src\/(platform|proxy)\//.test(file) && file !== localConnector,
     pattern:
       /(?<![.#\w]|async )(fetch|connect|createConnection)\(|\bnew WebSocket\(|\b(net|tls|https?|http2)\.(connect|createConnection|get|request)\(|\b(connect|get|request|ClientRequest)\b.* from 'node:(net|tls|https?|http2)'/,
     instead: 'use request.ts, sockets.ts or peer-sockets.ts in src/platform/net/',
@@ -254,9 +253,7 @@ const bans: readonly Ban[] = [
     instead: 'use src/platform/pki/key-pairs.ts: a freshly generated KeyObject can deadlock the thread',
   },
   {
-    // A synchronous volume also counts its inodes.
-    where: (file) =>
-      product(file) && !['src/platform/fs/disk-space.ts', 'agent/volumes/devices/device.ts'].includes(file),
+    where: (file) => product(file) && file !== 'src/platform/fs/disk-space.ts',
     pattern: /\bstatfs(Sync)?\(/,
     instead: 'use src/platform/fs/disk-space.ts',
   },

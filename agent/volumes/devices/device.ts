@@ -4,20 +4,19 @@
 //     event loop, waits for the files of a bound device.
 // D2. An owner that is frozen and has lost the leader may have been replaced. It closes the device, which ends its stale reads.
 
-import * as fs from 'node:fs';
-import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
+import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
 import { removeAll, unlessUnreadable } from '../directories.ts';
 import type { Work } from '../replication/jobs.ts';
 import { Contents, type ContentsHost } from './contents.ts';
-import { connect, disconnect, freezeOnLoss, goAlone, loopbackOf } from './drbd.ts';
+import { goAlone } from './drbd.ts';
 import { Image, roundedSize } from './image.ts';
-import { isBound, isInLink, type LinkFacts, mirrorStep, ownerStep } from './link.ts';
-import { tool } from './tools.ts';
+import { isBound, isInLink, mirrorStep, ownerStep } from './link.ts';
+import { Linker } from './linker.ts';
 import type { Passage } from './tunnel.ts';
 
 const retryMs = 2_000;
@@ -37,7 +36,6 @@ export interface DeviceHost extends ContentsHost {
   readonly isCutOff: () => boolean;
   /** Kills the replicas on a device, and returns whether any still runs or starts. */
   readonly evict: (name: string) => boolean;
-  /** Resolves when the tunnel admits exactly the present passages. */
   readonly updateTunnel: () => Promise<void>;
   readonly onChange: () => void;
   readonly log: Log;
@@ -56,6 +54,7 @@ export class Device {
   isSwitching = false;
   readonly #host: DeviceHost;
   readonly #contents: Contents;
+  readonly #linker: Linker;
   #order: DeviceOrder | undefined;
   #answer: Pick<DeviceReport, 'phase' | 'link'> = { phase: 'idle' };
   #drafted: DeviceReport['drafted'];
@@ -64,7 +63,6 @@ export class Device {
   #background: Promise<void> | undefined;
   readonly #retryMs = { step: 0, background: 0 };
   #frozenSinceMs: number | undefined;
-  #isBinding = false;
   #isEnded = false;
 
   constructor(volume: VolumeId, host: DeviceHost) {
@@ -77,6 +75,7 @@ export class Device {
       directory: () => host.layout.pathOf('devices', uid),
       evict: () => host.evict(name),
     });
+    this.#linker = new Linker(this.image, { ...host, create: () => this.#create() });
     this.#contents = new Contents(this.volume, this.image, host);
   }
 
@@ -131,28 +130,8 @@ export class Device {
     };
   }
 
-  /** A complete link has none, so nothing connects it again. */
   get passage(): Passage | undefined {
-    const order = this.#order;
-    const facts = order?.device && this.#factsOf(order);
-    if (
-      facts?.peer === undefined ||
-      facts.kernel === undefined ||
-      this.#isBinding ||
-      !isInLink(facts) ||
-      isBound(facts)
-    )
-      return undefined;
-    const {
-      device,
-      peer: { address, port },
-    } = facts;
-    const common = {
-      key: `${this.volume.uid} ${device.id} ${device.link}`,
-      host: loopbackOf(this.image.minor),
-    };
-    if (order?.owner !== this.#host.nodeId) return { ...common, node: order?.owner ?? '' };
-    return port === undefined ? undefined : { ...common, node: device.mirror ?? '', to: { address, port } };
+    return this.#order && this.#linker.passageOf(this.#order);
   }
 
   async remove(): Promise<void> {
@@ -205,7 +184,7 @@ export class Device {
     if (order === undefined) return 'idle';
     if (isBarred(uid)) {
       if (kernel?.disk === 'failed' && this.image.record?.isWhole === true && this.image.record.isComplete)
-        return ['spoil', () => this.#spoil()];
+        return ['spoil', this.#linker.actions.spoil];
       if (kernel !== undefined) return close;
       if (this.image.record?.isWhole === true) this.image.forget(); // Its disk may be replaced.
       return 'failed';
@@ -266,7 +245,7 @@ export class Device {
 
   #stepOfOwner(order: DeviceOrder): Step | Phase {
     const { image } = this;
-    const facts = this.#factsOf(order);
+    const facts = this.#linker.factsOf(order);
     const step = ownerStep(facts);
     const { record, kernel } = image;
     const hasGrown =
@@ -283,15 +262,7 @@ export class Device {
       const needsLink = hasGrown || !this.#contents.isMounted;
       return step.phase === 'complete' && needsLink ? 'broken' : step.phase;
     }
-    const actions = {
-      ...this.#commonActions,
-      freeze: () => tool('drbdsetup', 'suspend-io', image.minor),
-      release: () => goAlone(this.image.minor).then(() => this.#enterLink(order)),
-      promote: () => image.promote(),
-      connect: () => this.#connect(order),
-      bind: () => this.#bind(),
-    };
-    return [step.action, actions[step.action]];
+    return [step.action, () => this.#linker.actions[step.action](order)];
   }
 
   #stepOfMirror(order: DeviceOrder): Step | Phase {
@@ -302,92 +273,14 @@ export class Device {
     if (record !== undefined && (isUnneeded === true || isReplaced))
       return ['remove', () => this.#retire(order)];
     if (device === undefined) return 'idle';
-    const facts = this.#factsOf(order);
+    const facts = this.#linker.factsOf(order);
     const isTooSmall =
       kernel !== undefined &&
       isInLink(facts) &&
       !isBound(facts) &&
       (peer?.sizeBytes ?? 0) > (record?.sizeBytes ?? 0);
     const step = isTooSmall ? ({ action: 'close' } as const) : mirrorStep(facts);
-    if ('phase' in step) return step.phase;
-    const actions = {
-      ...this.#commonActions,
-      listen: () => this.#listen(order),
-      confirm: () => this.#confirm(),
-    };
-    return [step.action, actions[step.action]];
-  }
-
-  readonly #commonActions = {
-    open: (): Promise<void> => this.image.open(),
-    close: (): Promise<void> => this.image.close(),
-    disconnect: (): Promise<void> => disconnect(this.image.minor),
-    spoil: (): void => this.#spoil(),
-  };
-
-  #spoil(): void {
-    this.image.update({ isWhole: false, isSuspect: true });
-  }
-
-  #factsOf({ device, peer }: DeviceOrder): LinkFacts {
-    return {
-      device: present(device, 'it is synchronous'),
-      peer,
-      record: this.image.record,
-      kernel: this.image.kernel,
-    };
-  }
-
-  #enterLink({ device, epoch }: DeviceOrder): void {
-    const { id, link, pair } = present(device, 'it is synchronous');
-    this.image.update({ id, link, pair, epoch, isComplete: false });
-  }
-
-  async #connect({ megabytesPerSecond }: DeviceOrder): Promise<void> {
-    const { image } = this;
-    if (image.kernel?.isPrimary === true && image.record?.isSuspect === true) {
-      await tool('drbdsetup', 'invalidate-remote', image.minor);
-      image.update({ isSuspect: false });
-    }
-    await this.#host.updateTunnel();
-    await connect(image.minor, megabytesPerSecond);
-  }
-
-  /** The connection that is there afterwards is the last one of this link, and its end freezes the device. */
-  async #bind(): Promise<void> {
-    this.#isBinding = true;
-    try {
-      await this.#host.updateTunnel();
-      await freezeOnLoss(this.image.minor);
-      if (this.image.kernel?.connection === 'equal') this.image.update({ isComplete: true });
-      else await goAlone(this.image.minor);
-    } finally {
-      this.#isBinding = false;
-    }
-  }
-
-  async #listen(order: DeviceOrder): Promise<void> {
-    const { image } = this;
-    const facts = this.#factsOf(order);
-    const { sizeBytes } = present(order.peer, 'a mirror listens for its peer');
-    if (sizeBytes > roundedSize(order.sizeBytes ?? Infinity))
-      throw new Error('its image is larger than its `size`: raise that');
-    if (image.record === undefined || !fs.existsSync(image.pathOf('root'))) await this.#create();
-    await image.reserve(sizeBytes);
-    await image.close();
-    const { id, pair, isSuspect, isOpen } = present(image.record, 'it was created');
-    // A second attempt in one link may follow a handshake in which DRBD has found the images unrelated.
-    const isNew =
-      isSuspect || isOpen || id !== facts.device.id || pair !== facts.device.pair || isInLink(facts);
-    image.update({ isWhole: false, isSuspect: isNew, sizeBytes });
-    this.#enterLink(order);
-    await image.open(isNew);
-    await this.#connect(order);
-  }
-
-  async #confirm(): Promise<void> {
-    await this.image.flush();
-    if (this.image.kernel?.connection === 'equal') this.image.update({ isComplete: true, isWhole: true });
+    return 'phase' in step ? step.phase : [step.action, () => this.#linker.actions[step.action](order)];
   }
 
   #create(): Promise<void> {
@@ -485,6 +378,6 @@ export class Device {
 
 /** Of its space or its inodes. The kernel has both in memory. */
 function usedPercentOf(root: string): number {
-  const { blocks, bavail, files, ffree } = fs.statfsSync(root);
-  return Math.floor(100 * Math.max(1 - bavail / blocks, 1 - ffree / files));
+  const { sizeBytes, freeBytes, inodes, freeInodes } = readDiskSpaceSync(root);
+  return Math.floor(100 * Math.max(1 - freeBytes / sizeBytes, 1 - freeInodes / inodes));
 }

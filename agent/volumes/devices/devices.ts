@@ -137,6 +137,9 @@ export class Devices {
     const onError = (error: unknown): void =>
       this.#host.log({ error: messageOf(error) }, 'failed to close a synchronous volume');
     await Promise.all(this.#all.map((device) => close(device).catch(onError)));
+    this.close();
+    this.#orders = []; // The tunnel then exits.
+    await this.#tunnel.update().catch(onError);
   }
 
   /** The devices and the tunnel go on. */

@@ -101,7 +101,7 @@ export const closeLoopback = `rule='OUTPUT -d ${network} -m owner --uid-owner 1-
     iptables -w -C $rule 2> /dev/null || iptables -w -I $rule`;
 
 /** A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the other. */
-export async function connect(minor: number, megabytesPerSecond: number): Promise<void> {
+export async function connectToTunnel(minor: number, megabytesPerSecond: number): Promise<void> {
   const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
   const lines = `${closeLoopback}
     drbdsetup disk-options $1 --c-max-rate=$2 --resync-rate=$2 --c-min-rate=$(($2 / 2)) --c-fill-target=4M

@@ -160,6 +160,10 @@ function obstacleToAutomatic(
   if (losslessTargetOf(volumes) !== undefined) return undefined;
   const behind = volumes.find((one) => one.status.device !== undefined && currentMirrorOf(one) === undefined);
   if (behind !== undefined) return `the mirror of ${behind.metadata.name} is not current`;
+  const unconverted = volumes.find(
+    ({ spec, status }) => spec.sync === true && (spec.failover ?? status.device) === undefined,
+  );
+  if (unconverted !== undefined) return `${unconverted.metadata.name} has no mirror yet`;
   const isFenced = volumes.every(({ status }) => status.fence?.acknowledged === true); // A3
   return isFenced ? undefined : `${node} has not acknowledged that it stops the services when it is cut off`;
 }

@@ -99,7 +99,7 @@ export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly str
   const gap = mirrorGapOf(volume, facts);
   const percent = usedPercentOf(volume, facts) ?? 0;
   const { capacityBytes = 0 } = deviceOn(volume.status.node, volume, facts) ?? {};
-  const isLarger = volume.status.device !== undefined && capacityBytes >= size + MiB; // An image has whole mebibytes.
+  const isLarger = volume.status.device !== undefined && capacityBytes >= size + 2 * MiB; // An image is rounded up.
   return [
     ...(gap === undefined ? [] : [`it ${gapText(gap)}`]),
     ...(percent >= mirrorLimits.fullPercent ? [`it ${fullText(percent)}`] : []),

@@ -83,18 +83,26 @@ function chooseMirror(
   // One that has just returned gets the time to connect.
   const isBack = volumes.every((one) => (phaseOn(present, one, facts) ?? 'failed') !== 'failed');
   const patienceMs = mirrorLimits.replaceMs * (isBack ? 2 : 1);
+  const stateMsOf = ({ status }: Volume): number =>
+    Math.abs(states.wallMs() - Date.parse(status.mirror?.since ?? ''));
   const isOverdue = volumes.some(
-    ({ status: { mirror } }) =>
-      mirror?.state === 'missing' &&
-      mirror.node === present &&
-      Math.abs(states.wallMs() - Date.parse(mirror.since)) > patienceMs,
+    (one) =>
+      one.status.mirror?.state === 'missing' &&
+      one.status.mirror.node === present &&
+      stateMsOf(one) > patienceMs,
+  );
+  const capacityOn = (node: string, volume: Volume): number =>
+    deviceOn(node, volume, facts)?.capacityBytes ?? 0;
+  // After a boot, its container engine may start later than its agent.
+  const isSettling = volumes.some(
+    (one) => currentMirrorOf(one) === undefined || stateMsOf(one) < mirrorLimits.replaceMs,
   );
   const hasSpace = (name: string): boolean =>
     volumes.every(({ spec: { disk } }) => {
       const dueBytes = volumes
         .filter(({ spec }) => spec.disk === disk)
         .reduce(
-          (sum, one) => sum + (one.spec.size ?? 0) - (deviceOn(name, one, facts)?.capacityBytes ?? 0),
+          (sum, one) => sum + (capacityOn(group.node, one) || (one.spec.size ?? 0)) - capacityOn(name, one),
           0,
         );
       return (
@@ -118,7 +126,7 @@ function chooseMirror(
     const isHolder = holdersOf(group).includes(name);
     return [
       name !== present || (!isOverdue && spec.drain === undefined),
-      canRun(group, name, view),
+      canRun(group, name, view) || (name === present && isSettling),
       isHolder || !isMixed(group),
       name === present,
       status.arch === view.nodes.get(group.node)?.status.arch,
