@@ -100,12 +100,15 @@ export const failOverEagerly = (world: SyncWorld): End =>
 export const decideLate = (world: SyncWorld): End =>
   world.repeat(50, () => {
     const steps = world.decide((group, facts): readonly VolumeStep[] => {
-      if (!world.prng.chance(0.01))
-        return mirrorSteps(group, facts, () => undefined).filter(({ kind }) => kind === 'volume.mirror');
+      const changes = mirrorSteps(group, facts, () => undefined).filter(
+        ({ kind }) => kind === 'volume.mirror',
+      );
+      // A change of a current mirror begins a link, so the promotion races with it.
+      if (changes.length === 0 && !world.prng.chance(0.01)) return [];
       const choice = chooseAutomatically(group, facts.states.wallMs(), facts);
       return choice.kind === 'chosen'
         ? [{ kind: 'volume.autoFailover', ...choice.failover, lostSeconds: 0 }]
-        : [];
+        : changes;
     });
     for (const step of steps ?? [])
       world.cluster.time.after(drawFrom(world.prng, lateMs), () =>

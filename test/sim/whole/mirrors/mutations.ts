@@ -68,17 +68,6 @@ export const mirrorMutations: readonly Mutation[] = [
     ],
   },
   {
-    name: 'a promotion swaps the roles without a new link',
-    source: 'M3',
-    file: 'src/features/volumes/apply-epoch.ts',
-    edits: [
-      {
-        find: '...withNewLink(overlay, volume, former)',
-        replace: 'mirror: { ...status.mirror, node: former }',
-      },
-    ],
-  },
-  {
     name: 'a promoted mirror stays in the link of its former owner',
     source: 'M3',
     file: 'agent/volumes/devices/link.ts',

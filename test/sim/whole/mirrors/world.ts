@@ -20,6 +20,8 @@ import { SyncLedger } from './ledger.ts';
 import { SyncNode } from './node.ts';
 
 const tickMs = 40;
+/** Shorter than a long fault, so that a failover without a current mirror becomes due. */
+const failover = { afterSeconds: 10, maxAgeSeconds: 900 };
 /** Slow, because idle peers take most of a run's time. */
 const timeouts = { tickMs: 100, heartbeatMs: 300, electionMinMs: 900, electionMaxMs: 1_800 };
 
@@ -112,7 +114,7 @@ export class SyncWorld {
   }
 
   apply(isSync: boolean): void {
-    this.propose(() => applyingVolumes(this.#names, isSync ? { sync: true, size: '64Mi' } : {}));
+    this.propose(() => applyingVolumes(this.#names, isSync ? { sync: true, size: '64Mi', failover } : {}));
   }
 
   /** The command may be refused or lost. */
