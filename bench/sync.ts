@@ -55,7 +55,7 @@ export async function benchSync(runs: number): Promise<void> {
   };
   try {
     await fleet.startApp();
-    const { owner, mirror } = await fleet.roles();
+    const { owner, mirror } = await fleet.spread();
     await Promise.all(fleet.clients.map((client) => client.stop()));
     await startPlain(owner, mirror);
     for (let round = 0; round < 2 * runs; round++) {
@@ -71,7 +71,7 @@ export async function benchSync(runs: number): Promise<void> {
       await fleet.untilWrites();
       await fleet.untilCurrent();
       const role = run % 2 === 0 ? 'mirror' : 'owner';
-      const guest = (await fleet.roles())[role];
+      const guest = (await fleet.spread())[role];
       const counts = fleet.clients.map(({ acknowledged }) => acknowledged.length - 1);
       await fleet.pullPlugs(guest);
       await fleet.untilWrites();

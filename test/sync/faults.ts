@@ -89,7 +89,7 @@ export function randomFaults(fleet: Fleet, count: number, prng: Prng): Step[] {
       `${at + 1}: ${name}`,
       async () => {
         await fleet.untilCurrent();
-        await fault(fleet, await fleet.roles(), prng);
+        await fault(fleet, await fleet.spread(), prng);
         await fleet.heal();
         await fleet.untilWrites();
         await fleet.untilCurrent();

@@ -12,6 +12,7 @@ import { losslessTargetOf } from '../../src/model/volumes/mirrors.ts';
 import { orion } from '../cli/terminal.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { equip, tokenFor } from '../e2e/locked.ts';
+import { prioritize } from '../e2e/priority.ts';
 import { mainFile } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { run } from '../machines/machine.ts';
@@ -78,6 +79,7 @@ export class Fleet {
   static async start(): Promise<Fleet> {
     const cluster = await Cluster.create({ hosts: peerAddresses, agents: 3 });
     const { directory } = cluster;
+    prioritize(process.pid);
     for (const { dataDir } of cluster.peers) await run('mount', ['-t', 'tmpfs', '--mkdir', 'tmpfs', dataDir]);
     const { certificate } = await equip(cluster);
     const guests = cluster.peers.map(
@@ -156,11 +158,12 @@ export class Fleet {
       { name: 'db', sync: true, size: '80Mi' },
       { name: 'notes', ...notes },
     ];
+    const alerts = [{ name: 'hot', metric: 'gpu.celsius', above: 85 }]; // Any rule turns the built-in alerts on.
     const manifest = {
       apiVersion: 'orion/v1',
       kind: 'Config',
       metadata: { name: 'shop' },
-      spec: { together: true, services, volumes, ...more },
+      spec: { together: true, services, volumes, alerts, ...more },
     };
     await this.client.apply(JSON.stringify(manifest), { format: 'json' });
   }
@@ -186,6 +189,13 @@ export class Fleet {
       third: find((one) => one !== owner && one !== mirror),
       leader: find((one) => one.peer === peer),
     };
+  }
+
+  /** Like {@link roles}, and gives owner and mirror different CPUs. */
+  async spread(): ReturnType<Fleet['roles']> {
+    const roles = await this.roles();
+    for (const [cpu, guest] of [roles.owner, roles.mirror, roles.third].entries()) await guest.pin(cpu);
+    return roles;
   }
 
   async pullPlugs(...guests: readonly Guest[]): Promise<void> {

@@ -6,6 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createConnection } from 'node:net';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Peer } from '../e2e/peer.ts';
 import { prioritize } from '../e2e/priority.ts';
@@ -23,6 +24,7 @@ export class Guest {
   readonly peer: Peer;
   readonly #number: number;
   readonly #agent: Program;
+  #cpu: number;
   #kernel: ChildProcess | undefined;
 
   /** `agent` is never started on the host. It has the credentials and the arguments. */
@@ -32,6 +34,7 @@ export class Guest {
     this.peer = peer;
     this.#number = number;
     this.#agent = agent;
+    this.#cpu = number % availableParallelism();
   }
 
   get #disk(): string {
@@ -79,7 +82,7 @@ export class Guest {
       ),
     ];
     // The kernel traces its processes, which is several times faster on one CPU. They all end with PID 1.
-    const pinned = ['sh', '-c', `taskset -c $((${this.#number} % $(nproc))) "$@"; exit`, 'sh'];
+    const pinned = ['sh', '-c', `taskset -c ${this.#cpu} "$@"; exit`, 'sh'];
     const log = fs.openSync(this.#agent.logFile, 'a');
     this.#kernel = spawn('unshare', ['--pid', '--kill-child', ...pinned, ...kernel], {
       env: { PATH: process.env['PATH'], TMPDIR: '/dev/shm' },
@@ -87,6 +90,16 @@ export class Guest {
     });
     fs.closeSync(log);
     await until(`${name} has booted`, () => this.run('true'));
+  }
+
+  /** Moves the kernel and its processes, of which some may have ended. */
+  async pin(cpu: number): Promise<void> {
+    if (this.#cpu === cpu % availableParallelism()) return;
+    this.#cpu = cpu % availableParallelism();
+    await run('sh', [
+      '-c',
+      `for pid in $(pgrep -f 'ubd[0]=${this.#disk}'); do taskset -pc ${this.#cpu} $pid || :; done`,
+    ]);
   }
 
   async pullPlug(): Promise<void> {

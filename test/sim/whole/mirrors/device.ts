@@ -11,7 +11,6 @@ import {
 import { present } from '../../../../src/lib/assert.ts';
 import type { Prng } from '../../../../src/lib/prng.ts';
 import type { VolumeId } from '../../../../src/model/services/volume-schema.ts';
-import { mirrorLimits } from '../../../../src/model/volumes/mirrors.ts';
 import type { DeviceOrder, DeviceReport } from '../../../../src/protocol/agent/device-orders.ts';
 import type { SimBox } from '../box.ts';
 import type { Directory, Image, VolumeDisk } from '../volumes/disk.ts';
@@ -102,7 +101,7 @@ export class SimDevice {
       link,
       drafted,
       whole,
-      capacityBytes: mirrorLimits.sizeBytesMin,
+      capacityBytes: 64 * 1024 ** 2,
       port: 7_172,
     };
   }

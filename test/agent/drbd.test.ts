@@ -1,0 +1,35 @@
+// What the agent reads from DRBD, and the rule that closes its loopback addresses. test/sync/ has the real module.
+
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { closeLoopback, readKernel } from '../../agent/volumes/devices/drbd.ts';
+import { canHost } from '../hosts/hosts.ts';
+
+test.each([
+  ['Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----', true, 'equal', 'good', false],
+  ['Connected ro:Primary/Secondary ds:UpToDate/Diskless C r-----', true, 'syncing', 'good', false],
+  ['Connected ro:Primary/Secondary ds:Diskless/UpToDate C r-----', true, 'syncing', 'failed', false],
+  ['WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----', true, 'waiting', 'good', true],
+  ['SyncTarget ro:Secondary/Primary ds:Inconsistent/UpToDate C r-----', false, 'syncing', 'behind', false],
+  ['StandAlone ro:Secondary/Unknown ds:Outdated/DUnknown   r-----', false, 'none', 'behind', false],
+  ['Unconfigured', false, 'none', 'failed', false],
+])('the state %s is understood', (line, isPrimary, connection, disk, isFrozen) => {
+  const text = `version: 8.4.11 (api:1/proto:86-101)\n\n19000: cs:Unconfigured\n9001: cs:${line}\n`;
+  expect(readKernel(9_001, text)).toEqual({ isPrimary, connection, disk, isFrozen });
+  expect(readKernel(9_000, text)).toBeUndefined();
+});
+
+// The kernels of test/sync/ have only iptables.
+test.skipIf(!canHost)('nftables lets only root reach the addresses of DRBD', () => {
+  const probe = `const net = require('net');
+    const reach = () => new Promise((done) => net.connect(788, '127.90.0.1', () => done('open')).on('error', ({ code }) => done(code)));
+    net.createServer().listen(788, async () => {
+      const asRoot = await reach();
+      process.setuid(65534);
+      console.log(asRoot, await reach());
+      process.exit();
+    });`;
+  const lines = `ip link set lo up; ${closeLoopback}; ${closeLoopback}; nft list table ip orion-drbd | grep -c skuid; "$@"`;
+  const args = ['--net', 'sh', '-ec', lines, 'sh', process.execPath, '-e', probe];
+  expect(execFileSync('unshare', args, { encoding: 'utf8' })).toBe('1\nopen ECONNREFUSED\n');
+});
