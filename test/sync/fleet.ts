@@ -12,7 +12,6 @@ import { losslessTargetOf } from '../../src/model/volumes/mirrors.ts';
 import { orion } from '../cli/terminal.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { equip, tokenFor } from '../e2e/locked.ts';
-import { prioritize } from '../e2e/priority.ts';
 import { mainFile } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { run } from '../machines/machine.ts';
@@ -79,7 +78,6 @@ export class Fleet {
   static async start(): Promise<Fleet> {
     const cluster = await Cluster.create({ hosts: peerAddresses, agents: 3 });
     const { directory } = cluster;
-    prioritize(process.pid);
     for (const { dataDir } of cluster.peers) await run('mount', ['-t', 'tmpfs', '--mkdir', 'tmpfs', dataDir]);
     const { certificate } = await equip(cluster);
     const guests = cluster.peers.map(
