@@ -310,7 +310,12 @@ export class Containers {
   async remove(container: string): Promise<void> {
     await this.#adopt();
     try {
-      const state = await this.#stateOf(container);
+      const state = await this.#stateOf(container).catch(async (error: unknown) => {
+        if (!isStatus(error, 500)) throw error;
+        // Podman cannot describe a container whose files a power cut has emptied. This spares its volumes, and one that runs.
+        await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}` });
+      });
+      if (state === undefined) return;
       const { Id } = state;
       const removal = this.#removals.get(Id) ?? this.#remove(state).finally(() => this.#removals.delete(Id));
       this.#removals.set(Id, removal);
