@@ -103,7 +103,11 @@ export async function seedLate(
 /** Without blocking the agent (D1 of devices/device.ts). */
 async function hasEntries(path: string): Promise<boolean> {
   const directory = await fs.promises.opendir(path);
-  return (await directory.read().finally(() => directory.close())) !== null;
+  try {
+    return (await directory.read()) !== null;
+  } finally {
+    await directory.close();
+  }
 }
 
 /** `data` must stay the same directory, because other containers may have mounted it. A rename follows no link. */

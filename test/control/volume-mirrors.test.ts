@@ -49,15 +49,15 @@ const answersOf = (world: World, node: string): DeviceReport[] | undefined =>
       if (isOwner && order.promotes !== undefined)
         world.disk(node).directories.set(name, { name, uid, epoch });
       if (isOwner ? (device ?? sizeBytes) === undefined : order.isUnneeded) return [];
-      return {
+      const report: DeviceReport = {
         name,
         uid,
         link: device?.link,
         phase: peer !== undefined ? 'complete' : device?.isCurrent ? 'broken' : 'ready',
         capacityBytes: sizeBytes ?? 0,
         ...(isOwner ? { drafted: sizeBytes === undefined ? 'directory' : 'device' } : { whole: device?.id }),
-        ...world.says[node],
       };
+      return Object.assign(report, world.says[node]);
     });
 
 /** The owner, the mirror and its state, and the holders. */

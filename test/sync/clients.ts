@@ -99,7 +99,10 @@ export class Client {
   start(): void {
     this.#isRunning = true;
     this.#loops = this.#guests.map(async (guest) => {
-      for (; this.#isRunning; await sleep(300)) await this.#write(guest).catch(() => this.hangUp(guest));
+      while (this.#isRunning) {
+        await this.#write(guest).catch(() => this.hangUp(guest));
+        await sleep(300);
+      }
     });
   }
 

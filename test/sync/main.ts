@@ -37,7 +37,9 @@ for (const [name, step] of steps) {
   const seconds = Math.round((performance.now() - startedMs) / 1_000);
   write(`${name} (${seconds} s): ${failure === undefined ? 'passed' : `failed: ${failure}`}`);
   counts[failure === undefined ? 'passed' : 'failed'] += 1;
-  if (failure !== undefined) break;
+  if (failure === undefined) continue;
+  write(await fleet.orion('get events').catch(messageOf));
+  break;
 }
 write(fleet.summary());
 await fleet.stop({ keepsLogs: counts.failed > 0 });

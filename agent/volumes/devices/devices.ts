@@ -86,7 +86,7 @@ export class Devices {
         ),
       ),
       progress: devices.flatMap(({ volume: { uid }, progress }) =>
-        progress === undefined ? [] : { ...progress, uid },
+        progress === undefined ? [] : Object.assign({ uid }, progress),
       ),
     };
   }
@@ -129,14 +129,9 @@ export class Devices {
 
   /** After the services have ended. The mirror gets their unsynced writes, too, unless D2 of device.ts closes the device first. */
   async shutDown(): Promise<void> {
-    const close = async (device: Device): Promise<void> => {
-      if (device.image.kernel?.isPrimary === true) await tool('sync', '-f', device.image.pathOf('root'));
-      await device.end();
-      await device.image.close();
-    };
     const onError = (error: unknown): void =>
       this.#host.log({ error: messageOf(error) }, 'failed to close a synchronous volume');
-    await Promise.all(this.#all.map((device) => close(device).catch(onError)));
+    await Promise.all(this.#all.map((device) => flushAndClose(device).catch(onError)));
     this.close();
     this.#orders = []; // The tunnel then exits.
     await this.#tunnel.update().catch(onError);
@@ -168,4 +163,10 @@ export class Devices {
       this.#host.onChange(); // That review logs the error, and is repeated.
     }
   }
+}
+
+async function flushAndClose(device: Device): Promise<void> {
+  if (device.image.kernel?.isPrimary === true) await tool('sync', '-f', device.image.pathOf('root'));
+  await device.end();
+  await device.image.close();
 }

@@ -210,7 +210,11 @@ export class Image {
   async flush(): Promise<void> {
     for (const name of ['image', 'meta'] as const) {
       const file = await fs.promises.open(this.pathOf(name));
-      await file.sync().finally(() => file.close());
+      try {
+        await file.sync();
+      } finally {
+        await file.close();
+      }
     }
   }
 

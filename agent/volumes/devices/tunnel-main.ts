@@ -60,8 +60,9 @@ function join(local: Socket, remote: Socket): void {
 /** On the mirror. `from` is undefined in an insecure cluster. */
 async function admit(socket: Socket, from: string | undefined): Promise<void> {
   const signal = AbortSignal.timeout(keyMs);
-  let bytes: unknown;
-  while ((bytes = socket.read(keyBytes)) === null) await once(socket, 'readable', { signal });
+  let bytes: Buffer | null;
+  while ((bytes = socket.read(keyBytes) as Buffer | null) === null)
+    await once(socket, 'readable', { signal });
   const passage = config?.passages.find(
     ({ key, node, to }) => to === undefined && key === String(bytes).trimEnd() && node === (from ?? node),
   );

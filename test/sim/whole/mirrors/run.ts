@@ -47,8 +47,8 @@ async function play(world: SyncWorld): Promise<void> {
   const ends = [failOverEagerly, decideLate].filter(() => prng.chance(0.4)).map((start) => start(world));
   let healedMs = 0;
   for (let count = 0; count < faultsPerRun; count += 1) {
-    const awaited = [world.pick(phases), world.pick(phases)].filter((one) => one !== phaseOf(world));
-    await runUntil(cluster, drawFrom(prng, gapMs), () => awaited.includes(phaseOf(world)));
+    const awaited = new Set([world.pick(phases), world.pick(phases)].filter((one) => one !== phaseOf(world)));
+    await runUntil(cluster, drawFrom(prng, gapMs), () => awaited.has(phaseOf(world)));
     healedMs = Math.max(healedMs, strike(world));
   }
   await runUntil(cluster, healedMs - cluster.time.now + 1, () => false);

@@ -132,7 +132,7 @@ export class SyncWorld {
   }
 
   #reachedBy(name: string): SyncNode[] {
-    const apart = [name, ...[...this.cuts].filter((pair) => pair.includes(name)).flat()];
-    return [...this.nodes].flatMap(([other, node]) => (apart.includes(other) ? [] : node));
+    const apart = new Set([name, ...[...this.cuts].filter((pair) => pair.includes(name)).flat()]);
+    return [...this.nodes].flatMap(([other, node]) => (apart.has(other) ? [] : node));
   }
 }
