@@ -197,9 +197,9 @@ export class Image {
     }
     const source = isPrimary ? devicePathOf(this.minor) : this.pathOf('image');
     // As at a boot, e2fsck reads all only if ext4 has found an error. Status 1 means that it has fixed that.
-    const check = isPrimary ? 'e2fsck -p $1 >&2 || [ $? = 1 ]' : ':';
+    const preparation = isPrimary ? 'e2fsck -p $1 >&2 || [ $? = 1 ]' : 'modprobe loop || :';
     await script(
-      `${check}; mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro "$1" "$2"`,
+      `${preparation}; mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro "$1" "$2"`,
       source,
       root,
     );
