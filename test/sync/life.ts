@@ -186,7 +186,7 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await fleet.uncut();
       await untilShown(
         'describe volume db',
-        new RegExp(`does not fail over by itself.*mirror on ${mirror.name}.* old`, 's'),
+        new RegExp(`does not fail over by itself.*mirror on ${mirror.name}.* old`),
       );
       forgetRowsSince(sinceMs);
       await fleet.orion('volume failover app/shop --yes');
