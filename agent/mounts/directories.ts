@@ -67,42 +67,42 @@ export async function createDirectoryAs(user: SystemUser | undefined, path: stri
   if (error !== undefined) throw new Error(`as the user ${user.name}, ${error.reason}`);
 }
 
-/** Only root can give it to an `owner`. */
-export function createDirectory(path: string, owner: Owner | undefined): void {
-  if (process.getuid?.() === 0 && hasProc) createAsRoot(path, owner);
-  else fs.mkdirSync(path, { recursive: true });
+/** Only root can give it to an `owner`. It never blocks the agent, which may have to thaw the device (D1 of volumes/devices/device.ts). */
+export async function createDirectory(path: string, owner: Owner | undefined): Promise<void> {
+  if (process.getuid?.() === 0 && hasProc) await createAsRoot(path, owner);
+  else await fs.promises.mkdir(path, { recursive: true });
 }
 
 /**
  * Opens each component relative to the last, so that none can be swapped for a link meanwhile. Only links directly in / are followed:
  * any other directory may be the mount of a container that runs as root, so a link's owner proves nothing.
  */
-function createAsRoot(path: string, owner: Owner | undefined): void {
+async function createAsRoot(path: string, owner: Owner | undefined): Promise<void> {
   const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW } = fs.constants;
-  let directory = fs.openSync('/', O_RDONLY | O_DIRECTORY);
+  let directory = await fs.promises.open('/', O_RDONLY | O_DIRECTORY);
   let walked = '/';
   let isNew = false;
   try {
     for (const name of path.split('/').slice(1)) {
-      const entry = `/proc/self/fd/${directory}/${name}`;
+      const entry = `/proc/self/fd/${directory.fd}/${name}`;
       const mayBeLink = walked === '/';
       walked = join(walked, name);
-      const found = fs.lstatSync(entry, { throwIfNoEntry: false });
-      if (found?.isSymbolicLink() === true && !mayBeLink) {
+      isNew = await fs.promises.mkdir(entry, 0o755).then(
+        () => true,
+        (error: unknown) => (isErrno(error, 'EEXIST') ? false : Promise.reject(error)),
+      );
+      if (!mayBeLink && (await fs.promises.lstat(entry)).isSymbolicLink())
         throw new Error(`${walked} is a symbolic link: use the real path, or create the directory yourself`);
-      }
-      isNew = found === undefined;
-      if (isNew) fs.mkdirSync(entry, 0o755);
+      if (isNew) await directory.sync();
       const parent = directory;
-      directory = fs.openSync(entry, O_RDONLY | O_DIRECTORY | (mayBeLink ? 0 : O_NOFOLLOW));
-      if (isNew) fs.fsyncSync(parent);
-      fs.closeSync(parent);
+      directory = await fs.promises.open(entry, O_RDONLY | O_DIRECTORY | (mayBeLink ? 0 : O_NOFOLLOW));
+      await parent.close();
     }
-    if (isNew && owner !== undefined) fs.fchownSync(directory, owner.uid, owner.gid);
+    if (isNew && owner !== undefined) await directory.chown(owner.uid, owner.gid);
   } catch (error) {
     if (isErrno(error, 'ENOTDIR')) throw new Error(`${walked} is not a directory`, { cause: error });
     throw new Error(messageOf(error).replace(/'\/proc\/self\/fd\/.*/, walked), { cause: error });
   } finally {
-    fs.closeSync(directory);
+    await directory.close();
   }
 }

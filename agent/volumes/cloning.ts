@@ -17,28 +17,26 @@ export async function clone(
   to: string | Buffer,
   use?: (directory: string) => Promise<void>,
 ): Promise<void> {
-  const stats = fs.lstatSync(from);
+  const stats = await fs.promises.lstat(from);
   if (stats.isSymbolicLink()) {
-    fs.symlinkSync(fs.readlinkSync(from, 'buffer'), to);
-    return fs.lchownSync(to, stats.uid, stats.gid);
+    await fs.promises.symlink(await fs.promises.readlink(from, 'buffer'), to);
+    return fs.promises.lchown(to, stats.uid, stats.gid);
   }
-  if (stats.isDirectory()) fs.mkdirSync(to, 0o700);
+  if (stats.isDirectory()) await fs.promises.mkdir(to, 0o700);
   else if (!stats.isFile()) return;
-  const handle = fs.openSync(
-    to,
-    stats.isFile() ? O_WRONLY | O_CREAT | O_EXCL : O_DIRECTORY | O_NOFOLLOW,
-    0o600,
-  );
+  const flags = stats.isFile() ? O_WRONLY | O_CREAT | O_EXCL : O_DIRECTORY | O_NOFOLLOW;
+  const handle = await fs.promises.open(to, flags, 0o600);
   try {
-    const path = handlePath(handle);
+    const path = handlePath(handle.fd);
     if (stats.isFile()) await fs.promises.copyFile(from, path, COPYFILE_FICLONE);
     else
-      for (const name of fs.readdirSync(from, 'buffer')) await clone(pathIn(from, name), pathIn(path, name));
-    fs.fchownSync(handle, stats.uid, stats.gid);
-    fs.fchmodSync(handle, stats.mode);
-    fs.futimesSync(handle, stats.atime, stats.mtime);
+      for (const name of await fs.promises.readdir(from, 'buffer'))
+        await clone(pathIn(from, name), pathIn(path, name));
+    await handle.chown(stats.uid, stats.gid);
+    await handle.chmod(stats.mode);
+    await handle.utimes(stats.atime, stats.mtime);
     await use?.(path);
   } finally {
-    fs.closeSync(handle);
+    await handle.close();
   }
 }

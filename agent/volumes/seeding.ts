@@ -6,11 +6,13 @@
 // S3. Services that share a volume start in any order. So while it is empty, the image of each gets one chance to fill it, as with
 //     Docker. The copy is complete and durable before its first file moves in, and the next start finishes an interrupted move.
 // S4. No file can be renamed into a btrfs subvolume or onto a device, so these get clones.
+// S5. No call on the files of an existing volume blocks the agent, which may have to thaw its device (D1 of devices/device.ts).
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isErrno } from '../../src/lib/errors.ts';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
-import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
+import { fsyncDirectory, fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
 import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -92,15 +94,14 @@ export async function seedLate(
     });
   }
   if (isDirectory(incoming)) {
-    if (isSubvolume(data) || directories.isOnDevice(mount.volume)) await cloneInto(data, incoming);
-    else moveInto(data, incoming);
-    fsyncDirectorySync(data);
+    if (directories.isOnDevice(mount.volume) || isSubvolume(data)) await cloneInto(data, incoming);
+    else await moveInto(data, incoming);
+    await fsyncDirectory(data);
     await removeAll(incoming);
   }
   return (await hasEntries(data)) ? filled : { ...marker, emptyFor: [...emptyFor, assigned.service] };
 }
 
-/** Without blocking the agent (D1 of devices/device.ts). */
 async function hasEntries(path: string): Promise<boolean> {
   const directory = await fs.promises.opendir(path);
   try {
@@ -111,13 +112,15 @@ async function hasEntries(path: string): Promise<boolean> {
 }
 
 /** `data` must stay the same directory, because other containers may have mounted it. A rename follows no link. */
-function moveInto(data: string, incoming: string): void {
-  const { uid, gid, mode } = fs.statSync(incoming);
-  fs.chownSync(data, uid, gid);
-  fs.chmodSync(data, mode);
-  for (const name of fs.readdirSync(incoming, 'buffer')) {
-    if (fs.lstatSync(pathIn(data, name), { throwIfNoEntry: false }) === undefined)
-      fs.renameSync(pathIn(incoming, name), pathIn(data, name));
+async function moveInto(data: string, incoming: string): Promise<void> {
+  const { uid, gid, mode } = await fs.promises.stat(incoming);
+  await fs.promises.chown(data, uid, gid);
+  await fs.promises.chmod(data, mode);
+  for (const name of await fs.promises.readdir(incoming, 'buffer')) {
+    await fs.promises.lstat(pathIn(data, name)).catch((error: unknown) => {
+      if (!isErrno(error, 'ENOENT')) throw error;
+      return fs.promises.rename(pathIn(incoming, name), pathIn(data, name));
+    });
   }
 }
 
@@ -127,7 +130,7 @@ async function cloneInto(data: string, incoming: string): Promise<void> {
   await removeAll(inner);
   await clone(incoming, inner, async (directory) => {
     await run(['sync', '-f', data], bulkTool);
-    moveInto(data, directory);
+    await moveInto(data, directory);
   });
   await removeAll(inner);
 }

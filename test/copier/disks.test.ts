@@ -1,10 +1,11 @@
 // The copy engine on full disks, with reflinks and snapshots, and without root.
 
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { createDirectory } from '../../agent/mounts/directories.ts';
 import type { Runtime } from '../../agent/runtimes/runtime.ts';
 import { copyGeneration, copyTree } from '../../agent/volumes/copier/local-copy.ts';
 import type { SentVolume } from '../../agent/volumes/copier/sender.ts';
@@ -12,7 +13,8 @@ import { createDataDirectory, isSubvolume } from '../../agent/volumes/copier/sub
 import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { seed, type Seeder, seedLate } from '../../agent/volumes/seeding.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
-import { canMount, freeBytes, mountDisk, mountMemory } from './disks.ts';
+import { until } from '../e2e/until.ts';
+import { canMount, freeBytes, mountDisk, mountMemory, unmount } from './disks.ts';
 import { startSide } from './processes.ts';
 import { ageStamps, awaitTick, differences, duplicate, newRig, overwrite, Rig } from './rig.ts';
 
@@ -22,6 +24,27 @@ function fill(disk: string, leftBytes: number): () => void {
   fs.writeFileSync(file, Buffer.alloc(freeBytes(disk) - leftBytes));
   return () => fs.rmSync(file);
 }
+
+const seederOf = (volume: string, service: string, files?: string[]): Seeder => {
+  const runtime: Partial<Runtime> = {
+    createMountSource: async (_, path) => {
+      fs.mkdirSync(path, 0o750);
+      fs.chownSync(path, 999, 999);
+    },
+    ...(files && {
+      copyFromImage: async (_, { directory }) => {
+        for (const file of files) fs.writeFileSync(join(directory, file), '');
+        return true;
+      },
+    }),
+  };
+  return {
+    assigned: { service },
+    mount: { volume, target: '/data' },
+    runtime,
+    user: undefined,
+  } as Seeder;
+};
 
 describe.skipIf(!canMount('ext4'))('a full disk', () => {
   test('of a holder keeps its reserve and the old generation', async () => {
@@ -199,26 +222,6 @@ describe.skipIf(!canMount('btrfs'))('on btrfs', () => {
 
   test('a new volume is a subvolume, also if another image may still fill it', async () => {
     const directories = new VolumeDirectories(mountDisk('btrfs').path);
-    const seederOf = (volume: string, service: string, files?: string[]): Seeder => {
-      const runtime: Partial<Runtime> = {
-        createMountSource: async (_, path) => {
-          fs.mkdirSync(path, 0o750);
-          fs.chownSync(path, 999, 999);
-        },
-        ...(files && {
-          copyFromImage: async (_, { directory }) => {
-            for (const file of files) fs.writeFileSync(join(directory, file), '');
-            return true;
-          },
-        }),
-      };
-      return {
-        assigned: { service },
-        mount: { volume, target: '/data' },
-        runtime,
-        user: undefined,
-      } as Seeder;
-    };
     const marker = { format: 1, uid: 'uid', epoch: 1 } as const;
     for (const [name, files] of [
       ['process', undefined],
@@ -233,6 +236,38 @@ describe.skipIf(!canMount('btrfs'))('on btrfs', () => {
       expect(fs.statSync(directories.dataOf(name))).toMatchObject({ uid: 999, gid: 999, mode: 0o40750 });
     await seedLate(directories, { ...marker, emptyFor: ['first'] }, seederOf('empty', 'second', ['late']));
     expect(fs.readdirSync(directories.dataOf('empty'))).toEqual(['late']);
+  });
+});
+
+describe.skipIf(!canMount('ext4'))('the agent can thaw a frozen device', () => {
+  const marker = { format: 1 as const, uid: 'uid', epoch: 1, emptyFor: ['first'] };
+
+  test.each([
+    ['creates a subPath', (directories) => createDirectory(join(directories.dataOf('db'), 'new'), undefined)],
+    ['fills its volume', (directories) => seedLate(directories, marker, seederOf('db', 'second', ['new']))],
+  ] as [string, (directories: VolumeDirectories) => Promise<unknown>][])('while it %s', async (_, write) => {
+    const directories = new VolumeDirectories(mountMemory('size=16m'));
+    const data = directories.dataOf('db');
+    mountDisk('ext4', data);
+    onTestFinished(() => unmount(data));
+    fs.rmdirSync(join(data, 'lost+found'));
+    fs.writeFileSync(join(directories.pathOf('db'), 'on-device'), '');
+    execFileSync('fsfreeze', ['-f', data]);
+    // It ends the hang of a blocked agent, whose own thaw then fails.
+    const rescuer = spawn('sh', ['-c', 'sleep 60; fsfreeze -u "$1"', 'sh', data], {
+      stdio: 'ignore',
+      detached: true,
+    });
+    onTestFinished(() => void process.kill(-rescuer.pid!));
+    const written = write(directories);
+    await until('a thread waits for the device', () =>
+      fs
+        .readdirSync('/proc/self/task')
+        .some((id) => /\) D /.test(fs.readFileSync(`/proc/self/task/${id}/stat`, 'utf8'))),
+    );
+    execFileSync('fsfreeze', ['-u', data]);
+    await written;
+    expect(fs.readdirSync(data)).toEqual(['new']);
   });
 });
 

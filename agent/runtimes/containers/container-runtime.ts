@@ -180,7 +180,7 @@ export class ContainerRuntime implements Runtime {
   async createMountSource(assigned: Assigned, path: string): Promise<void> {
     const { uid, gid } = fs.statSync(this.engine.socket);
     // A rootless engine maps its own user to root, and the other ids of an image to ids that the agent does not know.
-    createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
+    await createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
   }
 
   copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<boolean> {

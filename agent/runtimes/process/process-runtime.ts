@@ -249,7 +249,7 @@ export class ProcessRuntime implements Runtime {
     for (const { volume, subPath = '' } of workload.volumes ?? []) {
       const data = join(source, volume, dataName);
       if (fs.existsSync(data)) continue;
-      for (const path of [data, join(data, subPath)]) createDirectory(path, this.#user);
+      for (const path of [data, join(data, subPath)]) await createDirectory(path, this.#user);
     }
     const sandbox = await openSandbox({
       base: fs.mkdtempSync(join(scratch, 'sandbox-')),
