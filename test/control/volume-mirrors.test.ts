@@ -2,7 +2,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
+import { obstacleToBegin } from '../../src/model/volumes/operations.ts';
 import type { DeviceReport } from '../../src/protocol/agent/device-orders.ts';
+import { rowsOf } from '../../src/server/state/rows.ts';
 import { namesAt } from '../releases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { nodes } from './data-world.ts';
@@ -202,6 +204,37 @@ test.each([
   expect(world.row().status.device).toMatchObject({ since: 2, keepsBefore: 2 });
 });
 
+describe('while owner and mirror are cut off together', () => {
+  async function startCutOff(): Promise<World> {
+    const world = await start();
+    world.cut('n1');
+    world.cut('n3');
+    await world.pass(60);
+    return world;
+  }
+  const restore = (world: World): unknown =>
+    obstacleToBegin({ kind: 'restore', to: 'n2', volumes: [world.row()] }, rowsOf(world.lab.state));
+
+  test('a failover to a copy needs force, and the warning names its command', async () => {
+    const world = await startCutOff();
+    const hint = /n1 may only be cut off.*`orion volume failover data --force`.* old/;
+    expect([world.failOver(), ...(world.status().warnings ?? [])]).toEqual([
+      expect.stringMatching(hint),
+      expect.stringMatching(hint),
+    ]);
+    expect([world.row().status.node, world.failOver({ force: true })]).toEqual(['n1', undefined]);
+    await world.pass(3);
+    expect(world.where()).toEqual(['db@n2']);
+  });
+
+  test('a restore waits until the owner is removed', async () => {
+    const world = await startCutOff();
+    expect(restore(world)).toMatch(/`orion node remove n1 --force`/);
+    world.run({ kind: 'node.delete', name: 'n1', force: true });
+    expect([restore(world), world.failOver()]).toEqual([undefined, undefined]);
+  });
+});
+
 describe('after a restore of the cluster', () => {
   test.each([
     { hasFailedOver: false, after: 'n1, n3 current, n2' },
@@ -222,7 +255,7 @@ describe('after a restore of the cluster', () => {
     const world = await start();
     world.backUp()(['n3']);
     await world.pass(120);
-    expect([world.where(), world.failOver()]).toEqual([[], undefined]);
+    expect([world.where(), world.failOver({ force: true })]).toEqual([[], undefined]);
     expect(world.events('VolumeFailedOver')).toEqual([expect.stringMatching(/the mirror is 2 min/)]);
   });
 
@@ -272,7 +305,7 @@ describe('a holder with an agent of 0.3.0', () => {
     const world = await start({ agents: { n2: released } });
     for (const node of ['n1', 'n3']) world.kill(node);
     await world.pass(15);
-    expect(world.failOver()).toBeUndefined();
+    expect(world.failOver({ force: true })).toBeUndefined();
     await world.pass(3);
     expect([world.where(), world.row().status.device]).toEqual([['db@n2'], undefined]);
   });

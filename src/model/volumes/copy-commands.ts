@@ -22,7 +22,12 @@ export const failoverBodySchema = z.strictObject({
     .pick({ epoch: true, number: true })
     .optional()
     .describe('The generation that the user has confirmed. An older copy is refused. Absent: any.'),
-  force: z.boolean().optional().describe('Fails over even if its services cannot run on that node.'),
+  force: z
+    .boolean()
+    .optional()
+    .describe(
+      'Fails over even if its services cannot run on that node, or if the owner of a synchronous volume may still write.',
+    ),
   empty: z.boolean().optional().describe('Volumes with `copies: 0` start empty even if they have backups.'),
 });
 

@@ -16,5 +16,6 @@ export function chooseTarget(
   const chosen = targets.find(({ node }) => node === (to ?? node));
   if (chosen === undefined)
     return `${to} is not up, or has no whole copy; choose ${targets.map(({ node }) => node).join(' or ')}`;
-  return chosen.obstacle === undefined || force ? chosen : chosen.obstacle;
+  const obstacles = [chosen.unfenced, chosen.obstacle].filter((one) => one !== undefined);
+  return obstacles.length === 0 || force ? chosen : obstacles.join('; ');
 }

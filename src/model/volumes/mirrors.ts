@@ -7,6 +7,8 @@
 // M2. A bound owner acknowledges a write that the mirror lacks only in a later link. The entry that begins it ends `current`.
 // M3. A mirror is promoted without a user only while it is current. That entry begins a link, too, with the roles swapped.
 // M4. Each of these entries names the link that it was decided on, so of M2 and M3 only one succeeds.
+// M5. An owner without an acknowledged fence may write without a quorum. While it is down, older data takes its place only if a user
+//     says that it is off: by `force`, or by removing the node.
 
 import type { Node, Volume } from '../objects.ts';
 import { isCache } from './policy.ts';
@@ -29,6 +31,10 @@ export function losslessTargetOf(volumes: readonly Volume[]): string | undefined
   const [first, ...others] = volumes.filter((one) => !isCache(one)).map(currentMirrorOf);
   return others.every((node) => node === first) ? first : undefined;
 }
+
+/** M5. */
+export const mayWriteUnseen = ({ status: { device, fence } }: Volume): boolean =>
+  device !== undefined && fence?.acknowledged !== true;
 
 /** Why the node can be neither the owner nor the mirror of a synchronous volume. */
 export function obstacleToSync({ metadata: { name }, status: { sync } }: Node): string | undefined {

@@ -26,7 +26,7 @@ import { shownNodeState } from '../scheduling/node.ts';
 import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
-import { currentMirrorOf, obstacleToSync } from './mirrors.ts';
+import { currentMirrorOf, mayWriteUnseen, obstacleToSync } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
 import type { VolumeOperation } from './status-schema.ts';
 
@@ -279,10 +279,20 @@ export function obstacleToBegin(intent: Intent, rows: OperationRows, id?: string
   if (busy !== undefined)
     return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`;
   return (
-    (intent.kind === 'move' ? obstacleAtSource(intent.volumes, rows) : undefined) ??
+    (intent.kind === 'move' ? obstacleAtSource(intent.volumes, rows) : unseenWriter(intent, rows)) ??
     obstacleOnNode(intent.to, rows) ??
     obstacleToOperation(intent, rows)
   );
+}
+
+/** M5 of mirrors.ts. */
+function unseenWriter({ volumes }: Intent, rows: OperationRows): string | undefined {
+  const volume = volumes.find(
+    (one) => mayWriteUnseen(one) && rows.get('node', one.status.node ?? '')?.status.state === 'down',
+  );
+  if (volume === undefined) return undefined;
+  const { node } = volume.status;
+  return `${node} may only be cut off, and still write to the volume ${volume.metadata.name}: turn it off, and then fail over, or run \`orion node remove ${node} --force\``;
 }
 
 /** Why `volumes` can move to no node. */

@@ -318,6 +318,10 @@ const failoverPlanSchema = z.strictObject({
           .describe('`copy` stands for its mirror. current: the whole group loses nothing.'),
         newerOn: z.string().optional().describe('A node with a newer copy, which this choice gives up.'),
         obstacle: z.string().optional().describe('Why the services cannot run there, with a hint.'),
+        unfenced: z
+          .string()
+          .optional()
+          .describe('Why it needs `force`: the owner of a synchronous volume may still write.'),
       }),
     )
     .describe('The nodes on which it can continue, the best first.'),

@@ -2,9 +2,11 @@
 // The route, the automatic failover, the status and all hints use this one plan. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
+import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
 import type { Intent } from '../../../model/volumes/operations.ts';
 import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
@@ -126,22 +128,22 @@ export function planFailover(
   const subject = facts.view.level >= 4 ? groupNameOf(group, name) : name;
   const command = `orion volume failover ${subject}`;
   const backedUp = scope.emptied.find((one) => !isCache(one));
-  const options = optionsOf(
-    group,
-    scope,
-    { command: backedUp === undefined ? command : `${command} --empty`, isOwnerGone },
-    facts,
-  ).filter(({ to }) => !isOwnerGone || to !== group.node);
+  const context = { command: backedUp === undefined ? command : `${command} --empty`, isOwnerGone };
+  const options = optionsOf(group, scope, context, facts).filter(
+    ({ to }) => !isOwnerGone || to !== group.node,
+  );
   const targets = options.map(({ to: node, candidate, newerOn, obstacle }): FailoverTarget => {
     const own = candidate?.volumes.find((one) => one.name === name) ?? candidate?.volumes[0];
     const copy = candidate && own && { epoch: own.copy.epoch, number: own.copy.number, time: candidate.time };
     const mirror = candidate && mirrorStateOf(candidate);
+    const unfenced = candidate && unfencedText(group, candidate, context, facts);
     return {
       node,
       ...(copy && { copy }),
       ...(mirror && { mirror }),
       ...(newerOn && { newerOn }),
       ...(obstacle && { obstacle }),
+      ...(unfenced && { unfenced }),
     };
   });
   const hintFor = (volume: Volume): string =>
@@ -158,6 +160,25 @@ export function planFailover(
   const consent = targets[0]?.obstacle === undefined ? `\`${command} --empty\`` : '--empty';
   const refusal = `the volume ${backedUp.metadata.name} has \`copies: 0\`, but is no cache: ${hintFor(backedUp)}; ${consent} starts it without its data`;
   return { ...plan, refusal };
+}
+
+/** M5 of mirrors.ts. The promotion of a current mirror is itself a fence. */
+function unfencedText(
+  { node, volumes }: VolumeGroup,
+  candidate: Candidate,
+  { command, isOwnerGone }: HintContext,
+  { view, states }: VolumeFacts,
+): string | undefined {
+  const isPromoted = ({ metadata }: Volume): boolean =>
+    candidate.volumes.some(({ name, mirror }) => name === metadata.name && mirror?.isCurrent === true);
+  if (
+    !isOwnerGone ||
+    view.nodes.get(node) === undefined ||
+    volumes.every((one) => !mayWriteUnseen(one) || isPromoted(one))
+  )
+    return undefined;
+  const age = secondsText(secondsSince(candidate.time, states.wallMs()));
+  return `${node} may only be cut off, and still write: once it is turned off, \`${command} --force\` continues from data that is ${age} old`;
 }
 
 function whyNoTarget(

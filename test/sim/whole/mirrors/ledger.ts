@@ -1,8 +1,7 @@
 // What must hold of the writes to synchronous volumes, whatever the cluster believes.
 //
 // Y1. A program starts on every acknowledged row. A user's failover gives up only the rows after the time that its event names.
-// Y2. Once a program has started in an epoch, no row is acknowledged in an earlier one. The exception is a user's failover to older
-//     data while the owner has no fence: the owner and its mirror may be cut off together, and they need no quorum.
+// Y2. Once a program has started in an epoch, no row is acknowledged in an earlier one.
 // Y3. A mirror has flushed every acknowledged row while the log calls it current, and when it is promoted.
 
 import type { Volume } from '../../../../src/model/objects.ts';
@@ -17,8 +16,8 @@ const slackMs = { mirror: 0, copy: 6_000 };
 interface Truth {
   volume: Volume;
   rows: { readonly row: number; readonly wallMs: number }[];
-  /** The last epoch in which a program has started, that a user has given up, and that Y2 does not cover. */
-  readonly epochs: { started: number; givenUp: number; unfenced: number };
+  /** The last epoch in which a program has started, and the last that a user has given up. */
+  readonly epochs: { started: number; givenUp: number };
 }
 
 interface LedgerOptions {
@@ -64,7 +63,7 @@ export class SyncLedger {
       const truth = this.#truths.get(uid) ?? {
         volume,
         rows: [],
-        epochs: { started: 0, givenUp: 0, unfenced: 0 },
+        epochs: { started: 0, givenUp: 0 },
       };
       this.#truths.set(uid, truth);
       const failover = events.find(
@@ -86,12 +85,10 @@ export class SyncLedger {
   acknowledged(node: string, { name, uid, epoch }: VolumeEpoch, row: number): void {
     const truth = this.#truths.get(uid);
     if (truth === undefined) return;
-    const { started, givenUp, unfenced } = truth.epochs;
-    if (epoch < started && epoch > unfenced)
+    const { started, givenUp } = truth.epochs;
+    if (epoch < started)
       throw new Violation(`two writers: ${node} writes ${name} in epoch ${epoch}, not ${started}`); // Y2
-    this.#options.count(
-      epoch < started ? 'rows of an owner that a user has replaced without a fence' : 'rows',
-    );
+    this.#options.count('rows');
     if (epoch <= givenUp) return;
     truth.rows.push({ row, wallMs: this.#options.wallMs() });
     this.#checkMirror(truth, currentMirrorOf(truth.volume), 'stale mirror');
@@ -105,10 +102,8 @@ export class SyncLedger {
     if (time === undefined)
       return this.#checkMirror(truth, source === 'mirror' ? node : undefined, 'stale promotion');
     if (!this.hasConsent) throw new Violation(`stale promotion: no user has chosen the ${source} on ${node}`);
-    const { epoch, fence } = truth.volume.status;
     truth.rows = truth.rows.filter(({ wallMs }) => wallMs < Date.parse(time) - slackMs[source]);
-    truth.epochs.givenUp = epoch;
-    if (fence?.acknowledged !== true) truth.epochs.unfenced = epoch;
+    truth.epochs.givenUp = truth.volume.status.epoch;
   }
 
   /** Y3. */

@@ -96,4 +96,10 @@ export const mirrorMutations: readonly Mutation[] = [
     file: 'agent/volumes/devices/link.ts',
     edits: [{ find: 'facts.record.link > facts.device.link', replace: 'false' }],
   },
+  {
+    name: 'a user replaces an owner that is cut off together with its mirror',
+    source: 'M5',
+    file: 'src/model/volumes/mirrors.ts',
+    edits: [{ find: 'fence?.acknowledged !== true', replace: 'false' }],
+  },
 ];
