@@ -251,6 +251,6 @@ export const groups: readonly Stage[] = [
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('machines-networks', 'networks'),
     machines('getting-started', 'getting-started'),
-    needing('debootstrap postgres uml', machines('kernel', 'kernel')),
+    needing('debootstrap docker postgres uml', machines('kernel', 'kernel')),
   ]),
 ];

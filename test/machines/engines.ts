@@ -12,7 +12,7 @@ export type Engine = 'docker' | 'podman';
 export const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 
 /** Docker's packages need their own C library (test/apps/docker.ts). A machine's root is an overlay, on which only vfs works. */
-const installDocker = String.raw`cat > /usr/local/bin/in-docker-root <<'SCRIPT'
+export const installDocker = String.raw`cat > /usr/local/bin/in-docker-root <<'SCRIPT'
 #!/bin/sh
 exec unshare --mount --propagation=slave sh -ec 'mount -t overlay -o lowerdir=/share/docker/usr:/usr none /usr; exec "$@"' sh "$@"
 SCRIPT
@@ -31,8 +31,11 @@ UNIT
 systemctl disable -q --now podman.socket podman.service; mv /usr/bin/podman /usr/bin/podman.removed
 groupadd docker; systemctl enable -q --now docker`;
 
+export const supplyDocker = (): Promise<string> =>
+  run('cp', ['-aT', join(programs, 'docker'), join(share, 'docker')]);
+
 export async function installEngines(engine: Engine): Promise<void> {
-  if (engine === 'docker') await run('cp', ['-aT', join(programs, 'docker'), join(share, 'docker')]);
+  if (engine === 'docker') await supplyDocker();
   await onAll((machine) => install(machine, engine));
 }
 

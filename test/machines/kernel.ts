@@ -1,11 +1,12 @@
 // The scenario `kernel`: what only a machine with a kernel of its own can show. That is the first machine, and the only peer.
-// The second one joins as an agent, to hold copies.
+// The second one joins as an agent, to hold copies. The third has a kernel, too, for a synchronous volume.
 
 import assert from 'node:assert/strict';
 import { apply, database, first, importDatabaseImage, second } from './fleet.ts';
 import { assertSurvivesPowerCut, postponeWriteback } from './kernel-power-cut.ts';
 import { Probe, tasksMax } from './kernel-probe.ts';
 import { assertMachineOomIsReported, assertOnlyDaemonsAreProtected } from './kernel-protection.ts';
+import { synchronousVolume } from './kernel-sync.ts';
 import { releaseFile } from './release-install.ts';
 import type { Scenario } from './scenarios.ts';
 import { supplyImage, supplyReleaseFiles } from './supplies.ts';
@@ -81,4 +82,6 @@ export const kernel: Scenario = (writer) => ({
 
   // Since the boot, the daemons were the first to read their programs, so those pages count as their protected memory.
   "a kill by the machine's OOM killer is reported as such": assertMachineOomIsReported,
+
+  ...synchronousVolume(),
 });

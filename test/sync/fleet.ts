@@ -136,8 +136,13 @@ export class Fleet {
     ]);
   }
 
-  /** `notes`: the settings of SQLite's volume. */
-  async deploy(notes: object = { sync: true, size: '64Mi' }, more: object = {}): Promise<void> {
+  async clientWith(role: 'readonly' | 'developer'): Promise<OrionClient> {
+    const { token } = await this.client.createToken({ name: role, role });
+    return new OrionClient({ peers: this.cluster.peerUrls(), ca: this.#env['ORION_CA'] ?? '', token });
+  }
+
+  /** `notes`: the settings of SQLite's volume. `env`: that of its service. */
+  async deploy(notes: object = { sync: true, size: '64Mi' }, more: object = {}, env?: object): Promise<void> {
     const services = [
       {
         name: 'db',
@@ -150,6 +155,7 @@ export class Fleet {
         path: '/',
         command: ['sh', '-c', sqliteCommand(sqlite.port, '$ORION_VOLUME_NOTES')],
         mounts: [{ volume: 'notes' }],
+        env,
       },
     ];
     const volumes = [

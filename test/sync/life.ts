@@ -127,6 +127,30 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       server.kill();
     },
 
+    async 'a rollout keeps the data from before it, and the mirror stays current'() {
+      const linkOf = async (): Promise<unknown> => (await fleet.volume('notes')).status.device?.link;
+      const link = await linkOf();
+      await fleet.deploy(grown, {}, { VERSION: '2' });
+      await fleet.orion('rollout status notes --timeout 6m');
+      assert.equal(await linkOf(), link);
+      const { entries } = await fleet.client.volume('notes').history();
+      const kept = entries.find((one) => one.kind === 'kept' && one.reason === 'rollout');
+      await fleet.orion(`volume restore notes --at ${kept?.id} --as before`);
+      assert.equal(await fleet.shell('orion volume export before | tar -xO ./note'), 'first');
+      await fleet.orion('delete volume before --yes');
+    },
+
+    async 'writes go on while both machines run out of memory'() {
+      const { owner, mirror } = await fleet.roles();
+      // The kernel grants a buffer that is just below the machine's memory, but cannot provide it.
+      const hog = `echo 1000 > /proc/self/oom_score_adj; size=$(awk '/^MemTotal/ { print $2 - 4096 }' /proc/meminfo)
+        dd if=/dev/zero of=/dev/null bs=\${size}k count=1 || [ $? = 137 ] && grep -q 'oom_kill [1-9]' /proc/vmstat`;
+      const noise = onOwner('for _ in 1 2 3 4; do dd if=/dev/zero of=noise bs=1M count=24; done; rm noise');
+      await Promise.all([noise, owner.run(hog), mirror.run(hog)]);
+      await settle();
+      await fleet.compareImages();
+    },
+
     async 'a drain moves it to the mirror, and the third node becomes the mirror'() {
       const { owner, mirror, third } = await fleet.roles();
       await fleet.orion(`node drain ${owner.name}`);
@@ -197,25 +221,48 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await settle();
     },
 
-    async 'a deleted volume leaves no image'() {
+    async 'a developer creates one on a named disk, and its deletion leaves no image'() {
+      for (const guest of fleet.guests) {
+        await guest.run('mkdir /var/lib/ssd');
+        await fleet.orion(`node disk add ${guest.name} ssd /var/lib/ssd`);
+      }
+      const mounts = [{ volume: 'spare', target: '/data', subPath: 'a/b' }];
       const spec = {
-        volumes: [{ name: 'spare', ...grown }],
-        services: [{ name: 'spare', path: '/', command: ['sleep', '9999'], mounts: [{ volume: 'spare' }] }],
+        volumes: [{ name: 'spare', ...grown, disk: 'ssd' }],
+        services: [
+          {
+            name: 'spare',
+            image: 'localhost/postgres',
+            container: { pull: 'never', network: 'none' },
+            command: ['/bin/busybox', 'sleep', '9999'],
+            mounts,
+          },
+        ],
       };
-      await fleet.client.apply(
-        JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'spare' }, spec }),
-        { format: 'json' },
+      const manifest = JSON.stringify({
+        apiVersion: 'orion/v1',
+        kind: 'Config',
+        metadata: { name: 'spare' },
+        spec,
+      });
+      const [reader, developer] = [await fleet.clientWith('readonly'), await fleet.clientWith('developer')];
+      await assert.rejects(reader.apply(manifest, { format: 'json' }), { code: 'FORBIDDEN' });
+      await developer.apply(manifest, { format: 'json' });
+      const { metadata, status } = await fleet.until('it has a mirror', async () => {
+        const volume = await reader.get('volumes', 'spare');
+        return volume.status.mirror?.state === 'current' && volume;
+      });
+      const root = '/var/lib/ssd/orion-volumes';
+      for (const node of [status.node, status.mirror?.node])
+        await fleet.guest(node).run(`[ -s ${root}/.devices/${metadata.uid}/image ]`);
+      await fleet.until('its subPath is on the device', () =>
+        fleet.guest(status.node).run(`findmnt -no SOURCE -T ${dataOf('spare')}/a/b | grep drbd`),
       );
-      await fleet.until(
-        'it has a mirror',
-        async () => (await fleet.volume('spare')).status.mirror?.state === 'current',
-      );
-      const { uid } = (await fleet.volume('spare')).metadata;
       await fleet.orion('delete service spare');
       await fleet.until('it is deleted', () => fleet.orion('delete volume spare --yes'));
       for (const guest of fleet.guests)
         await fleet.until('its files are gone', () =>
-          guest.run(`cd ${agentDirectory}/volumes; [ ! -e spare ] && [ ! -e .devices/${uid} ]`),
+          guest.run(`cd ${root}; [ ! -e spare ] && [ ! -e .devices/${metadata.uid} ]`),
         );
     },
   };
