@@ -28,6 +28,8 @@ export interface EngineRules {
 
 export interface Loss {
   readonly ports: readonly BridgePort[];
+  /** What the repair leaves to the user. */
+  readonly warning?: string;
   /** Restarts no container. Rejects with a message for the user. */
   restore(): Promise<void>;
 }

@@ -4,7 +4,8 @@
 // D1. The copy is replaced whenever the rules are intact. It outlasts the agent, but not the daemon, whose settings may have changed.
 // D2. Rules are only added, and only Docker's. Those of the user in DOCKER-USER return if the chain was lost or flushed with the others.
 // D3. The rules of a container or a bridge that has gone do not return.
-// D4. If a rule of the user cannot return, neither do the ports that Docker publishes to other machines: it may have protected them.
+// D4. If a rule of the user cannot return, or its chain was emptied, the ports that Docker publishes to other machines stay closed:
+//     it may have protected them.
 //
 // Why not ask Docker: it writes its rules again only for firewalld, and at its start. A restart would stop every container.
 
@@ -25,6 +26,8 @@ const copySchema = z.object({
   /** The id of each container by its addresses, and that of each network by its bridge. */
   owners: z.record(z.string(), z.string()),
   tables: z.record(z.string(), z.array(z.string()).readonly()),
+  /** D4. The chains of the table `filter` that had rules. */
+  filled: z.array(z.string()).readonly().optional(),
 });
 
 type Copy = Readonly<z.infer<typeof copySchema>>;
@@ -34,6 +37,9 @@ interface Network {
   readonly Name: string;
   readonly Options?: Readonly<Record<string, string>> | null;
 }
+
+const closedPorts =
+  'the rules behind DOCKER-USER were removed, so the ports of your own containers stay closed: restore those rules, and run `sudo systemctl restart docker`';
 
 export class DockerRules implements EngineRules {
   readonly hint = 'sudo systemctl restart docker';
@@ -56,15 +62,22 @@ export class DockerRules implements EngineRules {
       ...all.map(({ address, container }) => [address, container] as const),
     ]);
     this.#copy ??= copySchema.safeParse(parseJson(readOr(this.#path))).data;
-    const script = this.#copy?.daemon === daemon ? restorationOf(this.#copy, iptables, owners) : '';
+    const copy = this.#copy?.daemon === daemon ? this.#copy : undefined;
+    const script = copy === undefined ? '' : restorationOf(copy, iptables, owners);
     // Docker removes other rules itself, a moment before it stops listing their container or network.
     const ports = all.filter(({ subnet }) => script.includes(` -s ${subnet} ! -o `));
     if (ports.length > 0 || /^-I [A-Z]+ \d+ (?!.*-[io] ).*-j DOCKER/m.test(script))
       return {
         ports,
+        ...(copy !== undefined && isUnprotected(copy, iptables) && { warning: closedPorts }),
         restore: () => configure('iptables-restore', ['--noflush', '--wait'], { input: script }),
       };
-    this.#keep({ daemon, owners, tables: rulesOfDocker(iptables, networks.map(bridgeOf)) }); // D1
+    this.#keep({
+      daemon,
+      owners,
+      tables: rulesOfDocker(iptables, networks.map(bridgeOf)),
+      filled: filledChainsOf(iptables),
+    }); // D1
     return undefined;
   }
 
@@ -101,10 +114,8 @@ export function rulesOfDocker(tables: Tables, bridges: readonly string[]): Table
 /** The input for `iptables-restore --noflush` that adds to `current` what it lacks of the copy. */
 export function restorationOf(copy: Omit<Copy, 'daemon'>, current: Tables, owners: Copy['owners']): string {
   const gone = Object.keys(copy.owners).filter((name) => copy.owners[name] !== owners[name]); // D3
-  const filter = copy.tables['filter'] ?? [];
-  const chains = new Set([...(current['filter'] ?? []), ...filter].map(chainOf));
-  const isUnprotected = filter.some((line) => chainOf(line) === 'DOCKER-USER' && !canReturn(line, chains));
-  const staysClosed = (line: string): boolean => isUnprotected && /^(?!.* -d 127\.).* -j DNAT /.test(line); // D4
+  const staysClosed = (line: string): boolean =>
+    /^(?!.* -d 127\.).* -j DNAT |^-A DOCKER -d .* -j ACCEPT$/.test(line) && isUnprotected(copy, current);
   return Object.entries(copy.tables)
     .map(([table, lines]) => {
       const added = additionsTo(
@@ -114,6 +125,22 @@ export function restorationOf(copy: Omit<Copy, 'daemon'>, current: Tables, owner
       return added.length === 0 ? '' : `*${table}\n${added.join('\n')}\nCOMMIT\n`;
     })
     .join('');
+}
+
+export const filledChainsOf = ({ filter = [] }: Tables): readonly string[] => [
+  ...new Set(filter.filter((line) => line.startsWith('-A ')).map(chainOf)),
+];
+
+/** D4. */
+function isUnprotected(
+  { tables: { filter = [] }, filled = [] }: Omit<Copy, 'daemon'>,
+  current: Tables,
+): boolean {
+  const stillFilled = filledChainsOf(current);
+  const isEmptied = (chain: string): boolean => filled.includes(chain) && !stillFilled.includes(chain);
+  const kept = (current['filter'] ?? []).map(chainOf).filter((chain) => !isEmptied(chain));
+  const chains = new Set([...kept, ...filter.map(chainOf)]);
+  return filter.some((line) => chainOf(line) === 'DOCKER-USER' && !canReturn(line, chains));
 }
 
 /** A jump to a lost chain of another program, such as ufw-user-forward, would fail the whole table. */

@@ -58,7 +58,8 @@ export class FirewallRepair {
     const failure = await loss.restore().then(() => undefined, messageOf);
     const isRepeated = this.#failure !== undefined;
     this.#failure = failure;
-    if (failure === undefined) log({}, 'restored the firewall rules of the container engine');
+    if (failure === undefined)
+      log({ warning: loss.warning }, 'restored the firewall rules of the container engine');
     else if (!isRepeated)
       log({ error: failure }, 'cannot restore the firewall rules of the container engine');
     // One failure may be that of a container that has just ended.

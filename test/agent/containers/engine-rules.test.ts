@@ -2,7 +2,11 @@
 
 import { expect, test } from 'vitest';
 import type { BridgePort } from '../../../agent/network/data-path/bridge-ports.ts';
-import { restorationOf, rulesOfDocker } from '../../../agent/network/data-path/docker-rules.ts';
+import {
+  filledChainsOf,
+  restorationOf,
+  rulesOfDocker,
+} from '../../../agent/network/data-path/docker-rules.ts';
 import { withoutRules } from '../../../agent/network/data-path/podman-rules.ts';
 import { parseIptables, type Tables } from '../../../agent/network/data-path/ruleset.ts';
 
@@ -29,7 +33,8 @@ const copy = { owners, tables: rulesOfDocker(parseIptables(saved), ['docker0']) 
 const without = (line: RegExp): Tables => parseIptables(saved.replace(line, ''));
 
 test("after a flush, only Docker's rules return, and none of a container that was replaced", () => {
-  expect(restorationOf(copy, {}, { ...owners, '172.17.0.2': 'c' })).toBe(`*filter
+  const plain = { owners, tables: rulesOfDocker(without(/.*USER -j ufw.*/), ['docker0']) };
+  expect(restorationOf(plain, {}, { ...owners, '172.17.0.2': 'c' })).toBe(`*filter
 :DOCKER -
 :DOCKER-USER -
 -I DOCKER 1 -d 172.17.0.20/32 -o docker0 -j ACCEPT
@@ -60,6 +65,18 @@ test("a port for other machines stays closed while the user's rules are incomple
     restorationOf({ owners, tables: { ...copy.tables, nat: rules } }, current, owners).match(/.*DNAT/g);
   expect(restored({})).toEqual([expect.stringContaining('127.0.0.1')]);
   expect(restored(parseIptables(saved))).toHaveLength(2);
+});
+
+test.each([
+  ['deleted', /^(-A |:ufw).*/gm],
+  ['emptied', /^-A .*/gm],
+])("no port opens if only the table filter was flushed, and the user's chain %s", (_, lost) => {
+  const filled = filledChainsOf(
+    parseIptables(saved.replace('COMMIT', '-A ufw-user-forward -j DROP\nCOMMIT')),
+  );
+  expect(restorationOf({ ...copy, filled }, without(lost), owners).match(/^-I DOCKER .*/gm)).toEqual([
+    '-I DOCKER 1 -o docker0 -j DROP',
+  ]);
 });
 
 const port: BridgePort = {
