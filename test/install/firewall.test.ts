@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { checkFirewall, offerRules } from '../../src/cli/install/firewall/firewall.ts';
 import { readFirewalld } from '../../src/cli/install/firewall/firewalld.ts';
+import { linkOf, needsOf } from '../../src/cli/install/firewall/needs.ts';
 import { readUfw } from '../../src/cli/install/firewall/ufw.ts';
 import { fakeSystem, put } from './fake-system.ts';
 
@@ -83,4 +84,22 @@ test('rules are added only with consent, and for the ports that this machine use
   ]);
   put(`${system.root}/etc/default/ufw`, 'DEFAULT_INPUT_POLICY="ACCEPT"\n');
   expect(checkFirewall(host).state).toBe('good');
+});
+
+test('only peers need the port of Raft', async () => {
+  const system = await fakeSystem();
+  const place = { api: { host: '', port: 6_060 }, raft: { host: '', port: 7_060 } };
+  const host = {
+    system,
+    directory: system.root,
+    place,
+    members: ['192.0.2.2', '192.0.2.9'],
+    peers: ['192.0.2.2'],
+  };
+  const rules = [6_060, 7_060].map((port) => `### tuple ### allow tcp ${port} 0.0.0.0/0 any 192.0.2.2 in\n`);
+  put(`${system.root}/etc/ufw/user.rules`, rules.join(''));
+  const commands = needsOf(host)
+    .flatMap(readUfw(system, linkOf(host)))
+    .flat();
+  expect(commands.filter((word) => /^[67]060.tcp/.test(word))).toEqual(['6060/tcp']);
 });

@@ -66,11 +66,15 @@ export class DoctorCommand extends MachineCommand {
     const machine = isByHand ? undefined : locateMachine(directory);
     const neighbours = machine === undefined ? [] : await askNeighbours(machine, directory);
     const cluster = machine && (await askCluster(machine, directory));
-    const members = [
-      ...neighbours.map(({ url }) => addressOfUrl(url).host),
-      ...(cluster?.nodes ?? []).map(({ status }) => status.address),
-    ];
-    const host = (): Host => ({ system, directory, place: placeOfMachine(machine, directory), members });
+    const peers = neighbours.map(({ url }) => addressOfUrl(url).host);
+    const members = [...peers, ...(cluster?.nodes ?? []).map(({ status }) => status.address)];
+    const host = (): Host => ({
+      system,
+      directory,
+      place: placeOfMachine(machine, directory),
+      members,
+      peers,
+    });
     if (this.fix) await this.#openFirewall(host(), machine !== undefined);
     const node = cluster?.nodes?.find(({ metadata }) => metadata.name === machine?.name);
     // The agent may be root although this command is not.

@@ -50,7 +50,7 @@ export function readFirewalld(system: System, { address, device, sources }: Link
       }
       const traffic: readonly Traffic[] =
         need.kind === 'port'
-          ? sources.map((from) => ({ to: address, ...need, from, device }))
+          ? (need.sources ?? sources).map((from) => ({ to: address, ...need, from, device }))
           : [{ to: routedRange }];
       return traffic.flatMap((one) => {
         const name = zoneOf(running, one) ?? ask('--get-default-zone');

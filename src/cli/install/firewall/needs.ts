@@ -20,6 +20,8 @@ export interface Host {
   readonly place: Place | undefined;
   /** The hosts of the cluster's machines, as far as they are known. */
   readonly members: readonly string[];
+  /** Those with a peer. Default: all. */
+  readonly peers?: readonly string[];
 }
 
 /** A machine that is not set up may get a peer with the default ports. */
@@ -33,7 +35,8 @@ export function placeOfMachine(machine: InstalledMachine | undefined, directory:
   return own && raft && { api: addressOfUrl(own.api), raft };
 }
 
-export function needsOf({ system, directory, place }: Host): readonly Need[] {
+export function needsOf(host: Host): readonly Need[] {
+  const { system, directory, place, members, peers = members } = host;
   const { api, relay, copies, files, mirrors, discovery } = defaultPorts;
   // A node without a peer serves the API while it holds the shared address.
   const ofPeer = place === undefined ? [api] : [place.api.port, place.raft.port];
@@ -43,7 +46,12 @@ export function needsOf({ system, directory, place }: Host): readonly Need[] {
   // Docker resolves names within the container, and admits its own traffic. A machine without an engine may get Podman later.
   const podmanBridges = has('docker') && !has('podman') ? [] : ['orion+', 'podman+'];
   return [
-    ...ports.map((port): Need => ({ kind: 'port', protocol: 'tcp', port })),
+    ...ports.map((port): Need => ({
+      kind: 'port',
+      protocol: 'tcp',
+      port,
+      sources: linkOf({ ...host, members: port === place?.raft.port ? peers : members }).sources,
+    })),
     { kind: 'port', protocol: 'udp', port: discovery, to: multicastGroup },
     { kind: 'names' },
     ...podmanBridges.flatMap((bridges): Need[] => [

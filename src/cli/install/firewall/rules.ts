@@ -8,8 +8,8 @@ export interface Port {
 }
 
 export type Need =
-  /** From other machines. `to`: an address other than the machine's own. */
-  | ({ readonly kind: 'port'; readonly to?: string } & Port)
+  /** From other machines. `to`: an address other than the machine's own. `sources`: if fewer need it than those of the link. */
+  | ({ readonly kind: 'port'; readonly to?: string; readonly sources?: Link['sources'] } & Port)
   /** From containers to the addresses of `NAME.orion`. */
   | { readonly kind: 'names' }
   /** From the containers on `bridges` to Podman's DNS server, or through the machine. A final `+` matches the rest of a name. */

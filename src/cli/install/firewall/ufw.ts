@@ -60,7 +60,7 @@ function describe(
     case 'port':
       return {
         words: `${need.port}/${need.protocol}`,
-        traffic: sources.map((from) => ({ to: address, ...need, from, device })),
+        traffic: (need.sources ?? sources).map((from) => ({ to: address, ...need, from, device })),
       };
     case 'names':
       return { words: `to ${routedRange}`, traffic: [{ to: routedRange }] };
