@@ -6,7 +6,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { mappedInodesOf, openInodesOf } from '../../agent/volumes/pausing/processes.ts';
-import { ageStamps, awaitTick, differences, newRig, overwrite, watchLookups } from './rig.ts';
+import { unmount } from './disks.ts';
+import { ageStamps, awaitTick, differences, isRoot, newRig, overwrite, watchLookups } from './rig.ts';
 
 async function trackedLibrary() {
   onTestFinished(ageStamps());
@@ -99,6 +100,22 @@ test('idle hard links are not visited, and a write through one name reaches the 
   expect(await copy()).toEqual([]);
   overwrite(at('best.jpg'), 0, 'PHOTO');
   expect(await copy()).toEqual(['/albums/5/5.jpg', '/best.jpg']);
+});
+
+test.skipIf(!isRoot)('a mount that is replaced at its path is watched, too', async () => {
+  const { rig, copy, at } = await trackedLibrary();
+  fs.mkdirSync(at('disk'));
+  for (const source of [rig.place(), rig.place()]) {
+    fs.mkdirSync(join(source, 'album'), { recursive: true });
+    execFileSync('mount', ['--bind', source, at('disk')]);
+    try {
+      await copy();
+      fs.writeFileSync(at('disk/album/new.jpg'), source);
+      expect(await copy()).toEqual(['/disk/album/new.jpg']);
+    } finally {
+      unmount(at('disk'));
+    }
+  }
 });
 
 test('the slow check finds a write through a name outside the volume', async () => {

@@ -91,6 +91,11 @@ export class Copies {
     }));
   }
 
+  /** Whether a former directory of the volume is the base of its first transfer (reuse.ts). */
+  isReused(uid: string): boolean {
+    return this.#store.records.get(uid)?.reused !== undefined;
+  }
+
   /**
    * Takes one push, and closes `stream`. It aborts an earlier transfer of the same volumes. `admit` throws to refuse it, and is
    * called again before the commit.

@@ -17,7 +17,7 @@ import { inputOf, runPass } from './pass.ts';
 import { filesOf } from './records.ts';
 import type { Index } from './scan.ts';
 import { readSeal } from './seals.ts';
-import { areWithin } from './sizes.ts';
+import { areWithin, isIndexWithin } from './sizes.ts';
 import { makeThin } from './thin-data.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
@@ -55,7 +55,10 @@ export async function reuseKept(
   });
 }
 
-/** With the index of its last copy, it reads only the files that have changed since. */
+/**
+ * Of a library, it reads only the files whose stamps have changed since its last copy. A power cut can undo the stamp of a synced
+ * write, so the holder verifies such a copy afterwards.
+ */
 async function indexIfLarge(
   data: string,
   { key, file }: Readonly<Record<'key' | 'file', string>>,
@@ -63,7 +66,9 @@ async function indexIfLarge(
 ): Promise<Summary | undefined> {
   const seal = readSeal(dirname(data));
   const previous: Index | undefined =
-    seal?.key === key && seal.outset !== undefined
+    seal?.key === key &&
+    seal.outset !== undefined &&
+    !(await isIndexWithin('affordable', seal.file, work).catch(() => true))
       ? { ...seal, outset: seal.outset, sizeBytes: 0, entries: 0 }
       : undefined;
   const scan = {

@@ -80,12 +80,7 @@ export class Pausing implements Lifecycle {
   writersOf(volumes: readonly string[]): Writers {
     return {
       mappedInodes: async () => mappedInodesOf(this.#pidsOf(volumes)),
-      openInodes: async (volume) =>
-        openInodesOf(
-          this.#searchFor([volume])
-            .next()
-            .map(({ pid }) => pid),
-        ),
+      openInodes: async (volume) => openInodesOf(this.#pidsOf([volume])),
       pause: (maxMs) => this.#pause(volumes, maxMs),
     };
   }

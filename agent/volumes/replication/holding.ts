@@ -128,6 +128,7 @@ export class Holding {
     const { copies, onChange, onError } = this.#options;
     const reading = { uids: [] as readonly string[], doneBytes: 0 };
     let shownMs = performance.now();
+    let reused: readonly VolumeId[] = [];
     const end = (): void => {
       this.#readings.delete(reading);
       onChange();
@@ -139,6 +140,7 @@ export class Holding {
         (volumes, purpose) => {
           for (const volume of volumes) this.#admit(volume, from);
           reading.uids = volumes.map(({ uid }) => uid);
+          reused = volumes.filter(({ uid }) => copies.isReused(uid));
           if (purpose === 'last')
             for (const uid of reading.uids) this.#endLoans(uid, "the volume's node shuts down");
         },
@@ -160,6 +162,9 @@ export class Holding {
           },
         },
       )
+      .then(() => {
+        for (const copy of reused) void this.verify(copy);
+      })
       .catch(onError)
       .finally(end);
   }

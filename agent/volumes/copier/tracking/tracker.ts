@@ -77,7 +77,7 @@ export class Tracker {
     }
     const open = await openInodes(); // Q3
     const mounts = points.map(within);
-    const mark = await this.#advance(scope, data, mounts);
+    const mark = await this.#advance(scope, data, points);
     if (mark === undefined) return scope;
     for (const inode of open) this.#open.set(inode, mark + 1);
     const onLinked = (path: string, inode: bigint): void => {
@@ -114,10 +114,13 @@ export class Tracker {
   async #advance(
     { excluded, work }: Scope,
     data: string,
-    mounts: readonly string[],
+    mountPoints: readonly string[],
   ): Promise<number | undefined> {
-    const { dev, ino, birthtimeMs } = fs.statSync(data);
-    const setting = JSON.stringify([data, dev, ino, birthtimeMs, mounts, [...excluded]]);
+    const roots = [data, ...mountPoints].map((path) => {
+      const { dev, ino, birthtimeMs } = fs.statSync(path);
+      return [path, dev, ino, birthtimeMs];
+    });
+    const setting = JSON.stringify([roots, [...excluded]]);
     const mark = (lastMark += 1);
     const watches = setting === this.#setting ? this.#watches : undefined;
     const changed = await watches?.takeChanges(work).catch(() => undefined);
