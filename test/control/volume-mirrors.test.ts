@@ -1,8 +1,9 @@
 // The leader's side of synchronous volumes, with scripted reports. test/sim/whole/mirrors/ has the races.
 
 import { describe, expect, test } from 'vitest';
+import { ownerStep } from '../../agent/volumes/devices/link.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
-import { obstacleToBegin } from '../../src/model/volumes/operations.ts';
+import { obstacleToOperation } from '../../src/model/volumes/operations.ts';
 import type { DeviceReport } from '../../src/protocol/agent/device-orders.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { namesAt } from '../releases.ts';
@@ -204,6 +205,24 @@ test.each([
   expect(world.row().status.device).toMatchObject({ since: 2, keepsBefore: 2 });
 });
 
+test('an owner whose disk has failed is not released after a reboot, which has made it forget that', async () => {
+  const world = await start({ volumes: [{ ...synchronous, failover: 'manual' }] });
+  world.says['n1'] = { phase: 'failed', spoiledIn: world.row().status.device?.link };
+  await world.pass(2);
+  world.says['n1'] = { phase: 'closed' };
+  await world.pass(5);
+  expect(roles(world)).toBe('n1, n3 current, n2');
+  const { device } = ordersByNode(world.facts).get('n1')!.devices![0]!;
+  const record = { ...device!, isComplete: true, isWhole: true };
+  expect(ownerStep({ device: device!, peer: undefined, record, kernel: undefined })).toEqual({
+    action: 'spoil',
+  });
+  world.kill('n1');
+  await world.pass(15);
+  expect([world.failOver(), roles(world)]).toEqual([undefined, 'n3, n1 missing, n2']);
+  expect(Object.keys(world.row().status.device!)).toEqual(expect.not.arrayContaining(['isSpoiled']));
+});
+
 describe('while owner and mirror are cut off together', () => {
   async function startCutOff(): Promise<World> {
     const world = await start();
@@ -213,7 +232,7 @@ describe('while owner and mirror are cut off together', () => {
     return world;
   }
   const restore = (world: World): unknown =>
-    obstacleToBegin({ kind: 'restore', to: 'n2', volumes: [world.row()] }, rowsOf(world.lab.state));
+    obstacleToOperation({ kind: 'restore', to: 'n2', volumes: [world.row()] }, rowsOf(world.lab.state));
 
   test('a failover to a copy needs force, and the warning names its command', async () => {
     const world = await startCutOff();

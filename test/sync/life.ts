@@ -175,6 +175,20 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await fleet.compareImages();
     },
 
+    async 'with a manual failover, an owner whose disk has failed does not continue after its reboot'() {
+      await fleet.deploy({ ...grown, failover: 'manual' });
+      const { owner, mirror } = await fleet.roles();
+      await owner.run('cd /sys/module/drbd/parameters; echo 16 > enable_faults; echo 100 > fault_rate');
+      await fleet.until('the log has the error', async () => (await fleet.volume()).status.device?.isSpoiled);
+      await fleet.pullPlugs(owner);
+      await fleet.heal();
+      await untilShown('describe volume db', /I\/O errors.*loses nothing/s);
+      await fleet.orion('volume failover app/shop --yes');
+      assert.equal(await fleet.untilWrites(), mirror);
+      await fleet.deploy(grown);
+      await settle();
+    },
+
     async 'all machines shut down, and start again'() {
       await Promise.all(
         fleet.guests.map((guest) =>

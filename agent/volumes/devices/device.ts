@@ -123,6 +123,7 @@ export class Device {
       ...this.volume,
       ...this.#answer,
       ...(isWhole && { whole: record.id }),
+      ...(record?.isWhole === false && record.isComplete && { spoiledIn: record.link }),
       ...(this.#drafted !== undefined && { drafted: this.#drafted }),
       capacityBytes: record?.sizeBytes ?? 0,
       ...(kernel?.isPrimary === true &&

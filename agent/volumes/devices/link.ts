@@ -1,4 +1,4 @@
-// The next step of an owner and of a mirror in their link (M1 to M4 of src/model/volumes/mirrors.ts). Pure.
+// The next step of an owner and of a mirror in their link (M1 to M6 of src/model/volumes/mirrors.ts). Pure.
 
 import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
 import type { ImageRecord } from './record.ts';
@@ -40,6 +40,7 @@ export function ownerStep(
 ): LinkStep<CommonAction | 'freeze' | 'release' | 'promote' | 'connect' | 'bind'> {
   const { peer, record, kernel } = facts;
   if (record?.isWhole !== true) return { phase: 'failed' };
+  if (facts.device.isSpoiled === true && isInLink(facts)) return { action: 'spoil' }; // M6
   if (isBound(facts)) {
     if (kernel?.isPrimary !== true) return { phase: 'closed' };
     if (kernel.disk !== 'good') return { action: 'spoil' }; // Its writes reach only the mirror.

@@ -1,4 +1,4 @@
-// The commands of synchronous volumes (M1 to M4 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
+// The commands of synchronous volumes (M1 to M6 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { usersOf } from '../../model/volumes/operations.ts';
@@ -44,6 +44,11 @@ function changeMirror(
   const node = change.kind === 'pair' ? change.node : mirror.node;
   if (node === undefined || node === status.node)
     return stale(`volume "${expected.name}" has no such mirror`);
+  if (device.isSpoiled === true) return stale('only its mirror has all writes'); // M6
+  if (change.kind === 'spoil') {
+    overlay.put('volume', { ...volume, status: { ...status, device: { ...device, isSpoiled: true } } });
+    return { kind: 'done' };
+  }
   if (change.kind !== 'state') {
     overlay.put('volume', { ...volume, status: { ...status, ...withNewLink(overlay, volume, node) } });
     const message = `it continues without its mirror on ${mirror.node}, so its writes are only on ${status.node}`;

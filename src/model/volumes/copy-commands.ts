@@ -53,6 +53,8 @@ export interface Failover {
 
 export type MirrorChange =
   | { readonly kind: 'state'; readonly state: Mirror['state'] }
+  /** M6 of mirrors.ts. */
+  | { readonly kind: 'spoil' }
   /** These two begin a link. */
   | { readonly kind: 'release' }
   | { readonly kind: 'pair'; readonly node: string };

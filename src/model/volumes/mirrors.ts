@@ -9,6 +9,8 @@
 // M4. Each of these entries names the link that it was decided on, so of M2 and M3 only one succeeds.
 // M5. An owner without an acknowledged fence may write without a quorum. While it is down, older data takes its place only if a user
 //     says that it is off: by `force`, or by removing the node.
+// M6. An owner whose disk fails goes on writing to its current mirror, and may be unable to record that. So the log does, and then
+//     only a new epoch ends that link.
 
 import type { Node, Volume } from '../objects.ts';
 import { isCache } from './policy.ts';

@@ -147,7 +147,7 @@ export function obstacleToOperation(intent: Intent, rows: OperationRows): string
   const obstacle =
     obstacleInUsers(intent, app) ?? obstacleInDisks(rows.get('node', intent.to), disksOf(intent.volumes));
   if (obstacle !== undefined || isInPlace) return obstacle;
-  const unmirrored = intent.kind === 'move' ? obstacleInMirrors(intent, rows) : undefined;
+  const unmirrored = intent.kind === 'move' ? obstacleInMirrors(intent, rows) : unseenWriter(intent, rows);
   if (unmirrored !== undefined) return unmirrored;
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
   if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
@@ -164,6 +164,16 @@ function obstacleInMirrors({ to, volumes }: Intent, rows: OperationRows): string
   return node !== undefined && volumes.some(({ status }) => status.device !== undefined)
     ? obstacleToSync(node)
     : undefined;
+}
+
+/** M5 of mirrors.ts. */
+function unseenWriter({ volumes }: Intent, rows: OperationRows): string | undefined {
+  const volume = volumes.find(
+    (one) => mayWriteUnseen(one) && rows.get('node', one.status.node ?? '')?.status.state === 'down',
+  );
+  if (volume === undefined) return undefined;
+  const { node } = volume.status;
+  return `${node} may only be cut off, and still write to the volume ${volume.metadata.name}: once it is turned off, run \`orion node remove ${node} --force\``;
 }
 
 /** Why the members of `app` cannot follow their volumes to another node. */
@@ -279,20 +289,10 @@ export function obstacleToBegin(intent: Intent, rows: OperationRows, id?: string
   if (busy !== undefined)
     return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`;
   return (
-    (intent.kind === 'move' ? obstacleAtSource(intent.volumes, rows) : unseenWriter(intent, rows)) ??
+    (intent.kind === 'move' ? obstacleAtSource(intent.volumes, rows) : undefined) ??
     obstacleOnNode(intent.to, rows) ??
     obstacleToOperation(intent, rows)
   );
-}
-
-/** M5 of mirrors.ts. */
-function unseenWriter({ volumes }: Intent, rows: OperationRows): string | undefined {
-  const volume = volumes.find(
-    (one) => mayWriteUnseen(one) && rows.get('node', one.status.node ?? '')?.status.state === 'down',
-  );
-  if (volume === undefined) return undefined;
-  const { node } = volume.status;
-  return `${node} may only be cut off, and still write to the volume ${volume.metadata.name}: turn it off, and then fail over, or run \`orion node remove ${node} --force\``;
 }
 
 /** Why `volumes` can move to no node. */

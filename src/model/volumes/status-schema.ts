@@ -214,6 +214,10 @@ const deviceSchema = z.strictObject({
     })
     .optional()
     .describe('While the mirror is not current: the last other node that had all writes.'),
+  isSpoiled: z
+    .literal(true)
+    .optional()
+    .describe("The owner's image has had I/O errors, so only the mirror has all writes."),
 });
 
 const mirrorSchema = z.strictObject({

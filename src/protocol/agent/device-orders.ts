@@ -19,6 +19,8 @@ export const deviceOrderSchema = volumeEpochSchema.extend({
       keepsBefore: z.int(),
       mirror: z.string().optional(),
       isCurrent: z.boolean(),
+      /** M6. The owner's image lacks writes. */
+      isSpoiled: z.literal(true).optional(),
     })
     .optional(),
   /** The id of the device whose mirror becomes the volume in this epoch. */
@@ -42,6 +44,8 @@ export const deviceReportSchema = volumeIdSchema.extend({
   phase: z.enum(['idle', 'failed', 'ready', 'syncing', 'complete', 'broken', 'closed']),
   /** The id of the device, if the image shows one moment of it. */
   whole: z.string().max(128).optional(),
+  /** The complete link in which its image has had I/O errors. */
+  spoiledIn: z.int().optional(),
   /** The owner has copied most files for the switch to this. */
   drafted: z.enum(['device', 'directory']).optional(),
   /** Of the image. */

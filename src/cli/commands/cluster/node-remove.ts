@@ -5,6 +5,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { pause } from '../../../client/pause.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
+import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -38,6 +39,7 @@ export class NodeRemoveCommand extends OutputCommand {
     const nodes = this.force ? (await client.listAll('nodes')).items : [];
     const live = nodes.find(({ metadata, status }) => metadata.name === this.name && status.state !== 'down');
     if (live !== undefined) await this.#confirmLosses(client);
+    else if (nodes.some(({ metadata }) => metadata.name === this.name)) await this.#confirmOff(client);
     await client.delete('nodes', this.name, { force: this.force });
     if (live !== undefined) await this.#followRemoval(client, live);
     const name = objectName('node', this.name);
@@ -52,6 +54,17 @@ export class NodeRemoveCommand extends OutputCommand {
     const warning = `The files stay on ${this.name}. If its agent is cut off or does not obey, its services keep writing there, but no client or copy gets those writes.`;
     this.say([...losses, warning].join('\n'));
     if (!this.yes) await confirm(this.context, `this cuts ${this.name} off with its data`);
+  }
+
+  /** M5 of mirrors.ts: afterwards, older data can replace its synchronous volumes. */
+  async #confirmOff(client: OrionClient): Promise<void> {
+    const { items } = await client.listAll('volumes');
+    const volume = items.find((one) => one.status.node === this.name && mayWriteUnseen(one));
+    if (volume === undefined) return;
+    this.say(
+      `${this.name} may only be cut off, and still write to volume/${volume.metadata.name}. Turn it off first.`,
+    );
+    if (!this.yes) await confirm(this.context, `this takes ${this.name} to be turned off`);
   }
 
   async #followRemoval(client: OrionClient, { metadata, status }: Node): Promise<void> {

@@ -60,6 +60,7 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
         pair: device.pair,
         keepsBefore: device.keepsBefore ?? 0,
         isCurrent,
+        ...(device.isSpoiled === true && { isSpoiled: true }),
         ...(mirror?.node !== undefined && { mirror: mirror.node }),
       },
     }),

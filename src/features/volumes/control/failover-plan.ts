@@ -166,17 +166,13 @@ export function planFailover(
 function unfencedText(
   { node, volumes }: VolumeGroup,
   candidate: Candidate,
-  { command, isOwnerGone }: HintContext,
+  { command }: HintContext,
   { view, states }: VolumeFacts,
 ): string | undefined {
   const isPromoted = ({ metadata }: Volume): boolean =>
     candidate.volumes.some(({ name, mirror }) => name === metadata.name && mirror?.isCurrent === true);
-  if (
-    !isOwnerGone ||
-    view.nodes.get(node) === undefined ||
-    volumes.every((one) => !mayWriteUnseen(one) || isPromoted(one))
-  )
-    return undefined;
+  const isUnseen = view.nodes.get(node)?.status.state === 'down';
+  if (!isUnseen || volumes.every((one) => !mayWriteUnseen(one) || isPromoted(one))) return undefined;
   const age = secondsText(secondsSince(candidate.time, states.wallMs()));
   return `${node} may only be cut off, and still write: once it is turned off, \`${command} --force\` continues from data that is ${age} old`;
 }

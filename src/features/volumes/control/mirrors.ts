@@ -50,7 +50,10 @@ function changeOf(
   { group, chosen }: { readonly group: VolumeGroup; readonly chosen: string | undefined },
   facts: VolumeFacts,
 ): MirrorChange | undefined {
-  const { mirror } = volume.status;
+  const { device, mirror } = volume.status;
+  if (device?.isSpoiled === true) return undefined; // M6
+  if (mirror?.state === 'current' && deviceOn(group.node, volume, facts)?.spoiledIn === device?.link)
+    return { kind: 'spoil' };
   const [owner, other] = [phaseOn(group.node, volume, facts), phaseOn(mirror?.node, volume, facts)];
   if (mirror === undefined || owner === undefined || owner === 'failed' || owner === 'idle') return undefined; // S1
   if (owner === 'closed') {

@@ -34,13 +34,14 @@ export function withNewLink(
 ): Pick<Status, 'device' | 'mirror'> {
   const { node: owner, device, mirror } = volume.status;
   if (device === undefined) return {};
+  const { isSpoiled, ...rest } = device;
   const last = node === owner ? owner : currentMirrorOf(volume);
   return {
     device: {
-      ...device,
+      ...rest,
       link: index,
       ...(node !== owner && node !== mirror?.node && { pair: index }),
-      ...(last !== undefined && { stale: { node: last, time } }),
+      ...(last !== undefined && isSpoiled !== true && { stale: { node: last, time } }),
     },
     mirror: { node, state: 'missing', since: time },
   };
