@@ -1,67 +1,70 @@
 // Expected failures, as opposed to bugs. Each has a stable code, and a message that says what failed and how to fix it.
 // src/server/api/errors.ts maps codes to HTTP statuses, and src/cli/exit.ts to exit codes.
 
-export type ErrorCode =
+export const errorCodes = [
   // Caller errors.
-  | 'MALFORMED'
-  | 'UNAUTHENTICATED'
-  | 'FORBIDDEN'
+  'MALFORMED',
+  'UNAUTHENTICATED',
+  'FORBIDDEN',
   // A plain-text request to a secure cluster.
-  | 'LOCKED'
-  | 'NOT_FOUND'
-  | 'METHOD_NOT_ALLOWED'
-  | 'TIMEOUT'
-  | 'CONFLICT'
-  | 'PRECONDITION_FAILED'
-  | 'IDEMPOTENCY_EXPIRED'
-  | 'IDEMPOTENCY_MISMATCH'
+  'LOCKED',
+  'NOT_FOUND',
+  'METHOD_NOT_ALLOWED',
+  'TIMEOUT',
+  'CONFLICT',
+  'PRECONDITION_FAILED',
+  'IDEMPOTENCY_EXPIRED',
+  'IDEMPOTENCY_MISMATCH',
   // Some members run a build that is too old for it.
-  | 'LEVEL_TOO_LOW'
+  'LEVEL_TOO_LOW',
   // A manifest names files that no peer has.
-  | 'MISSING_ARCHIVE'
+  'MISSING_ARCHIVE',
   // Peers have no space for archives.
-  | 'STORE_FULL'
+  'STORE_FULL',
   // A membership change that is not possible now.
-  | 'CHANGE_IN_PROGRESS'
-  | 'ALREADY_MEMBER'
-  | 'REMOVED'
-  | 'LAGGING'
-  | 'LAST_VOTER'
-  | 'QUORUM_AT_RISK'
-  | 'TOO_LARGE'
-  | 'HEADERS_TOO_LARGE'
-  | 'RATE_LIMITED'
-  | 'UNSUPPORTED_MEDIA_TYPE'
-  | 'INVALID'
-  | 'USAGE'
+  'CHANGE_IN_PROGRESS',
+  'ALREADY_MEMBER',
+  'REMOVED',
+  'LAGGING',
+  'LAST_VOTER',
+  'QUORUM_AT_RISK',
+  'TOO_LARGE',
+  'HEADERS_TOO_LARGE',
+  'RATE_LIMITED',
+  'UNSUPPORTED_MEDIA_TYPE',
+  'INVALID',
+  'USAGE',
   // Temporarily unavailable; the change was not applied.
-  | 'NO_LEADER'
-  | 'NO_QUORUM'
-  | 'BUSY'
+  'NO_LEADER',
+  'NO_QUORUM',
+  'BUSY',
   // It may have been applied.
-  | 'OUTCOME_UNKNOWN'
+  'OUTCOME_UNKNOWN',
   // A controller's or dispatcher's command was based on outdated state.
-  | 'STALE'
+  'STALE',
   // The requested version is older than the retained history.
-  | 'EXPIRED'
+  'EXPIRED',
   // A watcher that does not keep up.
-  | 'SLOW_WATCHER'
+  'SLOW_WATCHER',
   // A replica did not return its metrics.
-  | 'SCRAPE_FAILED'
+  'SCRAPE_FAILED',
   // A hub has no link to its member, or a member cannot reach its hub.
-  | 'CLUSTER_UNREACHABLE'
+  'CLUSTER_UNREACHABLE',
   // The client reached no peer.
-  | 'UNREACHABLE'
+  'UNREACHABLE',
   // A peer cannot use its data directory.
-  | 'DIRECTORY_LOCKED'
-  | 'FORMAT_TOO_NEW'
-  | 'FORMAT_TOO_OLD'
-  | 'LOG_CORRUPT'
-  | 'DISK_FAILED'
-  | 'DISK_FULL'
-  | 'WRONG_CLUSTER'
-  | 'CONFIG_INVALID'
-  | 'INTERNAL';
+  'DIRECTORY_LOCKED',
+  'FORMAT_TOO_NEW',
+  'FORMAT_TOO_OLD',
+  'LOG_CORRUPT',
+  'DISK_FAILED',
+  'DISK_FULL',
+  'WRONG_CLUSTER',
+  'CONFIG_INVALID',
+  'INTERNAL',
+] as const;
+
+export type ErrorCode = (typeof errorCodes)[number];
 
 /** One problem in an input: its location and how to fix it. */
 export interface Issue {

@@ -1,8 +1,7 @@
 // Turns an error into a message for a UI. The API's help is written for programs, so it is replaced by advice that fits the screen. A code
 // that this version does not know keeps the peer's text.
 
-import { type ErrorCode, messageOf } from '../../lib/errors.ts';
-import { errorMeanings } from '../../protocol/api/error-meanings.ts';
+import { type ErrorCode, errorCodes, messageOf } from '../../lib/errors.ts';
 import { ProblemError } from '../../protocol/api/problem.ts';
 import type { Fetched } from '../model/response.ts';
 
@@ -39,7 +38,7 @@ const advice: Readonly<Partial<Record<ErrorCode, Advice>>> = {
 const nothingApplied = 'Nothing was applied.';
 
 export function failureText(error: unknown, screen: Screen = 'terminal'): string {
-  if (!(error instanceof ProblemError) || !Object.hasOwn(errorMeanings, error.code)) return messageOf(error);
+  if (!(error instanceof ProblemError) || !errorCodes.includes(error.code)) return messageOf(error);
   const { code, detail, help } = error;
   const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', advice[code]?.[screen] ?? ''];
   const reported = parts.filter((part) => part !== '');
