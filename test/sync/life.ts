@@ -61,6 +61,12 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       const sinceMs = performance.now();
       while (performance.now() - sinceMs < 15_000) assert.equal(await fleet.untilWrites(), owner);
       await fleet.heal();
+      // A new leader shows the nodes as ready before their agents have started. Only their reports give these fields.
+      await fleet.until('owner and mirror report', async () => {
+        const { usedPercent, losesNothing } = (await fleet.volume()).status;
+        return usedPercent !== undefined && losesNothing;
+      });
+      await fleet.untilReady();
       await settle();
     },
 

@@ -39,7 +39,15 @@ for (const [name, step] of steps) {
   counts[failure === undefined ? 'passed' : 'failed'] += 1;
   if (failure === undefined) continue;
   write(await fleet.orion('get events').catch(messageOf));
-  break;
+  // A run is long, so it goes on if the cluster recovers.
+  const isHealed = await fleet
+    .heal()
+    .then(() => fleet.assertNothingLost())
+    .then(
+      () => true,
+      () => false,
+    );
+  if (!isHealed) break;
 }
 write(fleet.summary());
 await fleet.stop({ keepsLogs: counts.failed > 0 });
