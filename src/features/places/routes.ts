@@ -119,12 +119,16 @@ function assertUnused(node: Node, disk: string, states: VolumeStates): void {
     new OrionError('CONFLICT', `The disk ${disk} of ${name} ${text}.`);
   const report = states.current.get(name);
   if (report === undefined) throw refusal('may have data: start the agent of that node first');
-  const used = [...report.directories, ...report.copies].find((one) => one.disk === disk);
+  const isOnDisk = (one: { readonly disk?: string | undefined }): boolean => one.disk === disk;
+  const data = [...report.directories, ...report.copies, ...report.kept].filter(isOnDisk);
+  if (data.length > 0 && data.every(({ uid }) => states.isDeleted(uid)))
+    throw new OrionError('BUSY', `${name} is still removing a deleted volume from its disk ${disk}.`);
+  const used = [...report.directories, ...report.copies].find(isOnDisk);
   if (used !== undefined)
     throw refusal(
       `has data of the volume ${used.name}: delete that, or run \`orion node drain ${name}\` first`,
     );
-  const kept = report.kept.find((one) => one.disk === disk);
+  const kept = report.kept.find(isOnDisk);
   if (kept !== undefined)
     throw refusal(`has kept data: \`orion volume forget ${kept.name} ${kept.id}\` deletes it`);
   const [missing] = placeProblem(node, disk) === undefined ? [] : report.missing;
