@@ -33,6 +33,55 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await untilShown(`plan --lose ${(await fleet.roles()).owner.name}`, /loses nothing/);
     },
 
+    async 'a developer creates one on a named disk and moves it, and its deletion leaves no image'() {
+      for (const guest of fleet.guests) {
+        await guest.run('mkdir /var/lib/ssd; sync /var/lib');
+        await fleet.orion(`node disk add ${guest.name} ssd /var/lib/ssd`);
+      }
+      const mounts = [{ volume: 'spare', target: '/data', subPath: 'a/b' }];
+      const spec = {
+        volumes: [{ name: 'spare', sync: true, size: '24Mi', disk: 'ssd' }],
+        services: [
+          {
+            name: 'spare',
+            image: 'localhost/postgres',
+            container: { pull: 'never', network: 'none' },
+            command: ['/bin/busybox', 'sleep', '9999'],
+            mounts,
+          },
+        ],
+      };
+      const manifest = JSON.stringify({
+        apiVersion: 'orion/v1',
+        kind: 'Config',
+        metadata: { name: 'spare' },
+        spec,
+      });
+      const [reader, developer] = [await fleet.clientWith('readonly'), await fleet.clientWith('developer')];
+      await assert.rejects(reader.apply(manifest, { format: 'json' }), { code: 'FORBIDDEN' });
+      await developer.apply(manifest, { format: 'json' });
+      const { metadata, status } = await fleet.until('it has a mirror', async () => {
+        const volume = await reader.get('volumes', 'spare');
+        return volume.status.mirror?.state === 'current' && volume;
+      });
+      const root = '/var/lib/ssd/orion-volumes';
+      for (const node of [status.node, status.mirror?.node])
+        await fleet.guest(node).run(`[ -s ${root}/.devices/${metadata.uid}/image ]`);
+      const untilMountedOn = (node: string | undefined): Promise<unknown> =>
+        fleet.until(`its subPath is on the device of ${node}`, () =>
+          fleet.guest(node).run(`findmnt -no SOURCE -T ${root}/spare/data/a/b | grep drbd`),
+        );
+      await untilMountedOn(status.node);
+      await developer.volume('spare').move(status.mirror?.node ?? '');
+      await untilMountedOn(status.mirror?.node);
+      await fleet.orion('delete service spare');
+      await fleet.until('it is deleted', () => fleet.orion('delete volume spare --yes'));
+      for (const guest of fleet.guests)
+        await fleet.until('its files are gone', () =>
+          guest.run(`cd ${root}; [ ! -e spare ] && [ ! -e .devices/${metadata.uid} ]`),
+        );
+    },
+
     async 'DRBD talks only to the tunnel, which speaks TLS, and other users cannot reach its address'() {
       const { owner, mirror } = await fleet.roles();
       assert.deepEqual(
@@ -239,51 +288,6 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       const kept = `cat ${agentDirectory}/volumes/.kept/notes-failover-*/*/note`;
       assert.equal(await fleet.until('its data is set aside', () => owner.run(kept)), 'alone');
       await settle();
-    },
-
-    async 'a developer creates one on a named disk, and its deletion leaves no image'() {
-      for (const guest of fleet.guests) {
-        await guest.run('mkdir /var/lib/ssd');
-        await fleet.orion(`node disk add ${guest.name} ssd /var/lib/ssd`);
-      }
-      const mounts = [{ volume: 'spare', target: '/data', subPath: 'a/b' }];
-      const spec = {
-        volumes: [{ name: 'spare', ...grown, disk: 'ssd' }],
-        services: [
-          {
-            name: 'spare',
-            image: 'localhost/postgres',
-            container: { pull: 'never', network: 'none' },
-            command: ['/bin/busybox', 'sleep', '9999'],
-            mounts,
-          },
-        ],
-      };
-      const manifest = JSON.stringify({
-        apiVersion: 'orion/v1',
-        kind: 'Config',
-        metadata: { name: 'spare' },
-        spec,
-      });
-      const [reader, developer] = [await fleet.clientWith('readonly'), await fleet.clientWith('developer')];
-      await assert.rejects(reader.apply(manifest, { format: 'json' }), { code: 'FORBIDDEN' });
-      await developer.apply(manifest, { format: 'json' });
-      const { metadata, status } = await fleet.until('it has a mirror', async () => {
-        const volume = await reader.get('volumes', 'spare');
-        return volume.status.mirror?.state === 'current' && volume;
-      });
-      const root = '/var/lib/ssd/orion-volumes';
-      for (const node of [status.node, status.mirror?.node])
-        await fleet.guest(node).run(`[ -s ${root}/.devices/${metadata.uid}/image ]`);
-      await fleet.until('its subPath is on the device', () =>
-        fleet.guest(status.node).run(`findmnt -no SOURCE -T ${dataOf('spare')}/a/b | grep drbd`),
-      );
-      await fleet.orion('delete service spare');
-      await fleet.until('it is deleted', () => fleet.orion('delete volume spare --yes'));
-      for (const guest of fleet.guests)
-        await fleet.until('its files are gone', () =>
-          guest.run(`cd ${root}; [ ! -e spare ] && [ ! -e .devices/${metadata.uid} ]`),
-        );
     },
   };
 }

@@ -287,7 +287,9 @@ export class Device {
   #create(): Promise<void> {
     const { layout } = this.#host;
     const { name, uid } = this.volume;
-    const site = layout.sites.having(name) ?? layout.sites.named(this.#order?.disk);
+    const { sites } = layout;
+    // The default place has a link to a directory on a named disk.
+    const site = sites.having(name) === undefined ? sites.named(this.#order?.disk) : sites.ofName(name);
     return this.image.create(layout.prepare('devices', uid, site), name);
   }
 
