@@ -2,6 +2,7 @@
 // The second one joins as an agent, to hold copies. The third has a kernel, too, for a synchronous volume.
 
 import assert from 'node:assert/strict';
+import { until } from '../e2e/until.ts';
 import { apply, database, first, importDatabaseImage, second } from './fleet.ts';
 import { assertSurvivesPowerCut, postponeWriteback } from './kernel-power-cut.ts';
 import { Probe, tasksMax } from './kernel-probe.ts';
@@ -60,6 +61,9 @@ export const kernel: Scenario = (writer) => ({
       'systemctl restart orion-replicas; systemctl restart orion-peer orion-agent orion-replicas podman',
     );
     assert.deepEqual(await groups(), before);
+    // A replica that ends before the agent is back may be reported as lost.
+    for (const { name } of probes)
+      await until(`the agent serves the ${name}`, () => first.type(`orion exec ${name} -- /bin/sh -c :`));
   },
 
   ...forEachProbe('is killed at its memory limit, reported and restarted', (probe) => probe.assertKilled()),

@@ -40,7 +40,7 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       }
       const mounts = [{ volume: 'spare', target: '/data', subPath: 'a/b' }];
       const spec = {
-        volumes: [{ name: 'spare', sync: true, size: '24Mi', disk: 'ssd' }],
+        volumes: [{ name: 'spare', sync: true, size: '64Mi', disk: 'ssd' }],
         services: [
           {
             name: 'spare',
