@@ -198,14 +198,11 @@ export function isEmpty(path: string): boolean {
 
 /** Unlike fs.rm, rm(1) follows no link that a service puts in the place of a directory meanwhile. */
 export async function removeAll(path: string): Promise<void> {
-  // The path may be on a frozen device.
-  if (
-    await fs.promises.access(path).then(
-      () => false,
-      () => true,
-    )
-  )
+  try {
+    await fs.promises.access(path); // It may be on a frozen device.
+  } catch {
     return;
+  }
   // Only root can empty a read-only directory. If this fails, rm reports why.
   if (process.getuid?.() !== 0) await tryRun(['chmod', '-R', 'u+rwX', path], bulkTool);
   await run(['rm', '-rf', '--', path], bulkTool);

@@ -64,7 +64,7 @@ export class NodeRemoveCommand extends OutputCommand {
     this.say(
       `${this.name} may only be cut off, and still write to volume/${volume.metadata.name}. Turn it off first.`,
     );
-    if (!this.yes) await confirm(this.context, `this takes ${this.name} to be turned off`);
+    if (!this.yes) await confirm(this.context, `this assumes that ${this.name} is turned off`);
   }
 
   async #followRemoval(client: OrionClient, { metadata, status }: Node): Promise<void> {
