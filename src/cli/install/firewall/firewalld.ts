@@ -14,6 +14,7 @@ import {
   type Link,
   type Rule,
   type Traffic,
+  trafficOf,
 } from './rules.ts';
 
 /** The description of each zone, by its name. */
@@ -26,7 +27,7 @@ export function isFirewalldActive(system: System): boolean {
   );
 }
 
-export function readFirewalld(system: System, { address, device, sources }: Link): Admit {
+export function readFirewalld(system: System, link: Link): Admit {
   const outputs = new Map<string, string>();
   /** Each call starts Python, which takes a second on a small machine. */
   const ask = (...args: readonly string[]): string => {
@@ -49,9 +50,7 @@ export function readFirewalld(system: System, { address, device, sources }: Link
           : [['firewall-cmd', ...scope, '--zone=trusted', `--add-interface=${need.bridges}`]];
       }
       const traffic: readonly Traffic[] =
-        need.kind === 'port'
-          ? (need.sources ?? sources).map((from) => ({ to: address, ...need, from, device }))
-          : [{ to: routedRange }];
+        need.kind === 'port' ? trafficOf(need, link) : [{ to: routedRange }];
       return traffic.flatMap((one) => {
         const name = zoneOf(running, one) ?? ask('--get-default-zone');
         const zone = zones.get(name) ?? '';

@@ -43,6 +43,11 @@ export interface Rule {
 /** An absent field may have any value, so no rule that restricts it matches. */
 export type Traffic = Partial<Port> & Pick<Rule, 'from' | 'to' | 'device'>;
 
+export function trafficOf(need: Extract<Need, Port>, link: Link): readonly Traffic[] {
+  const { protocol, port, to = link.address, sources = link.sources } = need;
+  return sources.map((from) => ({ protocol, port, to, from, device: link.device }));
+}
+
 export const decidingRule = (rules: readonly Rule[], traffic: Traffic): Rule | undefined =>
   rules.find(
     ({ protocol, ports, from, to, device }) =>

@@ -14,6 +14,7 @@ import {
   type Need,
   type Rule,
   type Traffic,
+  trafficOf,
 } from './rules.ts';
 
 export function isUfwActive(system: System): boolean {
@@ -52,15 +53,12 @@ export const readUfw =
 
 const commandOf = (words: string): CommandLine => ['ufw', ...words.split(' ')];
 
-function describe(
-  need: Need,
-  { address, device, sources }: Link,
-): { readonly words: string; readonly traffic: readonly Traffic[] } {
+function describe(need: Need, link: Link): { readonly words: string; readonly traffic: readonly Traffic[] } {
   switch (need.kind) {
     case 'port':
       return {
         words: `${need.port}/${need.protocol}`,
-        traffic: (need.sources ?? sources).map((from) => ({ to: address, ...need, from, device })),
+        traffic: trafficOf(need, link),
       };
     case 'names':
       return { words: `to ${routedRange}`, traffic: [{ to: routedRange }] };
