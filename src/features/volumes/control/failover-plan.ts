@@ -174,7 +174,8 @@ function unfencedText(
   const isUnseen = view.nodes.get(node)?.status.state === 'down';
   if (!isUnseen || volumes.every((one) => !mayWriteUnseen(one) || isPromoted(one))) return undefined;
   const age = secondsText(secondsSince(candidate.time, states.wallMs()));
-  return `${node} may only be cut off, and still write: once it is turned off, \`${command} --force\` continues from data that is ${age} old`;
+  const source = mirrorStateOf(candidate) === undefined ? 'copy' : 'stale mirror';
+  return `${node} may only be cut off, and still write: once it is turned off, \`${command} --force\` continues from the ${source} on ${candidate.to}, which is ${age} old`;
 }
 
 function whyNoTarget(
