@@ -51,7 +51,6 @@ export const kernel: Scenario = (writer) => ({
   },
 
   ...forEachProbe('is throttled at its CPU limit', (probe) => probe.assertThrottled()),
-  ...forEachProbe('cannot fork beyond the limit of its machine', (probe) => probe.assertForkFails()),
 
   // needrestart does this after an update of libc. The next steps show that new starts get their limits, too.
   'replicas keep running with their limits while all units restart': async () => {
@@ -66,6 +65,8 @@ export const kernel: Scenario = (writer) => ({
       await until(`the agent serves the ${name}`, () => first.type(`orion exec ${name} -- /bin/sh -c :`));
   },
 
+  // The container's shell reaps no orphans, so it stays full until it is restarted.
+  ...forEachProbe('cannot fork beyond the limit of its machine', (probe) => probe.assertForkFails()),
   ...forEachProbe('is killed at its memory limit, reported and restarted', (probe) => probe.assertKilled()),
 
   'peer and agent are protected, and their workloads are not': assertOnlyDaemonsAreProtected,
