@@ -47,9 +47,7 @@ const untilMirrored = (owner: Machine): Promise<Volume['status']> =>
   );
 
 const installDrbd = (machine: Machine): Promise<string> =>
-  machine.root(
-    'DEBIAN_FRONTEND=noninteractive dpkg -i --force-unsafe-io /share/packages/drbd-utils/*.deb /share/packages/e2fsprogs/*.deb',
-  );
+  machine.root('DEBIAN_FRONTEND=noninteractive dpkg -i --force-unsafe-io /share/packages/drbd-utils/*.deb');
 
 export function synchronousVolume(): ReturnType<Scenario> {
   const writer = writerAt(port);
@@ -67,7 +65,7 @@ export function synchronousVolume(): ReturnType<Scenario> {
   return {
     async 'doctor names the package that synchronous volumes need'() {
       assert.match((await first.attempt('orion doctor')).stdout, /synchronous volumes: install .*drbd-utils/);
-      for (const name of ['drbd-utils', 'e2fsprogs']) await control('fetch', name);
+      await control('fetch', 'drbd-utils');
       await installDrbd(first);
       assert.match((await first.attempt('orion doctor')).stdout, /it can have synchronous volumes/);
     },
