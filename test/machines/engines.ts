@@ -21,6 +21,7 @@ chmod +x /usr/local/bin/docker /usr/local/bin/in-docker-root
 cat > /etc/systemd/system/docker.service <<'UNIT'
 [Service]
 Type=notify
+TimeoutStartSec=0
 Delegate=yes
 KillMode=process
 Environment=container=machines

@@ -46,6 +46,11 @@ const untilMirrored = (owner: Machine): Promise<Volume['status']> =>
     patienceMs,
   );
 
+const untilTakesContainers = ({ name }: Machine): Promise<string> =>
+  until(`${name} is ready, with its engine`, () =>
+    first.type(`orion get nodes | grep '^${name} *ready.*,container'`),
+  );
+
 const installDrbd = (machine: Machine): Promise<string> =>
   machine.root('DEBIAN_FRONTEND=noninteractive dpkg -i --force-unsafe-io /share/packages/drbd-utils/*.deb');
 
@@ -77,6 +82,7 @@ export function synchronousVolume(): ReturnType<Scenario> {
       await third.root(`${installDocker}
         docker import -c 'CMD ["/start"]' -c 'STOPSIGNAL SIGINT' /share/postgres.tar localhost/postgres`);
       await third.type(await first.type('orion cluster invite --agent --install'));
+      await untilTakesContainers(third);
     },
 
     async '--protect suggests sync for a database, and x-orion converts its volume'() {
@@ -105,6 +111,7 @@ export function synchronousVolume(): ReturnType<Scenario> {
     }),
 
     'it moves back, and a reboot swaps the roles again': underWrites(async () => {
+      await untilTakesContainers(third);
       await first.type(`orion volume move app/ledger ${third.name}`);
       await untilMirrored(third);
       await writer.assertNothingLost();
