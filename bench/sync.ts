@@ -9,6 +9,8 @@ import { median } from './median.ts';
 
 const plainPort = 2_002;
 const roundMs = 4_000;
+/** SQLite's log grows during the first 500 commits, each of which also waits for the journal of ext4. */
+const warmUpCommits = 600;
 
 /** With DRBD's defaults, on a loop device of the same disk, and without encryption. */
 async function startPlain(owner: Guest, mirror: Guest): Promise<void> {
@@ -30,10 +32,11 @@ const commitsPerSecond = (client: Client, guest: Guest, port?: number): Promise<
   client.with(
     guest,
     async (query) => {
+      const commit = (count: number): Promise<string> => query(`replace into rows values (-1, '${count}')`);
+      for (let count = 0; count < warmUpCommits; count++) await commit(count);
       const sinceMs = performance.now();
       let commits = 0;
-      for (; performance.now() - sinceMs < roundMs; commits++)
-        await query(`replace into rows values (-1, '${commits}')`);
+      for (; performance.now() - sinceMs < roundMs; commits++) await commit(commits);
       return (1_000 * commits) / (performance.now() - sinceMs);
     },
     port,
