@@ -223,6 +223,28 @@ test('an owner whose disk has failed is not released after a reboot, which has m
   expect(Object.keys(world.row().status.device!)).toEqual(expect.not.arrayContaining(['isSpoiled']));
 });
 
+test.each([false, true])(
+  'the services follow a lossless failover before the owner is down; together: %s',
+  async (together) => {
+    const world = await start();
+    world.applyApp({
+      services: { db: mounting('data'), ...(together && { web: {} }) },
+      volumes: [synchronous],
+      together,
+    });
+    await world.pass(20);
+    world.says['n3'] = { phase: 'complete' };
+    world.kill('n1');
+    await world.pass(5);
+    world.says['n3'] = {};
+    await world.pass(3);
+    expect([world.lab.node('n1').status.state, world.where()]).toEqual([
+      'unknown',
+      together ? ['db@n3', 'web@n3'] : ['db@n3'],
+    ]);
+  },
+);
+
 describe('while owner and mirror are cut off together', () => {
   async function startCutOff(): Promise<World> {
     const world = await start();

@@ -11,6 +11,7 @@
 // P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
 //     One that has vanished, or is not reported yet, stops nothing.
 // P7. An app that runs keeps to the node that its trials prepare. If one fails, it tries the other nodes, and then waits.
+// P8. An app waits for its node while that has lost contact, unless a failover has taken its data elsewhere, and given up its replicas.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
@@ -112,7 +113,8 @@ export function decideApp(app: App, sites: Sites): AppDecision {
   if (needs.length + active.length === 0 && fault === undefined) return { kind: 'stay', node: home };
   if (home === undefined) return chooseNode(app, sites);
   const site = sites.on(home);
-  if (site?.node.status.state === 'unknown') return wait(`${home} has lost contact`, true);
+  const hasLeft = active.length === 0 && pins.some(({ node }) => node !== home); // P8
+  if (site?.node.status.state === 'unknown' && !hasLeft) return wait(`${home} has lost contact`, true);
   const hasStrays = active.some(({ spec }) => spec.node !== home);
   const reason = reasonToLeave(app, {
     home,
