@@ -19,6 +19,7 @@ import { pathModule } from './paths/module.ts';
 import { maskedLogModule } from './secrets/module.ts';
 import { Sources } from './sources/sources.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
+import { updateModule } from './updates/module.ts';
 import { upgradeModule } from './upgrades/module.ts';
 import { UsageMeter } from './usage/meter.ts';
 import { volumeBackupModule } from './volume-backups/module.ts';
@@ -71,6 +72,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   checksModule(host);
   imageModule(host);
   pathModule(host);
+  updateModule(host, { reconciler, keeper, sources });
   upgradeModule(host);
 
   const lifecycles: readonly Lifecycle[] = [

@@ -18,13 +18,13 @@ export const imageModule: AgentModule = ({ serve, runtimes, secrets, masking }) 
     return { images: found };
   });
 
-  serve(prefetchImage, async ({ replica }, session) => {
+  serve(prefetchImage, async ({ replica, isNeeded = false }, session) => {
     const { container } = runtimes;
     const obtain = (signal: AbortSignal): Promise<string | undefined> =>
       container.obtainIsolated(replica, signal).then(() => undefined, messageOf);
     try {
       const error = await within(session, prefetchImage.timeoutMs, 'timed out', (signal) =>
-        container.imageDisk.keepingFree(prefetchReserve, signal, obtain),
+        isNeeded ? obtain(signal) : container.imageDisk.keepingFree(prefetchReserve, signal, obtain),
       );
       return error === undefined ? {} : { error: await masking.message(error, replica) };
     } finally {

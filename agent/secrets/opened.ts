@@ -10,7 +10,11 @@ export const readRequest = (path: string): OpeningRequest =>
   JSON.parse(readFileSync(path, 'utf8')) as OpeningRequest;
 
 /** By name, each secret that the replica uses. Throws when one is missing, or cannot be opened. */
-export function openAll({ credentials, used, secrets }: OpeningRequest): (name: string) => Buffer {
+export function openAll({
+  credentials,
+  used,
+  secrets,
+}: Pick<OpeningRequest, 'credentials' | 'used' | 'secrets'>): (name: string) => Buffer {
   const { box } = JSON.parse(readFileSync(credentials, 'utf8')) as Credentials;
   const opened = new Map(
     Object.keys(used.versions).map((name) => {

@@ -42,9 +42,7 @@ export async function checkService(
   command: readonly string[] | undefined,
 ): Promise<string | undefined> {
   const { assigned, signal } = options;
-  const declared = [assigned.health?.ready, assigned.health?.live, isolated.check?.check].find(
-    (one) => one && one.message === undefined,
-  );
+  const declared = declaredCheckOf(isolated, assigned);
   const health = healthAttempt(isolated, options, declared ?? {}); // K1
   const attempt = command === undefined ? health : commandAttempt(isolated, command, commandMs);
   const readiness = command && declared && health;
@@ -61,6 +59,22 @@ export async function checkService(
     await sleep(retryMs, undefined, { signal });
   }
 }
+
+/** Runs the health check of a service that was ready. Returns why it has failed, as {@link checkService} does. */
+export async function checkOnce(isolated: Isolated, options: IsolateOptions): Promise<string | undefined> {
+  const { assigned, signal } = options;
+  const attempt = healthAttempt(isolated, options, declaredCheckOf(isolated, assigned) ?? {});
+  const end = attempt && (await runOnce(attempt, signal));
+  if (end?.hasSucceeded !== false) return undefined;
+  return withOutput(
+    describeEnd(`${assigned.service} was ready, and then its health check`, end),
+    assigned,
+    isolated,
+  );
+}
+
+const declaredCheckOf = (isolated: Isolated, { health }: Assigned): Check | undefined =>
+  [health?.ready, health?.live, isolated.check?.check].find((one) => one && one.message === undefined);
 
 export const describeEnd = (subject: string, { words, output }: BesideEnd): string =>
   `${subject} ${words}${output === '' ? '' : `:\n${output}`}`;

@@ -16,7 +16,7 @@ export async function withinMemory<Result>(
   work: (signal: AbortSignal) => Promise<Result>,
   spare = spareBytes,
 ): Promise<Result> {
-  const hint = 'stop other services for the test, or move the app to a node with more memory';
+  const hint = 'stop other services meanwhile, or move the app to a node with more memory';
   const available = Math.max(0, spare());
   if (reservedBytes > available)
     throw new Error(

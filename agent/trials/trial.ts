@@ -4,7 +4,8 @@
 // T1. All images are there, and all new volumes are filled, before the first service starts.
 // T2. A service starts once those that it depends on are ready, or as steps have exited with status 0.
 // T3. A service that exits while another one is still starting is restarted, since it may need that one without saying so.
-// T4. The trial passes if all services become ready, all commands then succeed, and the services still run.
+// T4. The trial passes if all services become ready, all commands then succeed, and the services still run. With `steadyMs`, they
+//     must also stay ready for so long.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -12,7 +13,8 @@ import { trialPortOf } from '../../src/model/volumes/backups.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 import { forIsolation } from '../runtimes/isolated.ts';
 import type { Isolated, IsolateOptions } from '../runtimes/runtime.ts';
-import { checkService, describeEnd, startMsOf, withOutput } from './check.ts';
+import { Turns } from '../turns.ts';
+import { checkOnce, checkService, describeEnd, startMsOf, withOutput } from './check.ts';
 import { withinMemory } from './memory.ts';
 import { createVolumes, prepareService, type TrialParts } from './preparation.ts';
 
@@ -22,8 +24,12 @@ export interface Trial {
   /** An empty directory, apart from `volumes/NAME/data` for each volume that has data. The others start like new ones. */
   readonly directory: string;
   readonly signal: AbortSignal;
+  readonly steadyMs?: number;
   readonly onActivity: (activity: string) => void;
 }
+
+/** A service does not work. Any other error means that the trial could not run. */
+export class TrialFailure extends Error {}
 
 interface Member extends Omit<TrialService, 'service'> {
   readonly name: string;
@@ -35,15 +41,21 @@ interface Member extends Omit<TrialService, 'service'> {
 
 const pollMs = 500;
 const restartMs = 2_000;
+const steadyPollMs = 2_000;
 /** A step may migrate all the data. */
 const stepMs = 30 * 60_000;
 /** Of the output in a failure. The result of a task has 2,000 characters. */
 const detailCharsMax = 1_500;
 
+/** Isolated services have fixed names. */
+const turns = new Turns();
+
 /** Rejects with the reason of the first failure, which has no secrets. Nothing runs any more when it settles. */
 export function runTrial(parts: TrialParts, trial: Trial): Promise<void> {
   const reserved = trial.services.reduce((sum, { service }) => sum + service.workload.resources.memory, 0);
-  return withinMemory(reserved, (short) => new TrialRun(parts, trial, short).run());
+  return turns.take(['trial'], () =>
+    withinMemory(reserved, (short) => new TrialRun(parts, trial, short).run()),
+  );
 }
 
 class TrialRun {
@@ -66,6 +78,7 @@ class TrialRun {
       await this.#prepare(); // T1
       await this.#startAll();
       for (const member of this.#members) await this.#runCommands(member);
+      await this.#assertSteady();
       for (const member of this.#members) await this.#assertRuns(member); // T4
     } finally {
       // A container that cannot be removed now is left to the runtime's next cleanup.
@@ -171,6 +184,22 @@ class TrialRun {
     }
   }
 
+  /** T4. A single failed check may be due to a busy machine, so it is repeated once. */
+  async #assertSteady(): Promise<void> {
+    for (const endMs = performance.now() + (this.#trial.steadyMs ?? 0); performance.now() < endMs;) {
+      await sleep(steadyPollMs, undefined, { signal: this.#signal });
+      for (const member of this.#members) {
+        const { isolated } = member;
+        await this.#assertRuns(member);
+        if (isolated === undefined || (await isolated.endOf()) !== undefined) continue;
+        const problem =
+          (await checkOnce(isolated, checkedOf(member))) && (await checkOnce(isolated, checkedOf(member)));
+        await this.#assertRuns(member);
+        if (problem !== undefined) throw await this.#errorOf(member, problem);
+      }
+    }
+  }
+
   async #assertRuns(member: Member): Promise<void> {
     const end = await member.isolated?.endOf();
     if (end !== undefined && !(await this.#hasCompleted(member)))
@@ -199,7 +228,7 @@ class TrialRun {
     for (const { options } of this.#members) detail = await masking.output(detail, options.assigned);
     const shown = detail.length > detailCharsMax ? `...${detail.slice(-detailCharsMax)}` : detail;
     const note = lacks.length === 0 ? '' : `${name} ran without ${lacks.join(' and ')}.`;
-    return new Error([summary, shown, note].filter((line) => line !== '').join('\n'));
+    return new TrialFailure([summary, shown, note].filter((line) => line !== '').join('\n'));
   }
 }
 

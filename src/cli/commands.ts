@@ -84,6 +84,12 @@ export const commands: readonly CommandEntry[] = [
     takesApps: true,
   },
   {
+    path: 'update',
+    load: async () => (await import('./commands/apps/update.ts')).UpdateCommand,
+    words: ['service'],
+    takesApps: true,
+  },
+  {
     path: 'restart',
     load: async () => (await import('./commands/services/restart.ts')).RestartCommand,
     words: ['service'],

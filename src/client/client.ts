@@ -10,6 +10,7 @@ import type { CertificateBody } from '../features/certificates/schema.ts';
 import { channelLimits } from '../features/channels/limits.ts';
 import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
+import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
@@ -77,6 +78,7 @@ import type {
 import { QueueClient } from './queue.ts';
 import { RepositoryClient } from './repository.ts';
 import { appPath, conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
+import { AppUpdatesClient, updateCheckMs } from './updates.ts';
 import { VolumeClient } from './volume.ts';
 import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from './watch.ts';
 
@@ -295,6 +297,21 @@ export class OrionClient {
   /** Copies, backs up, moves, fails over and restores a volume. */
   volume(name: string): VolumeClient {
     return new VolumeClient(this.#connection, name);
+  }
+
+  /** Asks the registries for newer images now. This and the next method need feature level 4. */
+  async checkUpdates(body: CheckBody = {}): Promise<Checked> {
+    return this.#connection.json({
+      method: 'POST',
+      path: '/api/updates/check',
+      answerMs: updateCheckMs,
+      ...jsonBody(body),
+    });
+  }
+
+  /** Updates an app, and undoes a change with its data. */
+  appUpdates(name: string): AppUpdatesClient {
+    return new AppUpdatesClient(this.#connection, name);
   }
 
   /** Backs up, tests and restores all volumes of an app. */

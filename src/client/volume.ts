@@ -131,7 +131,7 @@ export class VolumeClient {
   async wait({ id, kind }: Work, options: WaitOptions): Promise<Volume> {
     const work = `The ${kind === 'verify' ? 'verification' : kind} of the volume "${this.#name}"`;
     for (;;) {
-      const volume = await this.#poll(work, options);
+      const volume = await pollThroughOutages<Volume>(this.#connection, this.#path, work, options);
       const { results = [], tasks = [], operation } = volume.status;
       const result = results.find((one) => one.id === id);
       if (result?.error !== undefined)
@@ -147,28 +147,33 @@ export class VolumeClient {
     }
   }
 
-  /** Reads the volume, and retries through a change of leader (V1). */
-  async #poll(work: string, { onOutage, signal }: WaitOptions): Promise<Volume> {
-    const untilMs = performance.now() + outageMsMax;
-    for (let isFirst = true; ; isFirst = false) {
-      signal?.throwIfAborted();
-      try {
-        return await this.#connection.json({ method: 'GET', path: this.#path, stop: signal });
-      } catch (error) {
-        if (!isOrionError(error, 'UNREACHABLE', 'CLUSTER_UNREACHABLE', ...passingCodes)) throw error;
-        if (performance.now() > untilMs)
-          throw new OrionError('OUTCOME_UNKNOWN', `${work} may still be in progress. ${error.message}`);
-        if (isFirst) onOutage?.(error);
-      }
-      await pause(pollMs);
-    }
-  }
-
   get #path(): string {
     return objectPath('volumes', this.#name);
   }
 
   #post(verb: string, body: object, options: WriteOptions): Request {
     return { method: 'POST', path: `${this.#path}/${verb}`, ...jsonBody(body), ...keyOf(options) };
+  }
+}
+
+/** Reads `path`, and retries through a change of leader (V1). `work` is the subject of the error. */
+export async function pollThroughOutages<Result>(
+  connection: Connection,
+  path: string,
+  work: string,
+  { onOutage, signal }: Pick<WaitOptions, 'onOutage' | 'signal'>,
+): Promise<Result> {
+  const untilMs = performance.now() + outageMsMax;
+  for (let isFirst = true; ; isFirst = false) {
+    signal?.throwIfAborted();
+    try {
+      return await connection.json({ method: 'GET', path, stop: signal });
+    } catch (error) {
+      if (!isOrionError(error, 'UNREACHABLE', 'CLUSTER_UNREACHABLE', ...passingCodes)) throw error;
+      if (performance.now() > untilMs)
+        throw new OrionError('OUTCOME_UNKNOWN', `${work} may still be in progress. ${error.message}`);
+      if (isFirst) onOutage?.(error);
+    }
+    await pause(pollMs);
   }
 }

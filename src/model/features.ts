@@ -21,6 +21,7 @@ export { pluginModel } from '../features/plugins/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';
 export { releaseModel } from '../features/releases/schema.ts';
 export { stateBackupModel } from '../features/state-backups/schema.ts';
+export { updateModel } from '../features/updates/schema.ts';
 export { upgradeModel } from '../features/upgrades/schema.ts';
 export { volumeModel } from '../features/volumes/schema.ts';
 export { webhookModel } from '../features/webhooks/schema.ts';

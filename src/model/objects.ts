@@ -59,6 +59,7 @@ import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
 import { stopCauseSchema } from './services/stop-cause.ts';
 import { imageVariantSchema, pushedImageSchema } from './services/stored-image.ts';
+import { updatePolicySchema, updateStatusSchema } from './services/update-schema.ts';
 import {
   deletedVolumesSchema,
   neededDisksSchema,
@@ -291,6 +292,11 @@ export const serviceSpecSchema = z.strictObject({
   scale: scaleSchema.optional().describe('Scales the number of replicas by load.'),
   model: modelSchema.optional().describe('Offers it as a model on the routes that have `models`.'),
   metrics: metricsSchema.optional().describe('Where Prometheus scrapes its replicas, through the API.'),
+  update: updatePolicySchema
+    .optional()
+    .describe(
+      'Whether newer images are reported or applied. Absent: notify, and off for a revision from before 0.4.0.',
+    ),
   imageVolumes: volumeSettingsSchema
     .optional()
     .describe('Of a container: `spec.imageVolumes` of its manifest. A change creates no revision.'),
@@ -341,6 +347,7 @@ export const serviceSchema = z.strictObject({
         .optional()
         .describe('Actions requested for the current rollout, if any.'),
       fallback: fallbackSchema.optional(),
+      update: updateStatusSchema.optional().describe('Newer images, and the updates of its app.'),
       hooks: z
         .array(hookRunSchema)
         .optional()

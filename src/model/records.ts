@@ -109,6 +109,14 @@ export interface RevisionRow {
   readonly laterWriters?: readonly number[];
   /** A replica with `restart: on-failure` has run to its end. From level 4 on. */
   readonly hasEnded?: true;
+  /** An update has chosen its image, in place of this one of its manifest. From level 4 on, as the next three. */
+  readonly updatedFrom?: string;
+  /** An update has begun it, and had kept the data of the app under this time. */
+  readonly keptAt?: string;
+  /** The nodes of that data. */
+  readonly keptOn?: readonly string[];
+  /** Its update has failed, although its own rollout may be complete. */
+  readonly hasFailedUpdate?: true;
   /** It has completed with zero replicas, and none has been ready since. From level 4 on. */
   readonly isUntried?: true;
 }

@@ -45,6 +45,7 @@ const fieldLevels = {
   imageVolumes: 4,
   networks: 4,
   restartWith: 4,
+  update: 4,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */

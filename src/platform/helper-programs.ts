@@ -23,6 +23,7 @@ export const helperPrograms = {
   portProbe: 'agent/volume-backups/probe-main.js',
   proxy: 'src/proxy/main.js',
   proxyCourier: 'src/proxy/courier-main.js',
+  registryCheck: 'agent/updates/registry-main.js',
   releaseSwitch: 'agent/upgrades/switch-main.js',
   restic: 'agent/volume-backups/restic-main.js',
   secretMasker: 'agent/secrets/masker-main.js',

@@ -27,6 +27,7 @@ export { prefetchFeature } from '../features/prefetch/feature.ts';
 export { queueFeature } from '../features/queues/feature.ts';
 export { releaseFeature } from '../features/releases/feature.ts';
 export { stateBackupFeature } from '../features/state-backups/feature.ts';
+export { updateFeature } from '../features/updates/feature.ts';
 export { upgradeFeature } from '../features/upgrades/feature.ts';
 export { volumeFeature } from '../features/volumes/feature.ts';
 export { webhookFeature } from '../features/webhooks/feature.ts';

@@ -113,6 +113,14 @@ export const coverage: readonly Entry[] = [
   alerted('Hub.state=connecting Hub.state=disconnected Hub.error', 'hub-disconnected'),
   alerted('Plugin.state=failing Plugin.state=missing Plugin.message', 'plugin-failing'),
   alerted('Upgrade.state=failed Upgrade.message', 'upgrade-failed'),
+  alerted('Service.update.available Service.update.available.obstacle', 'update-available'),
+  alerted(
+    'Service.update.result Service.update.result.message Service.update.rejected',
+    'update-done',
+    'update-failed',
+  ),
+  exempt('It ends with a result.', 'Service.update.run Service.update.run.failure'),
+  exempt('The service runs on, and the check is repeated.', 'Service.update.problem'),
 
   exempt(
     'It is healthy.',

@@ -20,6 +20,7 @@ import { queueRoutes } from '../../src/features/queues/routes.ts';
 import { installRoutes } from '../../src/features/releases/install-routes.ts';
 import { releaseRoutes } from '../../src/features/releases/routes.ts';
 import { stateBackupRoutes } from '../../src/features/state-backups/routes.ts';
+import { updateRoutes } from '../../src/features/updates/routes.ts';
 import { upgradeRoutes } from '../../src/features/upgrades/routes.ts';
 import { backupRoutes } from '../../src/features/volume-backups/routes.ts';
 import { VolumeStates } from '../../src/features/volumes/control/states.ts';
@@ -93,6 +94,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     handlers: [
       ...addressRoutes({ probe: unused }),
       ...appActionRoutes,
+      ...updateRoutes({ check: unused }, states),
       ...alertRoutes,
       ...appRoutes(appParts),
       ...archiveRoutes(archives),

@@ -53,7 +53,7 @@ beforeAll(async () => {
   joiner = await cluster.addPeer();
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
   // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document,
-  // test/api the work on the data of volumes, test/volumes the backups,
+  // test/api the work on the data of volumes, test/volumes the backups, test/apps the updates,
   // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address and links.
   const elsewhere = new Set([
     'tunnels',
@@ -65,6 +65,7 @@ beforeAll(async () => {
     'links',
     'modelusages',
     'backups',
+    'updates',
     ...lockedTags,
   ]);
   contract = new Contract(

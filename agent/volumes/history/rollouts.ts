@@ -24,6 +24,7 @@ import { Turns } from '../../turns.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { localCopyIn } from '../layout.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import type { RolloutData } from '../replication/jobs.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
 
@@ -75,6 +76,19 @@ export class RolloutKeeper implements VolumeExtension {
     };
   }
 
+  /** For an update, which has stopped the services. Rejects unless all volumes are kept. */
+  keepStopped(keep: RolloutKeep, signal: AbortSignal): Promise<void> {
+    return this.#turns.take(
+      keep.volumes.map(({ uid }) => uid),
+      async () => {
+        const skipped = await this.#copy(keep, signal, () => {});
+        if (skipped !== undefined)
+          throw new Error(`${skipped.volumes.map(({ name }) => name).join(', ')}: ${skipped.reason}`);
+        this.#removeSurplus(keep);
+      },
+    );
+  }
+
   #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
     const { keep, assignmentId } = launch.replica.assigned;
     if (keep === undefined || this.#options.records.hasStarted(assignmentId)) return undefined;
@@ -84,13 +98,18 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   async #keep(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
-    const { rollout, since } = keep;
+    const { rollout } = keep;
     const due = keep.volumes.filter(({ uid }) => this.#isDue(uid, rollout, stage));
     const failed =
       due.length === 0 ? undefined : await this.#attempt(launch, { ...keep, volumes: due }, stage);
     if (failed !== undefined || stage === 'early' || !launch.isWanted()) return failed;
     this.#note(keep.volumes, rollout, Infinity); // R2
-    for (const { uid } of keep.volumes) {
+    this.#removeSurplus(keep);
+    return undefined;
+  }
+
+  #removeSurplus({ volumes, since }: RolloutKeep): void {
+    for (const { uid } of volumes) {
       const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since };
       void this.#options.removal.remove((kept) => {
         const noted = this.#noted(uid).filter(
@@ -103,7 +122,6 @@ export class RolloutKeeper implements VolumeExtension {
         return kept.filter((entry) => surplus.includes(entry));
       });
     }
-    return undefined;
   }
 
   #isDue(uid: string, rollout: string, stage: Stage): boolean {
@@ -117,7 +135,14 @@ export class RolloutKeeper implements VolumeExtension {
     const { volumes, rollout } = keep;
     const beganMs = performance.now();
     try {
-      await whileWanted(launch.isWanted, (unwanted) => this.#copy(launch, keep, unwanted));
+      const skipped = await whileWanted(launch.isWanted, (unwanted) =>
+        this.#copy(keep, unwanted, launch.onProgress),
+      );
+      if (skipped !== undefined)
+        this.#giveUp(
+          skipped.volumes.filter(({ uid }) => !this.#isKept(uid, rollout)),
+          skipped.reason,
+        );
       const tookMs = performance.now() - beganMs;
       this.#note(volumes, rollout, tookMs <= quickMs ? 0 : beganMs + tookMs * staleFactor);
       return undefined;
@@ -133,16 +158,21 @@ export class RolloutKeeper implements VolumeExtension {
     }
   }
 
-  async #copy(launch: Launch, { volumes, rollout, since }: RolloutKeep, signal: AbortSignal): Promise<void> {
+  /** Returns the volumes that are too large to be kept. */
+  async #copy(
+    { volumes, rollout, since }: RolloutKeep,
+    signal: AbortSignal,
+    onActivity: () => void,
+  ): Promise<RolloutData['skipped']> {
     const host = this.#host;
     const onProgress = (progress: Progress): void => {
-      launch.onProgress();
+      onActivity();
       for (const { uid } of volumes)
         this.#progress.set(uid, { ...progress, uid, activity: 'keeping its data before a rollout' });
       host.onChange();
     };
     try {
-      await host.layout.withScratchFor(volumes, async (directory) => {
+      return await host.layout.withScratchFor(volumes, async (directory) => {
         const work = { signal, onProgress };
         const request = {
           volumes,
@@ -156,11 +186,6 @@ export class RolloutKeeper implements VolumeExtension {
           writeWhole(this.#notesOf(uid), [...new Set([...this.#noted(uid), rollout])].slice(-notedMax));
           this.#warnings.delete(uid);
         }
-        if (skipped !== undefined)
-          this.#giveUp(
-            skipped.volumes.filter(({ uid }) => !this.#isKept(uid, rollout)),
-            skipped.reason,
-          );
         const others = new Set([...onHolders, ...(skipped?.volumes ?? [])].map(({ uid }) => uid));
         const moment = host.layout.clock.translate(time); // The same for all, so that the history can match them.
         for (const { name, uid } of volumes.filter((one) => !others.has(one.uid))) {
@@ -175,6 +200,7 @@ export class RolloutKeeper implements VolumeExtension {
           this.#warnings.delete(uid);
           void this.#options.removal.remove(() => earlier);
         }
+        return skipped;
       });
     } finally {
       for (const { uid } of volumes) this.#progress.delete(uid);

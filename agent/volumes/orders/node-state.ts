@@ -60,7 +60,7 @@ export function buildNodeState(
       if (!copyEntries.includes(copy.uid) || disks.isFaulty({ disk })) return [];
       return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
     }),
-    kept: kept.map(({ name, uid, id, reason, cause, time, path, isReusable }) => ({
+    kept: kept.map(({ name, uid, id, reason, cause, time, path, isReusable, rollout }) => ({
       name,
       uid,
       id,
@@ -68,6 +68,7 @@ export function buildNodeState(
       time,
       path,
       cause: isKnown ? cause : undefined,
+      rollout: isKnown ? rollout : undefined,
       disk: isKnown ? sites.around(path).disk : undefined,
       isReusable:
         (isKnown &&

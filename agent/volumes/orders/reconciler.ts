@@ -18,6 +18,7 @@ import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
 import type { ModuleHost } from '../../module.ts';
+import { unmountOverlays } from '../../trials/overlays.ts';
 import { clockReading } from '../clocks.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
@@ -140,8 +141,10 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     });
     options.credentials.onChange(onChange);
     options.on('volumes.orders', (message) => this.#onOrders(message));
-    for (const entry of this.layout.entriesOf('scratch'))
+    for (const entry of this.layout.entriesOf('scratch')) {
+      unmountOverlays(this.layout.pathOf('scratch', entry));
       this.#inBackground(removeAll(this.layout.pathOf('scratch', entry)));
+    }
   }
 
   #createFaults(): Faults {

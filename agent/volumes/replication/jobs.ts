@@ -3,11 +3,14 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
+import { hasReflinks } from '../copier/capture-methods.ts';
 import type { Copies, ThinSource } from '../copier/copies.ts';
 import { fingerprintOf } from '../copier/fingerprint.ts';
 import { copyTree } from '../copier/local-copy.ts';
 import { type Mirror, type MirrorOptions, mirrorTree } from '../copier/mirror.ts';
 import { findDamageIn } from '../copier/seals.ts';
+import { areWithin } from '../copier/sizes.ts';
+import { Work as CopierWork } from '../copier/work.ts';
 import { allMappedInodes } from '../pausing/processes.ts';
 
 export interface Work {
@@ -53,6 +56,11 @@ export const jobs = {
     context.stageThin(source),
   fingerprint: (tree: Parameters<typeof fingerprintOf>[0], { signal }: JobContext) =>
     fingerprintOf(tree, allMappedInodes(), signal),
+  /** `directory`: an empty one on the disk that would get the copies. */
+  isCheapToCopy: async (
+    { trees, directory }: { readonly trees: Parameters<typeof areWithin>[1]; readonly directory: string },
+    { signal }: JobContext,
+  ) => hasReflinks(directory) || areWithin('affordable', trees, new CopierWork(directory, { signal })),
   copyTree: (
     { from, to }: { readonly from: string; readonly to: string },
     { signal, onProgress }: JobContext,

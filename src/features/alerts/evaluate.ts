@@ -18,6 +18,7 @@ import { findServices } from './find-services.ts';
 import { findStateBackup, findStateRetention } from './find-state-backup.ts';
 import { findStuckJobs } from './find-stuck-jobs.ts';
 import { findTargets } from './find-targets.ts';
+import { findUpdates } from './find-updates.ts';
 import { findVolumeWarnings } from './find-volume-warnings.ts';
 import { findVolumes } from './find-volumes.ts';
 import type { Facts, Finding } from './finding.ts';
@@ -54,7 +55,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
 ];
 
 /** A leader of an earlier release would resolve their incidents. */
-const sinceLevel4 = [findStuckJobs, findVolumeWarnings, findStateRetention, ...statusFinders];
+const sinceLevel4 = [findStuckJobs, findVolumeWarnings, findStateRetention, findUpdates, ...statusFinders];
 
 /** An exception in one finder or rule does not stop the others. */
 export function evaluate(facts: Facts): Evaluation {

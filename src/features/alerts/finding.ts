@@ -32,7 +32,8 @@ interface About {
   readonly object?: string;
 }
 
-export interface Problem extends About, Pick<Incident, 'severity' | 'summary' | 'node' | 'affected'> {
+export interface Problem
+  extends About, Pick<Incident, 'severity' | 'summary' | 'node' | 'affected' | 'isNotice'> {
   readonly kind: 'problem';
   /** It fires after this long. */
   readonly forMs: number;

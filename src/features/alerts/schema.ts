@@ -17,6 +17,10 @@ const sentStateSchema = z.enum(['firing', 'explained', 'resolved']);
 const incidentSchema = z.strictObject({
   id: z.string().describe('Unique, and the same in all its messages.'),
   subject: z.string().describe('Name of the node, service or other object. Empty for an outside check.'),
+  isNotice: z
+    .literal(true)
+    .optional()
+    .describe('It reports something that has happened, so no resolution is sent.'),
   state: z
     .enum(['pending', 'firing', 'resolved'])
     .describe('pending: it has not lasted long enough to fire.'),

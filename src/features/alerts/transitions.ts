@@ -114,7 +114,7 @@ function withProblem(
   time: Time,
 ): readonly OpenIncident[] {
   if (incident?.state === 'firing') return [refreshed(incident, problem, time)];
-  const { subject, severity, summary, node, affected, forMs } = problem;
+  const { subject, severity, summary, node, affected, isNotice, forMs } = problem;
   const sinceMs = incident === undefined ? (problem.sinceMs ?? time.wallMs) : Date.parse(incident.since);
   const seenMs = time.lastedMs(`${subject} problem`);
   const isDue = seenMs >= forMs || (seenMs >= alertLimits.confirmMs && time.wallMs - sinceMs >= forMs);
@@ -130,6 +130,7 @@ function withProblem(
       since: timestamp(Math.floor(sinceMs)),
       ...(node !== undefined && { node }),
       ...(affected !== undefined && { affected }),
+      ...(isNotice && { isNotice }),
     },
   ];
 }

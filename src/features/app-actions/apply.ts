@@ -4,6 +4,7 @@ import { type AppMembers, appNamed } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { isCompleted } from '../../model/services/replica.ts';
+import { awaitsUpdate } from '../../model/services/updates.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
 import { startService, stopService } from '../../server/state/apply/stopping.ts';
@@ -71,7 +72,9 @@ const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 
 function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
   return changeServices(app, (name, service) =>
-    isStopped(service) ? undefined : stopService(overlay, { kind: 'service.stop', name }),
+    isStopped(service) && !awaitsUpdate(service)
+      ? undefined
+      : stopService(overlay, { kind: 'service.stop', name }),
   );
 }
 

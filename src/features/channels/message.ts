@@ -43,7 +43,7 @@ export function dueMessages(channel: Channel, incidents: readonly NamedIncident[
   const due = incidents.flatMap((one) => {
     const next = dueState(one.incident, channel);
     if (next === undefined) return [];
-    const hasMissedBoth = next === 'firing' && one.incident.state === 'resolved';
+    const hasMissedBoth = next === 'firing' && one.incident.state === 'resolved' && !one.incident.isNotice;
     return [messageFor(one, next), ...(hasMissedBoth ? [messageFor(one, 'resolved')] : [])];
   });
   // The times come from several clocks, so they must not reorder the messages about one subject.

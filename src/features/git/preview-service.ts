@@ -59,6 +59,7 @@ export function previewService(
       model: spec.model && { names: [scope.name(name)], slots: spec.model.slots },
       networks: scope.omit('shared networks', spec.networks),
       metrics: undefined, // Unreviewed code must not write to Prometheus.
+      update: undefined,
       everyNode: undefined,
       stopped: undefined,
     }),

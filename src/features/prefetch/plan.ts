@@ -55,7 +55,7 @@ function prefetchOf(
   row: RevisionRow,
   { metadata: { name: node }, status }: Node,
 ): Prefetch | undefined {
-  const { service, revision, spec, image } = row;
+  const { spec, image } = row;
   if (image === undefined) return undefined; // F1
   const variants = row.pushed ?? view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
   const storedImage = variants?.find(({ arch }) => arch === status.arch);
@@ -68,12 +68,7 @@ function prefetchOf(
   if ((storedImage ?? credentials) !== undefined && !mayEntrust(view, node)) return undefined; // F2
   const { pin = { id: image.id, digests: image.digests } } = pinFor(row, node); // F3
   const replica: Assigned = {
-    assignmentId: `prefetch.${hash128(image.id)}`, // No real assignment has a dot in its name.
-    service,
-    index: 0,
-    revision,
-    desired: 'running',
-    workload: bareWorkload(view, row, credentials),
+    ...imageReplicaOf(view, row, image.id, isPulled),
     ...(storedImage === undefined ? { pin } : { storedImage }),
   };
   const key = JSON.stringify([
@@ -85,7 +80,16 @@ function prefetchOf(
   return { key, node, replica };
 }
 
-/** F2. */
+/** F2. A replica that never starts, and has only what selects the image of `row`. `key` tells it from others on its node. */
+export const imageReplicaOf = (view: View, row: RevisionRow, key: string, isPulled = true): Assigned => ({
+  assignmentId: `prefetch.${hash128(key)}`, // No real assignment has a dot in its name.
+  service: row.service,
+  index: 0,
+  revision: row.revision,
+  desired: 'running',
+  workload: bareWorkload(view, row, isPulled ? row.spec.container?.credentials : undefined),
+});
+
 function bareWorkload(view: View, { spec, kept }: RevisionRow, credentials: string | undefined): Workload {
   const { runtime, resources, restart, stop } = spec;
   const secret =

@@ -61,7 +61,7 @@ const within = (value: number, min: number, max: number): number => Math.min(Mat
 const knownTicks = new Map<string, number>();
 const knownTicksMax = 10_000;
 
-function tickAfter(written: string, fromMs: number): number {
+export function tickAfter(written: string, fromMs: number): number {
   if (fromMs === Infinity) return Infinity;
   const key = `${fromMs} ${written}`;
   const known = knownTicks.get(key);

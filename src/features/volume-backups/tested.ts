@@ -36,15 +36,20 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
     .filter((one) => one === own || !isOff(one) || isOff(own)); // E2
-  const excluded = new Set(members.filter((one) => one !== own && needsOutside(one))); // E4
-  for (const one of excluded)
-    for (const other of members) if (other !== own && dependsOn(other, one)) excluded.add(other);
-  const candidates = members.filter((one) => !excluded.has(one));
+  const candidates = withoutOutsiders(members, own);
   const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
   if (dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name))) return [own];
   const tested = new Set([own]);
   for (const member of tested) for (const other of candidates) if (areTied(member, other)) tested.add(other);
   return inStartOrder([...tested]);
+}
+
+/** E4. `own` stays in any case. */
+export function withoutOutsiders(members: readonly Service[], own?: Service): readonly Service[] {
+  const excluded = new Set(members.filter((one) => one !== own && needsOutside(one)));
+  for (const one of excluded)
+    for (const other of members) if (other !== own && dependsOn(other, one)) excluded.add(other);
+  return members.filter((one) => !excluded.has(one));
 }
 
 /** The first by name that writes to the volume, else the first that reads it. */
@@ -67,7 +72,7 @@ const areTied = (a: Service, b: Service): boolean =>
   dependsOn(b, a) ||
   sharesVolume(a.spec, b.spec);
 
-function inStartOrder(services: readonly Service[]): readonly Service[] {
+export function inStartOrder(services: readonly Service[]): readonly Service[] {
   const byName = services.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const seen = new Set<Service>();
   const withDependencies = (service: Service): readonly Service[] => {

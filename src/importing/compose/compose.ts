@@ -21,7 +21,6 @@ import { UnsetVariables } from './translate/coolify.ts';
 import { labelsOf, readEnvironment } from './translate/environment.ts';
 import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
-import { addHostRoutes } from './translate/host-routes.ts';
 import { markKnownFailures } from './translate/known-failures.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
@@ -34,6 +33,7 @@ import { setEnvironment } from './translate/passwords.ts';
 import { checkPortConflicts } from './translate/port-conflicts.ts';
 import { setPorts } from './translate/ports.ts';
 import { setProgram } from './translate/program.ts';
+import { applyExtension } from './translate/service-extension.ts';
 import { setNetworks } from './translate/shared-networks.ts';
 import { type DataReport, Storage } from './translate/storage.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
@@ -142,7 +142,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
   // Routes depend on the ports of all members, and add to them.
   const labels = new Map(members.map((member) => [member, labelsOf(member.service, app)]));
   markKnownFailures(app, labels);
-  for (const member of members) addHostRoutes(member, app);
+  for (const member of members) applyExtension(member, app);
   for (const [member, own] of labels) unset.addRoutes(member, own, app);
   addTraefikRoutes(app, labels);
   for (const [member, own] of labels) finish(member, own, app);

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { issueMessage } from '../../model/documents/issue-message.ts';
+import { writtenUpdateSchema } from '../../model/services/update-schema.ts';
 import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
 import type { Field } from './load/field.ts';
 
@@ -10,6 +11,10 @@ const { name: _name, external: _external, ...volumeShape } = listedVolumeSchema.
 const volumeSettingsSchema = z.strictObject(volumeShape);
 
 export type VolumeSettings = z.input<typeof volumeSettingsSchema>;
+
+const updateSchema = writtenUpdateSchema
+  .optional()
+  .describe('Whether newer images are reported or applied. Default: notify.');
 
 export const projectExtensionSchema = z.strictObject({
   protect: z
@@ -22,6 +27,7 @@ export const projectExtensionSchema = z.strictObject({
     .optional()
     .describe('Settings of single volumes, each by its name or its path in this file.'),
   local: z.array(z.string()).optional().describe('Paths that stay directories of the node.'),
+  update: updateSchema,
 });
 
 export type ProjectExtension = z.input<typeof projectExtensionSchema>;
@@ -29,8 +35,10 @@ export type ProjectExtension = z.input<typeof projectExtensionSchema>;
 export const serviceExtensionSchema = z.strictObject({
   host: z
     .union([z.string(), z.array(z.string()).min(1)], { error: 'must be a host name, or a list of them' })
+    .optional()
     .describe('Host name of a route with `tls: auto`, or several.'),
   port: z.int().min(1).max(65_535).optional().describe('Port in the container. Default: its only one.'),
+  update: updateSchema,
 });
 
 /**

@@ -16,14 +16,15 @@ export const hasRule = ({ spec }: Alert): boolean => Object.keys(spec).length > 
 
 export const isOpen = ({ state }: Incident): boolean => state !== 'resolved';
 
-/** The next message for `channel`. A resolution follows every firing message, even during a silence, and is never sent alone. */
+/** The next message for `channel`. A resolution follows every firing message but that of a notice, even during a silence, and is never sent alone. */
 export function dueState(
-  { state, severity, silenced, explanation, sent = {} }: Incident,
+  { state, severity, silenced, explanation, isNotice, sent = {} }: Incident,
   channel: Channel,
 ): SentState | undefined {
   const { name } = channel.metadata;
   if (channel.spec.heartbeat !== undefined) return undefined;
   if (Object.hasOwn(sent, name)) {
+    if (isNotice === true) return undefined;
     if (state === 'resolved') return sent[name] === 'resolved' ? undefined : 'resolved';
     return sent[name] === 'firing' && explanation !== undefined && silenced !== true
       ? 'explained'

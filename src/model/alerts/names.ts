@@ -69,6 +69,9 @@ export const builtInNames = [
   'plugin-failing',
   'hub-disconnected',
   'upgrade-failed',
+  'update-available',
+  'update-done',
+  'update-failed',
 ] as const;
 
 export type BuiltInName = (typeof builtInNames)[number];

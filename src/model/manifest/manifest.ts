@@ -27,6 +27,7 @@ import { isExternalModel } from '../services/models.ts';
 import { rolloutDefaults } from '../services/rollout-policy.ts';
 import { scaleDefaults } from '../services/scaling.ts';
 import { storedStop, writtenStop } from '../services/stop-signal.ts';
+import { storedUpdate } from '../services/update-schema.ts';
 import { storedContainer, storedDevice } from './containers.ts';
 import { filesWithPaths, storedNamedFiles, withWrittenFiles } from './files.ts';
 import { foreignKind, foreignProgram, formFor } from './foreign-files.ts';
@@ -275,6 +276,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
     dependsOn = [],
     restartWith = [],
     rollout,
+    update,
     scale,
     model,
     priority,
@@ -316,6 +318,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       ...(restartWith.length > 0 && { restartWith: [...new Set(restartWith)] }),
       ...(onIsolation === 'stop' && { onIsolation }),
       ...ownPart('rollout', rollout && withoutDefaults(rollout, rolloutDefaults)),
+      ...ownPart('update', update && storedUpdate(update)),
       ...ownPart('scale', scale && withoutDefaults(scale, scaleDefaults)),
       ...ownPart(
         'model',

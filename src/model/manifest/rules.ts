@@ -21,7 +21,13 @@ import { jobIssues } from './jobs.ts';
 import { gpuMemoryIssues, modelIssues } from './model-rules.ts';
 import { mountIssues } from './mounts.ts';
 import { routeIssues } from './route-rules.ts';
-import { everyNodeIssues, healthIssues, metricsIssues, rolloutIssues } from './service-rules.ts';
+import {
+  everyNodeIssues,
+  healthIssues,
+  metricsIssues,
+  rolloutIssues,
+  updateIssues,
+} from './service-rules.ts';
 import { containerVariablePattern, notWritable, variableHint } from './values.ts';
 import { workloadIssues } from './workload-rules.ts';
 
@@ -142,6 +148,7 @@ function programIssues({ path, fields: service }: Program, document: SourceDocum
     ...healthIssues(service),
     ...metricsIssues(service),
     ...rolloutIssues(service),
+    ...updateIssues(service),
     ...everyNodeIssues(service),
     ...limitIssues(service),
     ...scaleIssues(service),

@@ -19,6 +19,7 @@ import { metricsSchema } from '../services/metrics-schema.ts';
 import { modelSchema } from '../services/model-schema.ts';
 import { resourceLimitsSchema } from '../services/resource-limits.ts';
 import { sourceSchema } from '../services/source-schema.ts';
+import { writtenUpdateSchema } from '../services/update-schema.ts';
 import { imageVolumesSchema } from '../volumes/manifest-schema.ts';
 import { manifestFileSchema } from './files.ts';
 import { manifestMountSchema } from './mounts.ts';
@@ -258,6 +259,7 @@ export const manifestServiceSchema = z.strictObject({
   restartWith: describedAs(stored.restartWith, z.array(nameSchema).max(32).optional()),
   onIsolation: describedAs(stored.onIsolation, z.enum(['keep', 'stop']).optional()),
   rollout: stored.rollout,
+  update: describedAs(stored.update, writtenUpdateSchema.optional()),
   scale: stored.scale,
   model: describedAs(
     stored.model,

@@ -1,4 +1,4 @@
-// Cross-field rules for `health`, `metrics`, `rollout` and `everyNode`.
+// Cross-field rules for `health`, `metrics`, `rollout`, `update` and `everyNode`.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { checkDefaults, checkMethods } from '../services/health.ts';
@@ -74,6 +74,11 @@ export function metricsIssues({ metrics, ports }: Raw): readonly RuleIssue[] {
   const hint = names.length === 0 ? 'add it to ports' : `it has ${names.join(', ')}`;
   return [{ path: ['metrics', 'port'], message: `the service has no TCP port of this name: ${hint}` }];
 }
+
+export const updateIssues = ({ update, image }: Raw): readonly RuleIssue[] =>
+  update === undefined || update === 'off' || image !== undefined
+    ? []
+    : [{ path: ['update'], message: 'only a service with `image` has updates: remove it' }];
 
 export function rolloutIssues({ rollout }: Raw): readonly RuleIssue[] {
   if (!isRaw(rollout)) return [];

@@ -268,6 +268,8 @@ export const coreRefusals = {
     `The messages of the queue "${name}" are the input of a job. ${protection}`,
   'may-move-app': (name: string, app: string, protection: Phrase) =>
     `This change of "${name}" can move the app "${app}". ${protection}`,
+  'may-update-app': (name: string, protection: Phrase) =>
+    `An automatic update of "${name}" stops its whole app. ${protection}`,
   'may-be-base-image': (protection: Phrase) =>
     `An admin pushed this image, and a build may use it. ${protection}`,
   'image-by-developer': (kind: string, name: string, privilege: Phrase, image: string) =>

@@ -57,6 +57,7 @@ export const fieldRoles: Readonly<
   placement: 'developer',
   dependsOn: 'developer',
   restartWith: 'developer',
+  update: 'developer',
   onIsolation: 'developer',
   rollout: 'developer',
   scale: 'developer',

@@ -141,6 +141,7 @@ export function workloadOf(
     metrics: _metrics,
     stopped: _stopped,
     imageVolumes: _imageVolumes,
+    update: _update,
     model,
     ...workload
   } = spec;
@@ -164,6 +165,7 @@ type AroundWorkload =
   | 'metrics'
   | 'model'
   | 'imageVolumes'
+  | 'update'
   | 'stopped';
 
 /**

@@ -44,8 +44,14 @@ export function revertTarget(
 }
 
 /** Whether the revision is known to work. */
-export const isGood = ({ result, isUntried }: RevisionRow): boolean =>
-  result === 'complete' && isUntried !== true;
+export const isGood = ({ result, isUntried, hasFailedUpdate }: RevisionRow): boolean =>
+  result === 'complete' && isUntried !== true && hasFailedUpdate !== true;
+
+/** Whether an update has replaced the image of `row`. That image may not fit the data any more, so only a user returns to it. */
+export const isBeforeUpdate = (row: RevisionRow, revisions: readonly RevisionRow[]): boolean =>
+  revisions.some(
+    (one) => one.revision > row.revision && one.updatedFrom !== undefined && one.image?.id !== row.image?.id,
+  );
 
 /** The revision that first asked for the version that a row runs. */
 export const originOf = ({ repeats, revision }: RevisionRow): number => repeats ?? revision;

@@ -25,6 +25,7 @@ import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { surveyOriginals } from './survey.ts';
 import { tunnelOrder } from './tunnel.ts';
+import { checkRegistry, keepForUpdate, tryUpdate } from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
 import { volumeOrders, volumeReports } from './volume-orders.ts';
@@ -46,6 +47,9 @@ const calls = [
   ...gitCalls,
   findImages,
   prefetchImage,
+  checkRegistry,
+  tryUpdate,
+  keepForUpdate,
   maskLogs,
   checkPaths,
   orderUpgrade,

@@ -80,7 +80,7 @@ const backupOrderSchema = z.strictObject({
   isYoung: z.boolean(),
 });
 
-const trialServiceSchema = z.strictObject({
+export const trialServiceSchema = z.strictObject({
   /** A replica as the leader would assign it. The agent isolates it. */
   service: assignedSchema,
   /** The services that must be ready before it starts. */

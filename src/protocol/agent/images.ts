@@ -18,12 +18,12 @@ export const findImages = agentCall({
   timeoutMs: 3_000,
 });
 
-/** Brings the image of `replica` to a node, if that has the space. Nothing starts. */
+/** Brings the image of `replica` to a node, if that has the space. Nothing starts. `isNeeded`: it will run there, so less must stay free. */
 export const prefetchImage = agentCall({
   request: 'images.prefetch',
   response: 'images.prefetched',
   capability: 'level4',
-  body: { replica: assignedSchema },
+  body: { replica: assignedSchema, isNeeded: z.boolean().optional() },
   result: { error: z.string().optional() },
   timeoutMs: 2 * 3_600_000,
 });

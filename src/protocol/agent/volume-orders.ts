@@ -141,6 +141,8 @@ const volumeStateShape = {
         disk: foundOn,
         /** Level 4. A new copy of the volume on this node starts from these files, and needs no space of its own. */
         isReusable: z.literal(true).optional(),
+        /** Level 4. The `rollout` of the order to keep it. */
+        rollout: z.iso.datetime().optional(),
       }),
     )
     .max(listMax),

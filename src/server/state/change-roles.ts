@@ -1,5 +1,6 @@
 // The role that a change of an object needs, whichever command made it. So these rules also hold for manifests, commits and side effects.
 
+import { appNameOf } from '../../model/apps.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { Image, Job, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
@@ -96,7 +97,32 @@ function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges
   );
   const privilege = privileges.ofSpec(after, inherited);
   if (privilege !== undefined) return needsAdmin(after, privilege);
-  return reasonForApp(before, after, privileges) ?? reasonForFiles(before, after, privileges);
+  return (
+    reasonForApp(before, after, privileges) ??
+    reasonForUpdates(before, after, privileges) ??
+    reasonForFiles(before, after, privileges)
+  );
+}
+
+/** An automatic update stops the whole app, and may restore its data. */
+function reasonForUpdates(
+  before: Owner | undefined,
+  after: Owner,
+  privileges: Privileges,
+): Reason | undefined {
+  if (after.kind !== 'Service' || after.spec.update?.mode !== 'auto') return undefined;
+  if (
+    before?.kind === 'Service' &&
+    before.spec.image === after.spec.image &&
+    same(before.spec.update, after.spec.update)
+  )
+    return undefined;
+  const { rows } = privileges;
+  const members = [...rows.all('service'), ...rows.all('job')].filter(
+    (one) => appNameOf(one) === appNameOf(after),
+  );
+  const protection = firstOf(members, (one) => privileges.protectionOf(one));
+  return protection && ['may-update-app', after.metadata.name, protection];
 }
 
 /** The leader moves and restarts a whole app once a member does not fit its node (src/model/scheduling/app.ts, G4). */

@@ -20,6 +20,7 @@ export { pluginState } from '../../features/plugins/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';
 export { stateBackupState } from '../../features/state-backups/apply.ts';
+export { updateState } from '../../features/updates/apply.ts';
 export { upgradeState } from '../../features/upgrades/apply.ts';
 export { volumeState } from '../../features/volumes/apply.ts';
 export { webhookState } from '../../features/webhooks/apply.ts';

@@ -2,6 +2,7 @@
 // G1. It is the last complete revision that has run, if all that it uses still exists. A program that runs at most once has none,
 //     nor has one that has run to its end: it would repeat its work.
 // G2. It never starts on data on which a later version has run (apply/later-writers.ts): that one may have migrated it.
+// G3. It is never one from before an update, whose way back includes the data.
 
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
@@ -9,7 +10,8 @@ import { secretsOf } from '../../model/security/secret-references.ts';
 import { bindingOf, dataMountsOf, sharedMountsOf } from '../../model/services/binding.ts';
 import { commonData } from '../../model/services/recreate.ts';
 import { settingsOf } from '../../model/services/references.ts';
-import { isGood } from '../../model/services/revert.ts';
+import { isBeforeUpdate, isGood } from '../../model/services/revert.ts';
+import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import { withCommit } from './apply/commit.ts';
 import { withPushed } from './apply/stored-images.ts';
@@ -31,6 +33,7 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const current = revisions.at(-1);
   if (rows.level < 4 || row === undefined || current === undefined || current.result === 'complete')
     return undefined;
+  if (isHeldByUpdate(service) || isBeforeUpdate(row, revisions)) return undefined; // G3
   if (row.hasEnded === true || !canRun(row.spec, service, rows)) return undefined;
   const earlier = serviceAt(row, service, rows);
   const { laterWriters = [] } = row;

@@ -6,6 +6,7 @@ import { spreadWarning } from '../../model/scheduling/spread.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { shownState } from '../../model/services/replica.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
+import { listUpdates, shortImage, updateActivity } from '../../model/services/updates.ts';
 import { linkColumn, urlColumn, urlFact } from '../apps/url-columns.ts';
 import { commitText } from '../commit-text.ts';
 import { appText } from '../explain/app-text.ts';
@@ -165,6 +166,7 @@ function serviceFacts(service: Service): readonly Fact[] {
     { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },
     { title: 'Revision', value: String(revision) },
     { title: 'Commit', value: commitText(status.commit) },
+    { title: 'Update', value: updateLines(service).join('\n') },
     placementFact(spec.placement),
     { title: 'App', value: appText(service) },
     { title: 'Data', value: bindingLines(service).join('\n') },
@@ -173,6 +175,20 @@ function serviceFacts(service: Service): readonly Fact[] {
     ...healthFacts(spec.health),
     ...requestsOf(spec).map(factOf),
   ];
+}
+
+function updateLines(service: Service): readonly string[] {
+  const { run, result, problem } = service.status.update ?? {};
+  const policy = Object.entries(service.spec.update ?? {}).map((field) => field.join(' '));
+  return [
+    policy.join(', '),
+    ...listUpdates([service]).map(
+      ({ available, note }) => `${shortImage(available)} is available${note ? ` (${note})` : ''}`,
+    ),
+    problem === undefined ? '' : `its registry could not be asked: ${problem}`,
+    run === undefined ? '' : updateActivity(run),
+    result?.message ?? '',
+  ].filter((line) => line !== '');
 }
 
 /** `http on port 3000 of every node`. */

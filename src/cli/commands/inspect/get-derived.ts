@@ -1,7 +1,8 @@
-// `orion get apps` and `orion get models`. These are not stored objects, so the CLI derives them from the services, as the dashboard does.
+// `orion get apps`, `models` and `updates`. These are not stored objects, so the CLI derives them from the services, as the dashboard does.
 // Whether an app survives comes from the leader.
 
 import type { OrionClient } from '../../../client/index.ts';
+import { type ListedUpdate, listUpdates, shortImage } from '../../../model/services/updates.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import {
@@ -79,4 +80,17 @@ export async function readModels(client: OrionClient): Promise<Listing<ListedMod
     tone: (model) => tone && terminalTone(tone(model)),
   }));
   return { items: modelsOf(world, Date.now()), columns };
+}
+
+export const updateColumns: readonly Column<ListedUpdate>[] = [
+  { title: 'SERVICE', cell: ({ service }) => service },
+  { title: 'APP', cell: ({ app }) => app, leaves: 1 },
+  { title: 'CURRENT', cell: ({ current }) => shortImage(current) },
+  { title: 'AVAILABLE', cell: ({ available }) => shortImage(available).replace(/^[^@]*:/, '') },
+  { title: 'NOTE', cell: ({ note = '' }) => note, isMessage: true },
+];
+
+export async function readUpdates(client: OrionClient): Promise<Listing<ListedUpdate & { name: string }>> {
+  const updates = listUpdates((await client.listAll('services')).items);
+  return { items: updates.map((one) => Object.assign({ name: one.service }, one)), columns: updateColumns };
 }

@@ -13,7 +13,7 @@ import { columnsOf, inOrder } from '../../output/columns.ts';
 import { renderTable } from '../../output/table.ts';
 import { partOf } from '../apps/objects.ts';
 import type { Listing } from './get-all-clusters.ts';
-import { readApps, readModels } from './get-derived.ts';
+import { readApps, readModels, readUpdates } from './get-derived.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
 
 export class GetCommand extends KindCommand {
@@ -22,7 +22,7 @@ export class GetCommand extends KindCommand {
     category: 'Inspection',
     description: 'List objects of a kind, or show one of them.',
     details:
-      `Kinds: ${kindNames.join(', ')}. \`apps\` sums up the services of each manifest, and \`models\` lists the models with today's usage. With -w the command ` +
+      `Kinds: ${kindNames.join(', ')}. \`apps\` sums up the services of each manifest, \`models\` lists the models with today's usage, and \`updates\` the newer images. With -w the command ` +
       'also prints each change: a line of the table, or with -o json a line with `type` and `object`.',
     examples: [
       ['Your apps, with their URLs and whether they survive the loss of a machine', '$0 get apps'],
@@ -45,6 +45,7 @@ export class GetCommand extends KindCommand {
     if (app !== null) return this.#showDerived('app', app[1] ?? this.name, readApps);
     const model = /^models?(?:\/(.+))?$/i.exec(this.kind);
     if (model !== null) return this.#showDerived('model', model[1] ?? this.name, readModels);
+    if (/^updates?$/i.test(this.kind)) return this.#showDerived('update', this.name, readUpdates);
     const { kind, name } = parseTarget(this.kind, this.name);
     const isSelecting = this.selector !== undefined || this.fieldSelector !== undefined;
     if (isSelecting && (name !== undefined || kind.name === 'Peer')) {
@@ -78,12 +79,13 @@ export class GetCommand extends KindCommand {
       '-o name, which omits the cluster': this.format === 'name',
       'a name: use --field-selector metadata.name=NAME': this.name !== undefined || this.kind.includes('/'),
       [`selectors for ${this.kind}`]:
-        /^(app|model|peer)s?$/i.test(this.kind) && Object.keys(selectors).length > 0,
+        /^(app|model|update|peer)s?$/i.test(this.kind) && Object.keys(selectors).length > 0,
     }).find(([, applies]) => applies);
     if (conflict !== undefined)
       throw new OrionError('USAGE', `--all-clusters does not work with ${conflict[0]}`);
     if (/^apps?$/i.test(this.kind)) return this.#showMerged(readApps);
     if (/^models?$/i.test(this.kind)) return this.#showMerged(readModels);
+    if (/^updates?$/i.test(this.kind)) return this.#showMerged(readUpdates);
     const kind = parseKind(this.kind).name;
     if (kind === 'Peer')
       return this.#showMerged(async (client) => ({
@@ -107,7 +109,7 @@ export class GetCommand extends KindCommand {
   }
 
   async #showDerived<T extends { readonly name: string }>(
-    kind: 'app' | 'model',
+    kind: 'app' | 'model' | 'update',
     name: string | undefined,
     read: (client: OrionClient) => Promise<Listing<T>>,
   ): Promise<void> {

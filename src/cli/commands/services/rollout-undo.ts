@@ -2,10 +2,14 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
-import { orApp } from '../../apps.ts';
+import { ageOf } from '../../../views/text.ts';
+import { timeText } from '../../../views/time.ts';
+import { appNameIn, orApp, readApp } from '../../apps.ts';
 import { parseCount } from '../../arguments.ts';
+import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { undoApp } from '../apps/actions.ts';
+import { followUpdate } from '../apps/update-follow.ts';
 import { FollowCommand } from './follow-command.ts';
 
 export class RolloutUndoCommand extends FollowCommand {
@@ -14,10 +18,11 @@ export class RolloutUndoCommand extends FollowCommand {
     category: 'Services',
     description: 'Return a service or app to an earlier revision.',
     details:
-      'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions. In an app, only the services that its last change updated go back; added and deleted services, jobs and routes stay as they are.',
+      'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions. In an app, only the services that its last change updated go back; added and deleted services, jobs and routes stay as they are. With --with-data, the app stops, and all its volumes return to the data from before that change; the replaced data stays in the history.',
     examples: [
       ['Roll back to the previous revision', '$0 rollout undo hello'],
       ['Undo the last change of an app', '$0 rollout undo app/photos'],
+      ['Undo an update, with the data from before it', '$0 rollout undo app/photos --with-data'],
       ['Roll back to a specific revision', '$0 rollout undo hello --to-revision 3'],
     ] as [string, string][],
   };
@@ -27,17 +32,41 @@ export class RolloutUndoCommand extends FollowCommand {
     description: 'Number of the revision (default: the previous one)',
   });
 
+  withData = Option.Boolean('--with-data', false, { description: 'Also restore the volumes of the app' });
+  yes = Option.Boolean('--yes', false, { description: 'With --with-data: do not ask for confirmation' });
+
   protected override async run(): Promise<void> {
     this.timeoutMs();
     const revision =
       this.toRevision === undefined ? undefined : parseCount(this.toRevision, '--to-revision', 1);
     const client = this.client();
+    if (this.withData) return this.#undoWithData(client, revision);
     await orApp(
       client,
       { text: this.name },
       () => this.#undoService(client, revision),
       async (app) => this.showAppOutcome(client, await undoApp(client, app, revision)),
     );
+  }
+
+  async #undoWithData(client: OrionClient, wanted: number | undefined): Promise<void> {
+    const { name } = await readApp(client, appNameIn(this.name) ?? this.name);
+    const updates = client.appUpdates(name);
+    const { revision, services, volumes, time, warnings } = await updates.planUndo(wanted);
+    this.warn(warnings);
+    const data =
+      time === undefined
+        ? ''
+        : `, and ${volumes.join(', ')} to the data of ${timeText(time)} (${ageOf(time, Date.now())} old)`;
+    if (!this.yes)
+      await confirm(
+        this.context,
+        `this stops app/${name}, and returns ${services.join(', ')} to revision ${revision}${data}`,
+      );
+    const id = await updates.undo({ revision });
+    const { exitCode, result, line } = await followUpdate(this.context, updates, { app: name, id });
+    this.exitCode = exitCode;
+    await this.show(result ?? { id }, { table: () => line, names: () => [`app/${name}`] });
   }
 
   async #undoService(client: OrionClient, revision: number | undefined): Promise<void> {

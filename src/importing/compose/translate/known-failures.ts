@@ -5,7 +5,7 @@ import { type App, imageNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
 
 const replaces =
-  'It replaces containers, which only orion may do: remove it, and update with `orion restart NAME --pull`.';
+  'It replaces containers, which only orion may do: remove it, and set `x-orion: { update: auto }`.';
 
 /** Clients of the engine, by their image without its tag. */
 const clients: readonly (readonly [image: RegExp, problem: string])[] = [

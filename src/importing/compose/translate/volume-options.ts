@@ -16,7 +16,13 @@ const mountsOf = ({ draft }: Member): readonly Mount[] => (draft.get('mounts') ?
 /** Call it after the mounts have been set. Throws INVALID. */
 export function volumeOptionsOf(app: App): VolumeOptions {
   const { members, storage } = app;
-  const { protect: _protect, volumes: _volumes, local: _local, ...written } = storage.extension;
+  const {
+    protect: _protect,
+    volumes: _volumes,
+    local: _local,
+    update: _update,
+    ...written
+  } = storage.extension;
   const defaults: VolumeSettings = { ...(isAutomatic(app) && { failover: 'auto' }), ...written };
   const settingsOf = (own: VolumeSettings): VolumeSettings => {
     const { failover, sync, ...others } = { ...defaults, ...own };

@@ -80,6 +80,10 @@ function revisionView(row: RevisionRow): RevisionView {
     laterWriters: _writers,
     hasEnded: _hasEnded,
     isUntried: _isUntried,
+    updatedFrom: _updatedFrom,
+    keptAt: _keptAt,
+    keptOn: _keptOn,
+    hasFailedUpdate: _hasFailedUpdate,
     image,
     ...view
   } = row;

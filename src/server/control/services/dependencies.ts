@@ -9,6 +9,7 @@
 // W6. From level 4 on, a revision that has completed does not wait for the failed rollouts of others: any revision of a dependency
 //     will do, and a later revision of a step may have failed.
 // W7. A new revision waits for a rollout that will restart a service of its `restartWith`. It would otherwise start twice.
+// W8. A job waits while an update has stopped its app, and until that has ended.
 
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -25,6 +26,7 @@ import {
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
+import { isAppHeld } from '../../../model/services/updates.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
@@ -42,6 +44,8 @@ export function awaited(service: Service, view: View): Wait | undefined {
   const busy = suspendingVolume(service, rowsOf(view)); // W5
   if (busy !== undefined)
     return { subject: `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name}` };
+  if (isJobMember(service) && isAppHeld(service.metadata.owner, view.services.values()))
+    return { subject: 'the update of its app' }; // W8
   const { app } = service.spec;
   const waits = dependenciesOf(service.spec).flatMap(({ name }): Wait | [] => {
     const dependency = view.services.get(name);

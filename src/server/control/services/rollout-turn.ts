@@ -3,9 +3,11 @@
 // T1. A failed rollout reverts to the last complete revision if its rules say so, and if the cluster can
 //     still run that one.
 // T2. It reverts once: a failed revert stops where it is. So does a paused rollout.
+// T3. It never reverts an update, whose way back includes the data.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { revertTarget } from '../../../model/services/revert.ts';
+import { isBeforeUpdate, revertTarget } from '../../../model/services/revert.ts';
+import { isHeldByUpdate } from '../../../model/services/updates.ts';
 import type { View } from '../../state/view.ts';
 import { type RolloutCommand, rolloutKey } from '../plan.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
@@ -30,11 +32,13 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   }
   if (isOver || rules.onFailure === 'stop') return undefined;
   if (hold === 'paused' || revision?.reverts !== undefined) return undefined; // T2
-  const target = revertTarget(service, view.revisionsOf(service.metadata.name), view.level, (table, name) => {
+  const revisions = view.revisionsOf(service.metadata.name);
+  const target = revertTarget(service, revisions, view.level, (table, name) => {
     const version = view.table(table).get(name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });
   if (!('kind' in target)) return undefined;
+  if (isHeldByUpdate(service) || isBeforeUpdate(target, revisions)) return undefined; // T3
   return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
 }
 

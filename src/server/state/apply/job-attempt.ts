@@ -32,6 +32,7 @@ import { misfit, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { assignGpus } from '../../../model/scheduling/gpus.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
+import { isAppHeld } from '../../../model/services/updates.ts';
 import { rivalAttempt } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
@@ -46,6 +47,7 @@ import { putRun, stopping } from './job-run.ts';
 import { collectOutput } from './pipeline.ts';
 import { mountRulesFor } from './privileges.ts';
 import { findPushed, storedImageFor } from './stored-images.ts';
+import { withImageOfApp } from './updated-image.ts';
 import { workloadNow } from './uses.ts';
 import { type CommandOf, stale } from './validate.ts';
 
@@ -85,10 +87,11 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
     return stale(`it does not fit node "${command.node}"`);
   const obstacle = obstacleFromOthers(overlay, owner, command.node);
   if (obstacle !== undefined) return stale(obstacle);
+  if (isAppHeld(job.metadata.owner, overlay.services())) return stale('its app is being updated');
   overlay.put('assignment', {
     kind: 'Assignment',
     metadata: overlay.metadata({ name, labels: {} }),
-    spec: {
+    spec: withImageOfApp(overlay, job, {
       service,
       serviceUid,
       revision,
@@ -106,7 +109,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       ...mountRulesFor(overlay, job),
       ...(isolationOf(job.spec, overlay.level) === 'stop' && { onIsolation: 'stop' }),
       ...assignGpus(free.gpus, job.spec),
-    },
+    }),
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
   });
   changeRun(overlay, run, { history: [...run.status.history, { ...attempt, state: 'pending' }] });

@@ -47,6 +47,7 @@ import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
 import { keepStopped } from './stopping.ts';
+import { updatedPinOf, updatedSiblingOf, withUpdatedImage } from './updated-image.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 import { storeValues } from './values.ts';
@@ -211,14 +212,24 @@ function applyService(
   isEdit: boolean,
 ): ObjectChange['action'] {
   const existing = overlay.get('service', written.name);
-  const scaled = keepScale(written.spec, existing?.spec.replicas);
+  const updatedSpec = withUpdatedImage(
+    overlay,
+    existing && currentOf(overlay, existing),
+    written.spec,
+    isEdit,
+  );
+  const scaled = keepScale(updatedSpec, existing?.spec.replicas);
   const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec));
   const row = existing && currentOf(overlay, existing);
   const hasOtherValues = !isEdit && changedValues(overlay, row, { spec }).length > 0;
   const isRevised = hasOtherValues || (existing !== undefined && mayFix(overlay, existing, spec));
   const wanted = absorbDefaults(overlay, existing, { ...written, spec }, isRevised);
   if (existing === undefined) {
-    beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1, commit });
+    const sibling = spec.app === undefined ? undefined : updatedSiblingOf(overlay, owner, spec.image);
+    const own =
+      sibling === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image: sibling.spec.image } };
+    const updated = sibling && { image: sibling.image, updatedFrom: spec.image };
+    beginRevision(overlay, newService(overlay, owner, own), { revision: 1, commit, ...updated });
     return 'created';
   }
   const kept = isEdit ? row?.kept : undefined; // M5
@@ -234,7 +245,13 @@ function applyService(
   };
   const nextCommit = commitAfter(existing, wanted.spec, commit);
   if (!hasSameRevision(existing.spec, wanted.spec)) {
-    beginRevision(overlay, updated, { revision: existing.status.revision + 1, commit: nextCommit, kept });
+    const image = updatedPinOf(row, wanted.spec);
+    beginRevision(overlay, updated, {
+      revision: existing.status.revision + 1,
+      commit: nextCommit,
+      kept,
+      image,
+    });
   } else if (isRevised) {
     reviseValues(overlay, updated, { kept, commit: nextCommit });
   } else {

@@ -37,6 +37,7 @@ import { settleRevision } from './hooks.ts';
 import { pinOutgoing, provenImageOf } from './image-pin.ts';
 import { changedValues, keepSettings, keptFor, keptWithout } from './kept-values.ts';
 import { findPushed, withPushed } from './stored-images.ts';
+import { updatedFromOf, withoutFindings } from './updated-image.ts';
 import { workloadNow } from './uses.ts';
 
 /**
@@ -59,6 +60,7 @@ export function beginRevision(
       : undefined,
     pullsImage,
     kept: inherited,
+    updatedFrom,
   }: {
     readonly revision: number;
     readonly commit: Commit | undefined;
@@ -69,6 +71,7 @@ export function beginRevision(
     readonly pushed?: RevisionRow['pushed'];
     readonly pullsImage?: true | undefined;
     readonly kept?: KeptValues | undefined;
+    readonly updatedFrom?: string | undefined;
   },
 ): void {
   const { metadata } = service;
@@ -78,11 +81,14 @@ export function beginRevision(
     isRepeated && predatesLevel4(overlay, service, repeats) ? withStopFirst(service) : service.spec;
   const spec = wakes ? { ...asked, replicas: 1 } : asked;
   if (wakes) recordScaling(overlay, service, 1, `revision ${revision} is rolled out`);
+  const hasSameImage =
+    pullsImage !== true && overlay.revisionsOf(metadata.name).at(-1)?.spec.image === spec.image;
+  const found = hasSameImage ? service.status : withoutFindings(service.status);
   const {
     rollout: _rollout,
     fallback: _fallback,
     ...status
-  } = statusInApp(overlay, spec.app, withCommit(service.status, commit));
+  } = statusInApp(overlay, spec.app, withCommit(found, commit));
   const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
   overlay.put('service', {
     ...service,
@@ -95,6 +101,7 @@ export function beginRevision(
   const kept = keptFor(inherited, spec);
   const outgoing = overlay.revisionsOf(metadata.name).at(-1);
   const changed = changedValues(overlay, outgoing, { spec, ...(kept !== undefined && { kept }) });
+  const updated = updatedFromOf(overlay.revisionsOf(metadata.name), spec, repeats !== undefined);
   if (outgoing !== undefined) pinOutgoing(overlay, outgoing);
   evictOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
@@ -120,6 +127,8 @@ export function beginRevision(
     ...(pullsImage !== undefined && { pullsImage }),
     ...(kept !== undefined && { kept }),
     ...(changed.length > 0 && { changedValues: changed }),
+    ...updated,
+    ...(updatedFrom !== undefined && { updatedFrom }),
   });
 }
 

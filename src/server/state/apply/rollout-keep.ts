@@ -8,6 +8,7 @@
 //     rolled out, and the agent spares the first generation after that.
 // K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
 //     data, and a kept generation would be a third copy of it, after the original and the volume.
+// K5. An update has kept the data itself, while the whole app was stopped. After a failover, that may be lost with its node.
 
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -20,7 +21,7 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
   if ((service.spec.volumes ?? service.spec.app) === undefined) return {};
   const row = currentOf(overlay, service);
   if (row === undefined || isGood(row)) return {}; // K1
-  if (runsKnownProgram(overlay, row)) return {}; // K2
+  if (row.keptOn?.includes(node) === true || runsKnownProgram(overlay, row)) return {}; // K2, K5
   const group = groupsOf(overlay).find(
     (one) => one.node === node && one.users.some(({ metadata }) => metadata.uid === service.metadata.uid),
   );

@@ -1,7 +1,7 @@
 // Service commands other than manifests: scale, undo, restart, delete, and the controllers' updates.
 
 import type { ApplyResult } from '../../../model/command.ts';
-import type { Service } from '../../../model/objects.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isExternalModel } from '../../../model/services/models.ts';
 import { withConditions } from '../conditions.ts';
@@ -58,6 +58,28 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   if (target === undefined) return noSuchRevision(overlay, command);
   const { revision } = service.status;
   if (target.revision === revision) return refused('CONFLICT', ['revision-current', command.name, revision]);
+  const spec = specOfUndo(overlay, service, target);
+  if ('kind' in spec) return spec;
+  const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
+  const repeats = target.repeats ?? target.revision;
+  beginRevision(overlay, undone, {
+    revision: revision + 1,
+    repeats,
+    image: target.image,
+    pushed: target.pushed,
+    kept: target.kept,
+    commit: target.commit,
+  });
+  const refusal = refusedApp(overlay, spec.app) ?? refusedWriters(overlay);
+  return refusal ?? { kind: 'object', created: false, object: undone };
+}
+
+/** The spec with which `service` would run `target` again, or the refusal. It writes nothing. */
+export function specOfUndo(
+  overlay: Overlay,
+  service: Service,
+  target: RevisionRow,
+): ServiceSpec | ApplyResult {
   const { everyNode: _everyNode, ...earlier } = withCurrentNetworking(overlay, service, target.spec);
   const { everyNode, scale } = service.spec;
   // Nothing would wake a sleeping service that returns to a revision without `scale`.
@@ -74,18 +96,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   if (issues.length > 0) return refused('INVALID', ['revision-unusable', target.revision], issues);
   const conflicts = portIssues(outcomeWith(overlay, service.metadata.name, spec));
   if (conflicts.length > 0) return refused('INVALID', ['revision-port-taken', target.revision], conflicts);
-  const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
-  const repeats = target.repeats ?? target.revision;
-  beginRevision(overlay, undone, {
-    revision: revision + 1,
-    repeats,
-    image: target.image,
-    pushed: target.pushed,
-    kept: target.kept,
-    commit: target.commit,
-  });
-  const refusal = refusedApp(overlay, spec.app) ?? refusedWriters(overlay);
-  return refusal ?? { kind: 'object', created: false, object: undone };
+  return spec;
 }
 
 function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service.undo'>): ApplyResult {

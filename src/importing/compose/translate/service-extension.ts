@@ -1,4 +1,4 @@
-// `x-orion` of a service: routes for its host names.
+// `x-orion` of a service: routes for its host names, and its updates.
 
 import { hostProblem } from '../../../model/manifest/route-rules.ts';
 import { extensionOf, serviceExtensionSchema } from '../extension.ts';
@@ -7,10 +7,13 @@ import type { App, Member } from './app.ts';
 import { addRoute } from './routes.ts';
 
 /** Call it before other routes add ports. Throws INVALID, with file and line. */
-export function addHostRoutes(member: Member, app: App): void {
+export function applyExtension(member: Member, app: App): void {
   const field = member.service.get('x-orion');
   const extension = extensionOf(field, serviceExtensionSchema);
+  const inherited = member.draft.get('image') === undefined ? undefined : app.storage.extension.update;
+  member.draft.set('update', extension?.update ?? inherited);
   const written = field?.get('host');
+  if (extension?.port !== undefined && written === undefined) throw field?.error('add "host" for this port');
   if (field === undefined || extension === undefined || written === undefined) return;
   const target = targetOf(member, field, extension.port);
   for (const item of Array.isArray(written.content) ? written.items() : [written]) {

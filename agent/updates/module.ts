@@ -1,0 +1,54 @@
+// Serves the leader's calls about updates. Their code is loaded with the first one.
+
+import { messageOf } from '../../src/lib/errors.ts';
+import {
+  checkRegistry,
+  keepForUpdate,
+  tryUpdate,
+  updateMessageCharsMax,
+} from '../../src/protocol/agent/updates.ts';
+import { within } from '../deadline.ts';
+import type { AgentModule } from '../module.ts';
+import type { Sources } from '../sources/sources.ts';
+import type { RolloutKeeper } from '../volumes/history/rollouts.ts';
+import type { VolumeReconciler } from '../volumes/orders/reconciler.ts';
+
+interface Needs {
+  readonly reconciler: VolumeReconciler;
+  readonly keeper: RolloutKeeper;
+  readonly sources: Sources;
+}
+
+const describeError = (error: unknown): string => messageOf(error).slice(0, updateMessageCharsMax);
+
+export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sources }) => {
+  const { serve, directory, runtimes, masking } = host;
+
+  serve(checkRegistry, async (request, signal) => {
+    const { askRegistry } = await import('./check.ts');
+    return askRegistry({ directory, engine: runtimes.container.engine }, request, signal).then(
+      (found) => ({ found }),
+      (error: unknown) => ({ error: describeError(error) }),
+    );
+  });
+
+  serve(tryUpdate, async (request, session) => {
+    const { tryImages } = await import('./trial.ts');
+    const parts = { directory, runtimes, masking, sources, host: reconciler };
+    return within(session, tryUpdate.timeoutMs, 'it took too long', (signal) =>
+      tryImages(parts, request, signal),
+    ).then(
+      (failure) => ({ failure: failure && describeError(failure) }),
+      (error: unknown) => ({ obstacle: describeError(error) }),
+    );
+  });
+
+  serve(keepForUpdate, ({ keep }, session) =>
+    within(session, keepForUpdate.timeoutMs, 'it took too long', (signal) =>
+      keeper.keepStopped(keep, signal),
+    ).then(
+      () => ({}),
+      (error: unknown) => ({ error: describeError(error) }),
+    ),
+  );
+};

@@ -1,0 +1,261 @@
+// Takes an update from one step to the next, and ends it (U1 to U5 of schema.ts).
+
+import { unreachable } from '../../lib/assert.ts';
+import { type AppMembers, appNameOf } from '../../model/apps.ts';
+import type { ApplyResult } from '../../model/command.ts';
+import { serviceNameOf } from '../../model/jobs/jobs.ts';
+import type { Service } from '../../model/objects.ts';
+import { parseImageName } from '../../model/services/image-name.ts';
+import type { UpdateResult, UpdateRun, UpdateStatus } from '../../model/services/update-schema.ts';
+import { partsOfImage, runOf, shortImage } from '../../model/services/updates.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import { stopping } from '../../server/state/apply/job-run.ts';
+import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
+import { specOfUndo, undoService } from '../../server/state/apply/service.ts';
+import { startService, stopService } from '../../server/state/apply/stopping.ts';
+import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
+import { updateLimits } from './limits.ts';
+import {
+  appIn,
+  changedMessage,
+  gapsInWayBack,
+  obstacleInVolumes,
+  volumesIn,
+  wasChanged,
+} from './state/facts.ts';
+import { pinOfUpdate, replicasLeft } from './state/replicas.ts';
+
+type Changes<Part> = { readonly [Key in keyof Part]?: Part[Key] | undefined };
+
+const withoutUndefined = <Part extends object>(part: Changes<Part>): Part =>
+  Object.fromEntries(Object.entries(part).filter(([, value]) => value !== undefined)) as Part;
+
+/** Undefined removes a field. */
+export function putUpdate(overlay: Overlay, name: string, changes: Changes<UpdateStatus>): void {
+  const service = overlay.get('service', name);
+  if (service === undefined) return;
+  const update = withoutUndefined<UpdateStatus>({ ...service.status.update, ...changes });
+  const status = withField(service.status, 'update', Object.keys(update).length === 0 ? undefined : update);
+  overlay.put('service', { ...service, status });
+}
+
+/** The current rows of the services that take part. */
+const membersOf = (overlay: Overlay, { services }: AppMembers): readonly Service[] =>
+  services.flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? []).filter(runOf);
+
+/** U1. */
+export function changeRun(
+  overlay: Overlay,
+  app: AppMembers,
+  changes: Changes<UpdateRun> | ((service: Service) => Changes<UpdateRun>),
+): void {
+  for (const service of membersOf(overlay, app)) {
+    const own = typeof changes === 'function' ? changes(service) : changes;
+    putUpdate(overlay, service.metadata.name, {
+      run: withoutUndefined<UpdateRun>({ ...runOf(service), ...own }),
+    });
+  }
+}
+
+function inStep<Command extends CommandOf<'update.advance' | 'update.fail'>>(
+  apply: (overlay: Overlay, app: AppMembers, run: UpdateRun, command: Command) => ApplyResult | void,
+): (overlay: Overlay, command: Command) => ApplyResult {
+  return (overlay, command) => {
+    const first = overlay.services().find((one) => runOf(one)?.id === command.id);
+    const [run, app] = [first && runOf(first), first && appIn(overlay, appNameOf(first))];
+    if (app === undefined || run?.step !== command.step) return stale('the update has changed');
+    return apply(overlay, app, run, command) ?? { kind: 'done' };
+  };
+}
+
+export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) => {
+  // Restored data needs its images, whatever has happened since.
+  if (wasChanged(app) && run.step !== 'restoring')
+    return giveUp(overlay, app, run, { message: changedMessage });
+  switch (run.step) {
+    case 'preparing': {
+      const message = obstacleInVolumes(overlay, app);
+      return message === undefined ? stopApp(overlay, app) : giveUp(overlay, app, run, { message });
+    }
+    case 'stopping':
+      if (replicasLeft(overlay, app).length > 0) return stale('a replica has to end first');
+      if (run.failure !== undefined && run.noReturn !== undefined) {
+        startApp(overlay, app); // U4
+        return giveUp(
+          overlay,
+          app,
+          { ...run, step: 'starting', isUndo: undefined },
+          { message: run.failure },
+        );
+      }
+      if (run.isUndo === true)
+        return refusedReturn(overlay, app) ?? changeRun(overlay, app, { step: 'restoring' });
+      return changeRun(overlay, app, {
+        step: 'keeping',
+        keptAt: volumesIn(overlay, app).length === 0 ? undefined : overlay.time,
+        noReturn: gapsInWayBack(overlay, app)[0],
+      });
+    case 'keeping':
+      for (const service of membersOf(overlay, app)) switchImage(overlay, app, service);
+      return startApp(overlay, app);
+    case 'restoring':
+      return returnToImages(overlay, app) ?? startApp(overlay, app);
+    case 'starting':
+      return succeed(overlay, app, run);
+    default:
+      return unreachable(run.step);
+  }
+});
+
+export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command) => {
+  const mayReturn = run.step === 'starting' && (run.noReturn ?? run.isUndo) === undefined && !wasChanged(app); // U4
+  if (!mayReturn) return giveUp(overlay, app, run, command);
+  changeRun(overlay, app, { isUndo: true, failure: command.message });
+  return stopApp(overlay, app);
+});
+
+/** The reconcilers stop the services in the order of their dependencies. A stopped attempt is retried by the rules of its job. */
+export function stopApp(overlay: Overlay, app: AppMembers): void {
+  const running = membersOf(overlay, app).filter(({ spec }) => spec.stopped !== true);
+  for (const { metadata } of running) stopService(overlay, { kind: 'service.stop', name: metadata.name });
+  const names = new Set(running.map(({ metadata }) => metadata.name));
+  changeRun(overlay, app, ({ metadata }) => ({
+    step: 'stopping',
+    resumes: names.has(metadata.name) || undefined,
+  }));
+  for (const { metadata } of app.jobs)
+    for (const attempt of overlay.assignmentsOfService(serviceNameOf(metadata.name)))
+      overlay.put('assignment', stopping(attempt));
+}
+
+function startApp(overlay: Overlay, app: AppMembers): void {
+  changeRun(overlay, app, ({ status }) => ({ step: 'starting', revision: status.revision }));
+  for (const service of membersOf(overlay, app))
+    if (runOf(service)?.resumes === true)
+      startService(overlay, { kind: 'service.start', name: service.metadata.name });
+}
+
+function switchImage(overlay: Overlay, app: AppMembers, service: Service): void {
+  const { metadata, spec, status } = service;
+  const { image: exact, keptAt, actor = overlay.actor } = runOf(service) ?? {};
+  if (exact === undefined || spec.image === undefined) return;
+  const { name, tag } = partsOfImage(exact);
+  const image = tag === parseImageName(spec.image).version ? spec.image : `${name}:${tag}`;
+  const { kept, updatedFrom = spec.image } = currentOf(overlay, service) ?? {};
+  const revision = status.revision + 1;
+  const pin = { ...pinOfUpdate(exact), nodes: {} };
+  beginRevision(
+    overlay,
+    { ...service, spec: { ...spec, image } },
+    { revision, commit: status.commit, kept, image: pin, updatedFrom },
+  );
+  const row = overlay.revisionsOf(metadata.name).at(-1);
+  const keptOn = [...new Set(volumesIn(overlay, app).flatMap((one) => one.status.node ?? []))];
+  if (row !== undefined)
+    overlay.putRevision({ ...row, actor, ...(keptAt !== undefined && { keptAt, keptOn }) });
+  putUpdate(overlay, metadata.name, { available: undefined, problem: undefined });
+}
+
+/** Why an earlier revision cannot run any more. That must be known before the data is replaced. */
+export function refusedReturn(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
+  for (const service of membersOf(overlay, app)) {
+    const target = overlay
+      .revisionsOf(service.metadata.name)
+      .find((one) => one.revision === runOf(service)?.returnsTo);
+    const spec = target && specOfUndo(overlay, service, target);
+    if (spec !== undefined && 'kind' in spec) return spec;
+  }
+  return undefined;
+}
+
+/** Returns a refusal, if any. */
+function returnToImages(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
+  for (const service of membersOf(overlay, app)) {
+    const revision = runOf(service)?.returnsTo;
+    if (revision === undefined) continue;
+    const result = undoService(overlay, { kind: 'service.undo', name: service.metadata.name, revision });
+    if (result.kind === 'refused') return result;
+  }
+  return undefined;
+}
+
+const imagesOf = ({ services }: AppMembers): string =>
+  [...new Set(services.flatMap((one) => runOf(one)?.image ?? []))].map(shortImage).join(', ');
+
+function succeed(overlay: Overlay, app: AppMembers, { isUndo, failure, keptAt }: UpdateRun): void {
+  const restored = keptAt === undefined ? 'images' : 'images and data';
+  if (isUndo !== true) end(overlay, app, 'updated', `it now runs ${imagesOf(app)}`);
+  else if (failure === undefined) end(overlay, app, 'undone', `it runs its earlier ${restored} again`);
+  else
+    end(
+      overlay,
+      app,
+      'reverted',
+      `${imagesOf(app)} failed, so it runs its earlier ${restored} again: ${failure}`,
+    );
+}
+
+/** Ends the update at its present step. The services that it has stopped start again, as they are now. */
+function giveUp(
+  overlay: Overlay,
+  app: AppMembers,
+  { step, isUndo, failure, noReturn, keptAt }: UpdateRun,
+  { message, isRejected, staysStopped }: Omit<CommandOf<'update.fail'>, 'kind' | 'fence' | 'id' | 'step'>,
+): void {
+  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}\``;
+  const images = imagesOf(app);
+  if (step !== 'starting' && staysStopped !== true) startApp(overlay, app);
+  if (isRejected === true) {
+    for (const one of app.services)
+      if (runOf(one)?.image !== undefined)
+        putUpdate(overlay, one.metadata.name, { rejected: runOf(one)?.image });
+    end(overlay, app, 'rejected', `${images} failed the trial, and nothing was changed: ${message}`);
+  } else if (staysStopped === true) {
+    const hint = `see \`orion volume history app/${app.name}\` before \`orion start app/${app.name}\``;
+    end(overlay, app, 'failed', `it was restored only in part, and stays stopped; ${hint}: ${message}`);
+  } else if (step === 'starting' && isUndo === true)
+    end(overlay, app, 'failed', `its earlier images and data are back, but do not work: ${message}`);
+  else if (step === 'starting') {
+    const why = noReturn === undefined ? '' : `, and stays because ${noReturn}`;
+    end(overlay, app, 'failed', `${images} failed${why}; ${undo} goes back: ${message}`);
+  } else if (failure === undefined) end(overlay, app, 'unchanged', `nothing was changed: ${message}`);
+  else
+    end(
+      overlay,
+      app,
+      'failed',
+      `${images} failed, and so did the restore (${message}); ${undo} tries again: ${failure}`,
+    );
+}
+
+const reasons: Readonly<Record<UpdateResult['outcome'], string>> = {
+  updated: 'Updated',
+  undone: 'UpdateUndone',
+  rejected: 'UpdateRejected',
+  unchanged: 'UpdateNotDone',
+  reverted: 'UpdateReverted',
+  failed: 'UpdateFailed',
+};
+
+function end(overlay: Overlay, app: AppMembers, outcome: UpdateResult['outcome'], text: string): void {
+  const message = text.slice(0, updateLimits.messageCharsMax).replaceAll(/\p{Surrogate}/gu, '');
+  const members = membersOf(overlay, app);
+  for (const service of members) {
+    const { name, uid } = service.metadata;
+    const { id = '', image, returnsTo } = runOf(service) ?? {};
+    putUpdate(overlay, name, { run: undefined, result: { id, outcome, message, time: overlay.time } });
+    if (returnsTo === undefined) continue;
+    const row = currentOf(overlay, service);
+    if (outcome === 'failed' && image !== undefined && row?.keptAt !== undefined)
+      overlay.putRevision({ ...row, hasFailedUpdate: true });
+    recordEvent(overlay, {
+      regarding: { kind: 'Service', name, uid },
+      type: outcome === 'updated' || outcome === 'undone' ? 'Normal' : 'Warning',
+      reason: reasons[outcome],
+      message: message.split('\n')[0] ?? '',
+      source: 'rollout',
+    });
+  }
+}

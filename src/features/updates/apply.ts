@@ -1,0 +1,138 @@
+// Records what checks have found, and begins updates and undos (U1 to U5 of schema.ts).
+
+import { type AppMembers, appNameOf } from '../../model/apps.ts';
+import type { ApplyResult } from '../../model/command.ts';
+import type { Assignment, Service } from '../../model/objects.ts';
+import { isReady } from '../../model/services/replica.ts';
+import { runOf, shortImage } from '../../model/services/updates.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
+import type { FeatureState } from '../../server/state/feature.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { planUndo } from '../app-actions/state/undo-plan.ts';
+import { advance, changeRun, fail, putUpdate, refusedReturn, stopApp } from './apply-steps.ts';
+import type { UpdateCommand } from './schema.ts';
+import { appIn, exposureOf, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
+import { keptAtOf } from './state/kept-at.ts';
+import { updateRoles } from './state/roles.ts';
+
+export const updateState = {
+  appliers: {
+    'update.found': recordFindings,
+    'update.start': withIdleApp(startUpdate),
+    'update.undo': withIdleApp(startUndo),
+    'update.advance': advance,
+    'update.fail': fail,
+  },
+  roles: updateRoles,
+  afterCommand: recordServing,
+} satisfies FeatureState<UpdateCommand>;
+
+function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'>): ApplyResult {
+  for (const { service: name, revision, available, problem } of findings) {
+    const service = overlay.get('service', name);
+    if (service?.status.revision !== revision) continue;
+    const known = service.status.update?.available;
+    const since = known !== undefined && known.image === available?.image ? known.since : overlay.time;
+    putUpdate(overlay, name, {
+      problem,
+      ...(problem === undefined && { available: available && { ...available, since } }),
+    });
+    if (available === undefined || available.image === known?.image) continue;
+    recordEvent(overlay, {
+      regarding: { kind: 'Service', name, uid: service.metadata.uid },
+      type: 'Normal',
+      reason: 'UpdateAvailable',
+      message: `${shortImage(available.image)} is available`,
+      source: 'rollout',
+    });
+  }
+  return { kind: 'done' };
+}
+
+/** U1. */
+function withIdleApp<Command extends { readonly name: string }>(
+  apply: (overlay: Overlay, app: AppMembers, command: Command) => ApplyResult,
+): (overlay: Overlay, command: Command) => ApplyResult {
+  return (overlay, command) => {
+    const app = appIn(overlay, command.name);
+    if (app === undefined) return refused('NOT_FOUND', ['no-such-app', command.name]);
+    if (app.services.some(runOf)) return refused('CONFLICT', ['update-running', app.name]);
+    return apply(overlay, app, command);
+  };
+}
+
+function startUpdate(
+  overlay: Overlay,
+  app: AppMembers,
+  { id, targets, skipsTrial }: CommandOf<'update.start'>,
+): ApplyResult {
+  const obstacle = obstacleToUpdate(overlay, app, targets);
+  if (obstacle !== undefined) return refused('CONFLICT', ['update-blocked', app.name, obstacle]);
+  for (const { metadata, status } of app.services) {
+    const { image } = targets.find(({ service }) => service === metadata.name) ?? {};
+    const { revision } = status;
+    const own = image === undefined ? {} : { image, returnsTo: revision };
+    const run = {
+      id,
+      step: 'preparing',
+      actor: overlay.actor,
+      services: app.services.length,
+      revision,
+      ...own,
+    } as const;
+    putUpdate(overlay, metadata.name, {
+      result: undefined,
+      run: { ...run, ...(skipsTrial && { skipsTrial }) },
+    });
+  }
+  return { kind: 'done' };
+}
+
+function startUndo(
+  overlay: Overlay,
+  app: AppMembers,
+  { id, revision }: CommandOf<'update.undo'>,
+): ApplyResult {
+  const plan = planUndo(app, overlay, revision);
+  if (!('targets' in plan)) return refused('CONFLICT', plan);
+  const obstacle = obstacleInVolumes(overlay, app);
+  if (obstacle !== undefined) return refused('CONFLICT', ['update-blocked', app.name, obstacle]);
+  const shared = {
+    id,
+    step: 'preparing',
+    actor: overlay.actor,
+    services: app.services.length,
+    isUndo: true,
+  } as const;
+  const keptAt = keptAtOf(app, overlay, plan.since);
+  for (const { metadata, status } of app.services) {
+    const returnsTo = plan.targets.find(({ service }) => service === metadata.name)?.revision;
+    const own = { revision: status.revision, ...(returnsTo !== undefined && { returnsTo }) };
+    putUpdate(overlay, metadata.name, { result: undefined, run: { ...shared, keptAt, ...own } });
+  }
+  stopApp(overlay, app);
+  return refusedReturn(overlay, app) ?? { kind: 'done' };
+}
+
+/** U4. A replica may also become ready while a failed update stops the app. */
+function recordServing(overlay: Overlay): void {
+  const serverOf = (replica: Assignment): Service | undefined => {
+    const service = overlay.get('service', replica.spec.service);
+    const run = service && runOf(service);
+    if (service === undefined || run === undefined || run.noReturn !== undefined) return undefined;
+    const hasNewImages =
+      run.step === 'starting' ? run.isUndo !== true : run.step === 'stopping' && run.failure !== undefined;
+    const exposure = hasNewImages && replica.spec.desired === 'running' ? exposureOf(service) : undefined;
+    return exposure === 'placed' || (exposure === 'ready' && isReady(replica)) ? service : undefined;
+  };
+  const mayHaveChanged = (): boolean =>
+    overlay.changes('assignment', (one) => serverOf(one)?.metadata.name) ||
+    overlay.changes('service', (one) => runOf(one) && exposureOf(one));
+  if (overlay.level < 4 || !mayHaveChanged()) return;
+  for (const replica of overlay.all('assignment')) {
+    const service = serverOf(replica);
+    const app = service && appIn(overlay, appNameOf(service));
+    if (app !== undefined) changeRun(overlay, app, { noReturn: `${replica.spec.service} has served again` });
+  }
+}

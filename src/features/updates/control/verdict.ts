@@ -1,0 +1,79 @@
+// Decides whether an app works after an update has started it again. Pure, given the timers.
+//
+// V1. A rollout that has missed its deadline, and a program that will not run again, fail the update at once.
+// V2. A crash does so only if it lasts after the other services have started. The whole app starts at once, so a service may find its
+//     database not ready yet.
+// V3. A service with the same image has no rollout, so it gets the deadline of one here.
+
+import type { AppMembers } from '../../../model/apps.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { conditionOf, progressingType } from '../../../model/services/progress.ts';
+import { isEnded, messageOfReplica } from '../../../model/services/replica.ts';
+import { rolloutRules } from '../../../model/services/rollout-policy.ts';
+import { hasFailed } from '../../../model/services/rollout.ts';
+import { runOf } from '../../../model/services/updates.ts';
+import { awaited } from '../../../server/control/services/dependencies.ts';
+import { failureText } from '../../../server/control/services/service-conditions.ts';
+import { currentOf, isSettled, isStuck, slotsOf } from '../../../server/control/services/slots.ts';
+import type { View } from '../../../server/state/view.ts';
+import { updateLimits } from '../limits.ts';
+
+/** Records that `condition` holds now, and returns for how long it has in each call. */
+export type LastedMs = (condition: string) => number;
+
+interface Member {
+  readonly service: Service;
+  readonly replicas: readonly Assignment[];
+  readonly isRolledOut: boolean;
+  readonly isUp: boolean;
+}
+
+export function verdictOn(
+  view: View,
+  app: AppMembers,
+  lastedMs: LastedMs,
+): 'works' | 'starts' | { failure: string } {
+  const pending = app.services
+    .filter((one) => runOf(one)?.resumes === true && one.spec.stopped !== true)
+    .map((one) => memberOf(view, one))
+    .filter(({ isUp }) => !isUp);
+  if (pending.length === 0) return 'works';
+  const replicas = pending.flatMap((one) => one.replicas).filter((one) => !isSettled(one) || hasCrashed(one));
+  const mayHelp = replicas.some((one) => !hasCrashed(one) && !isStuck(one)); // V2
+  const isCrashing =
+    replicas.some(hasCrashed) && !mayHelp && lastedMs('crashing') > updateLimits.crashGraceMs;
+  const failed = replicas.find((one) => hasFailed(one) && (isEnded(one) || isCrashing));
+  const failure =
+    failed === undefined
+      ? pending.map((one) => delayOf(view, one, lastedMs)).find((one) => one !== undefined)
+      : `${failed.spec.service}: ${failureText(failed)}`;
+  return failure === undefined ? 'starts' : { failure };
+}
+
+const hasCrashed = (one: Assignment): boolean => one.status.restarts > 0 || hasFailed(one);
+
+function memberOf(view: View, service: Service): Member {
+  const { name } = service.metadata;
+  const slots = slotsOf(service, view.assignmentsOfService(name));
+  const replicas = currentOf(slots);
+  const isRolledOut = view.revisionsOf(name).at(-1)?.result === 'complete';
+  const isUp = isRolledOut && replicas.length === slots.length && replicas.every(isSettled);
+  return { service, replicas, isRolledOut, isUp };
+}
+
+function delayOf(
+  view: View,
+  { service, replicas, isRolledOut }: Member,
+  lastedMs: LastedMs,
+): string | undefined {
+  const { name } = service.metadata;
+  const progressing = conditionOf(service, progressingType);
+  if (progressing?.reason === 'DeadlineExceeded') return `${name}: ${progressing.message}`; // V1
+  const { deadlineSeconds } = rolloutRules(service.spec, view.level);
+  const hasDeadline =
+    (isRolledOut || progressing?.status === 'False') && awaited(service, view) === undefined;
+  const limitMs = hasDeadline ? deadlineSeconds * 1_000 : updateLimits.startingMs; // V3
+  if (lastedMs(`${name} ${limitMs}`) <= limitMs) return undefined;
+  const detail = replicas.map(messageOfReplica).find(Boolean) ?? progressing?.message ?? '';
+  return `${name} was not ready within ${limitMs / 1_000} s: ${detail}`;
+}

@@ -1,0 +1,199 @@
+// Takes each update through its steps (schema.ts). It owns only timers and calls in flight, which a new leader begins again.
+
+import { unreachable } from '../../lib/assert.ts';
+import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import { type AppMembers, appNameOf } from '../../model/apps.ts';
+import type { CommandBody } from '../../model/command.ts';
+import { stopMsOf } from '../../model/services/stop-order.ts';
+import type { UpdateRun } from '../../model/services/update-schema.ts';
+import { runOf } from '../../model/services/updates.ts';
+import type { Controller } from '../../server/control/leader-loop.ts';
+import { rowsOf } from '../../server/state/rows.ts';
+import type { RowChange } from '../../server/state/view.ts';
+import { type LastedMs, verdictOn } from './control/verdict.ts';
+import { groupsOfApp, planRestore } from './control/way-back.ts';
+import { updateLimits } from './limits.ts';
+import { type Failure, Preparation, type PreparationParts } from './preparation.ts';
+import { appIn, changedMessage, wasChanged } from './state/facts.ts';
+import { replicasLeft } from './state/replicas.ts';
+
+/** `waits`: it is looked at again with the next tick. */
+type Outcome = 'done' | 'waits' | (Failure & { readonly staysStopped?: true });
+
+/** What this leader has of one step of one update. */
+interface Watch {
+  readonly ended: AbortController;
+  /** By condition: since when it has held. */
+  timers: ReadonlyMap<string, number>;
+  isBusy: boolean;
+}
+
+export class UpdateController implements Controller {
+  readonly #parts: PreparationParts & { readonly onError: (error: unknown) => void };
+  readonly #watches = new Map<string, Watch>();
+  #term = 0;
+  /** False once a tick has found no update, so that an idle cluster reads no service. */
+  #mayHaveRuns = true;
+
+  constructor(parts: PreparationParts & { readonly onError: (error: unknown) => void }) {
+    this.#parts = parts;
+  }
+
+  start(term: number): void {
+    this.stop();
+    this.#term = term;
+    this.#mayHaveRuns = true;
+  }
+
+  stop(): void {
+    this.#endWatches(new Set());
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    this.#mayHaveRuns ||= changes.some(
+      ({ after }) => after?.kind === 'Service' && runOf(after) !== undefined,
+    );
+  }
+
+  tick(): void {
+    if (!this.#mayHaveRuns) return;
+    const { view } = this.#parts;
+    const keys = new Set<string>();
+    for (const service of view.services.values()) {
+      const run = runOf(service);
+      if (run === undefined) continue;
+      const app = appIn(rowsOf(view), appNameOf(service));
+      // A change ends the calls of `preparing`, but a restore goes on.
+      const isChanged = app !== undefined && run.step !== 'restoring' && wasChanged(app);
+      const key = [run.id, run.step, run.isUndo, isChanged].join();
+      if (app === undefined || keys.has(key)) continue;
+      keys.add(key);
+      const watch = this.#watches.get(key) ?? {
+        ended: new AbortController(),
+        timers: new Map(),
+        isBusy: false,
+      };
+      this.#watches.set(key, watch);
+      if (!watch.isBusy) void this.#continue(app, run, watch, isChanged);
+    }
+    this.#endWatches(keys);
+    this.#mayHaveRuns = keys.size > 0;
+  }
+
+  #endWatches(kept: ReadonlySet<string>): void {
+    for (const [key, { ended }] of this.#watches) {
+      if (kept.has(key)) continue;
+      ended.abort();
+      this.#watches.delete(key);
+    }
+  }
+
+  async #continue(app: AppMembers, run: UpdateRun, watch: Watch, isChanged: boolean): Promise<void> {
+    const { clock, propose, onError } = this.#parts;
+    const [term, { signal }, earlier] = [this.#term, watch.ended, watch.timers];
+    const timers = new Map<string, number>();
+    const lastedMs: LastedMs = (condition) => {
+      timers.set(condition, earlier.get(condition) ?? clock.monotonicMs());
+      return clock.monotonicMs() - (timers.get(condition) ?? 0);
+    };
+    const about = { fence: { term }, id: run.id, step: run.step };
+    Object.assign(watch, { timers, isBusy: true });
+    try {
+      const outcome = isChanged
+        ? { message: changedMessage }
+        : await this.#outcomeOf(app, run, lastedMs, signal);
+      if (outcome === 'waits' || signal.aborted) return;
+      const command: CommandBody =
+        outcome === 'done'
+          ? { kind: 'update.advance', ...about }
+          : { kind: 'update.fail', ...about, ...outcome };
+      const { result } = await propose(term, command);
+      // The earlier revision cannot run any more.
+      if (result.kind === 'refused' && result.code !== 'STALE')
+        await propose(term, {
+          kind: 'update.fail',
+          ...about,
+          message: result.message,
+          ...(run.step === 'restoring' && { staysStopped: true }),
+        });
+    } catch (error) {
+      if (!signal.aborted && !isOrionError(error, ...passingCodes)) onError(error);
+    } finally {
+      watch.isBusy = false;
+    }
+  }
+
+  async #outcomeOf(
+    app: AppMembers,
+    run: UpdateRun,
+    lastedMs: LastedMs,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const { view } = this.#parts;
+    const { step, keptAt, skipsTrial = false } = run;
+    const preparation = new Preparation(this.#parts, app, this.#term, signal);
+    switch (step) {
+      case 'preparing':
+        return (await preparation.prepare(skipsTrial)) ?? 'done';
+      case 'stopping': {
+        const [left] = replicasLeft(rowsOf(view), app);
+        const graceMs = [...app.services, ...app.jobs].reduce(
+          (sum, { spec }) => sum + stopMsOf({ ports: [], ...spec }),
+          0,
+        );
+        if (left === undefined) return 'done';
+        return lastedMs(step) > graceMs + updateLimits.stoppingSlackMs
+          ? { message: `${left.spec.service} did not end on ${left.spec.node}` }
+          : 'waits';
+      }
+      case 'keeping':
+        return (keptAt === undefined ? undefined : await preparation.keep(keptAt)) ?? 'done';
+      case 'restoring':
+        return keptAt === undefined ? 'done' : this.#restore(app, { id: run.id, keptAt }, lastedMs);
+      case 'starting': {
+        const verdict = verdictOn(view, app, lastedMs);
+        if (typeof verdict === 'object') return { message: verdict.failure };
+        return verdict === 'works' ? 'done' : 'waits';
+      }
+      default:
+        return unreachable(step);
+    }
+  }
+
+  /** One group after the other. The id of each attempt has its number, so the volumes show how far it has come. */
+  async #restore(
+    app: AppMembers,
+    run: Record<'id' | 'keptAt', string>,
+    lastedMs: LastedMs,
+  ): Promise<Outcome> {
+    const { view, propose } = this.#parts;
+    const groups = groupsOfApp(view, app).map((group) => {
+      const results = group.volumes.flatMap(({ status }) => status.results ?? []);
+      return { group, last: results.find(({ id }) => id.startsWith(`${run.id}.`)) };
+    });
+    if (groups.some(({ group }) => group.volumes.some(({ status }) => status.operation))) return 'waits';
+    const left = groups.filter(({ last }) => last === undefined || last.error !== undefined);
+    const failure = (message: string): Outcome => ({
+      message,
+      ...(left.length < groups.length && { staysStopped: true }),
+    });
+    const plans = left.map(({ group }) => planRestore(this.#parts, group, run.keptAt));
+    const at = plans.findIndex((one) => one !== undefined);
+    const [plan, { last } = {}] = [plans.find((one) => typeof one === 'string') ?? plans[at], left[at]];
+    if (plan === undefined) return 'done';
+    const attempt = Number(last?.id.slice(run.id.length + 1) ?? 0) + 1;
+    if (attempt > updateLimits.restoreAttemptsMax) return failure(last?.error ?? '');
+    let obstacle = plan;
+    if (typeof plan === 'object') {
+      const { result } = await propose(this.#term, {
+        kind: 'volume.begin',
+        id: `${run.id}.${attempt}`,
+        ...plan.request,
+      });
+      if (result.kind === 'refused') obstacle = result.message;
+    }
+    return typeof obstacle === 'string' && lastedMs('blocked') > updateLimits.keeperMs
+      ? failure(obstacle)
+      : 'waits';
+  }
+}

@@ -1,0 +1,42 @@
+// Bounds and timing of updates, each named with its unit.
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+
+export const updateLimits = {
+  /** How often the leader looks for checks and automatic updates that are due. */
+  lookMs: 2_000,
+  /** A new leader, and a new image, wait between one and two times this for their first check. */
+  firstCheckMs: 10 * minuteMs,
+  checkEveryMs: 24 * hourMs,
+  /** After a check that has failed. */
+  checkRetryMs: 3 * hourMs,
+  /** Each is a process on a node. */
+  parallelChecksMax: 3,
+  /** A requested check begins no further question after this long. */
+  requestedCheckMs: 2 * minuteMs,
+  /** An automatic update may begin for so long after a tick of its schedule. */
+  windowMs: hourMs,
+  /** After an automatic update that could not be done. */
+  retryMs: 23 * hourMs,
+  /** How long a notice about an update is listed among the alerts. */
+  noticeMs: 10 * minuteMs,
+  pollMs: 100,
+  /** For a node to connect to a new leader, and to report what it has kept. */
+  reconnectMs: 30_000,
+  /** Between two attempts to have a holder keep the data. */
+  keepAgainMs: 2_000,
+  /** For the copy before a trial. */
+  copyMs: hourMs,
+  /** In addition to the grace periods of the services. */
+  stoppingSlackMs: 2 * minuteMs,
+  /** For the node with the kept data to return. */
+  keeperMs: 5 * minuteMs,
+  /** A change of the leader ends a restore, which is then begun again. */
+  restoreAttemptsMax: 3,
+  /** A service may crash for so long after the others have started, since it may need one without saying so. */
+  crashGraceMs: 20_000,
+  /** The rollouts have deadlines of their own. This ends a wait for the service of another app. */
+  startingMs: 6 * hourMs,
+  messageCharsMax: 2_400,
+} as const;

@@ -1,0 +1,214 @@
+// The steps of an update that agents carry out: fetching the images, the trial, and keeping the data. None changes what the app runs,
+// so a new leader repeats them.
+
+import type { Clock } from '../../lib/clock.ts';
+import type { AppMembers } from '../../model/apps.ts';
+import type { Service } from '../../model/objects.ts';
+import { isLive } from '../../model/services/replica.ts';
+import { isGood } from '../../model/services/revert.ts';
+import { partsOfImage, runOf } from '../../model/services/updates.ts';
+import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
+import { isCache } from '../../model/volumes/policy.ts';
+import { prefetchImage } from '../../protocol/agent/images.ts';
+import { keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
+import type { Propose } from '../../server/control/leader-loop.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
+import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
+import { imageReplicaOf } from '../prefetch/plan.ts';
+import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
+import { groupsOfApp, planRestore } from './control/way-back.ts';
+import { updateLimits } from './limits.ts';
+import { isKept } from './state/facts.ts';
+import { pinOfUpdate } from './state/replicas.ts';
+import { obstacleToTrial, trialNodes, trialOn } from './trial-plan.ts';
+
+export interface PreparationParts extends VolumeFacts {
+  readonly agents: Pick<Agents, 'call' | 'supports'>;
+  readonly withSecrets: WithSecrets;
+  readonly propose: Propose;
+  readonly clock: Pick<Clock, 'after' | 'monotonicMs'>;
+  readonly newId: () => string;
+}
+
+export interface Failure {
+  readonly message: string;
+  readonly isRejected?: true;
+}
+
+/** Its methods reject once `signal` has aborted. */
+export class Preparation {
+  readonly #parts: PreparationParts;
+  readonly #app: AppMembers;
+  readonly #term: number;
+  readonly #signal: AbortSignal;
+
+  constructor(parts: PreparationParts, app: AppMembers, term: number, signal: AbortSignal) {
+    this.#parts = parts;
+    this.#app = app;
+    this.#term = term;
+    this.#signal = signal;
+  }
+
+  /** U2 of schema.ts. */
+  async prepare(skipsTrial: boolean): Promise<Failure | undefined> {
+    const targets = this.#app.services.filter((one) => runOf(one)?.image !== undefined);
+    const names = targets.map(({ metadata }) => metadata.name);
+    const obstacle = skipsTrial ? undefined : obstacleToTrial(this.#app, names);
+    if (obstacle !== undefined) return untried(obstacle);
+    for (const service of targets) {
+      const message = await this.#fetch(service);
+      if (message !== undefined) return { message };
+    }
+    return skipsTrial ? undefined : this.#try();
+  }
+
+  /** U3. */
+  async keep(keptAt: string): Promise<Failure | undefined> {
+    const { view, agents, clock } = this.#parts;
+    // The data from before an update that has failed stays, too.
+    const [since = keptAt] = this.#app.services
+      .map(({ metadata }) => view.revisionsOf(metadata.name))
+      .flatMap((rows) => (rows.slice(-1).every(isGood) ? [] : (rows.findLast(isGood)?.time ?? [])))
+      .sort();
+    for (const group of groupsOfApp(view, this.#app)) {
+      const volumes = group.volumes.filter(isKept).map(({ metadata: { name, uid } }) => ({ name, uid }));
+      if (volumes.length === 0) continue;
+      const keep = { volumes, rollout: keptAt, since };
+      const ask = () =>
+        this.#ask(group.node, (signal) => agents.call(group.node, keepForUpdate, { keep }, { signal }));
+      let { error } = await ask();
+      // After a change of the leader or a restart of an agent, the owner takes a moment to learn that a holder is ready.
+      const endMs = clock.monotonicMs() + (holdersOf(group).length > 0 ? updateLimits.reconnectMs : 0);
+      while (error !== undefined && clock.monotonicMs() < endMs) {
+        await this.#until(() => false, updateLimits.keepAgainMs);
+        ({ error } = await ask());
+      }
+      if (error !== undefined) return { message: `its data could not be kept: ${error}` };
+      const isRestorable = (): boolean => typeof planRestore(this.#parts, group, keptAt) !== 'string';
+      if (!(await this.#until(isRestorable, updateLimits.reconnectMs)))
+        return { message: 'no single node has kept all its data: give each of its volumes a copy' };
+    }
+    return undefined;
+  }
+
+  /** Brings the new image to the nodes that run the service. Returns why that failed. */
+  async #fetch(service: Service): Promise<string | undefined> {
+    const { view, agents, withSecrets } = this.#parts;
+    const { name } = service.metadata;
+    const [row, exact] = [view.revisionsOf(name).at(-1), runOf(service)?.image];
+    if (row === undefined || exact === undefined) return undefined;
+    const { name: repository, tag } = partsOfImage(exact);
+    const bare = imageReplicaOf(
+      view,
+      { ...row, spec: { ...row.spec, image: `${repository}:${tag}` } },
+      exact,
+    );
+    for (const node of new Set(
+      view
+        .assignmentsOfService(name)
+        .filter(isLive)
+        .map(({ spec }) => spec.node),
+    )) {
+      const body = { replica: withSecrets(node, { ...bare, pin: pinOfUpdate(exact) }), isNeeded: true };
+      const { error } = await this.#ask(node, (signal) => agents.call(node, prefetchImage, body, { signal }));
+      if (error !== undefined) return `${node} could not fetch the image of ${name}: ${error}`;
+    }
+    return undefined;
+  }
+
+  /** On one node after the other, until one can run it. A node whose session ends meanwhile gets a second attempt. */
+  async #try(): Promise<Failure | undefined> {
+    const obstacles = new Map<string, string>();
+    const candidates = (): readonly string[] =>
+      trialNodes(this.#parts, this.#app).filter((one) => !obstacles.has(one));
+    await this.#until(() => candidates().length > 0, updateLimits.reconnectMs);
+    for (let [node] = candidates(); node !== undefined; [node] = candidates()) {
+      const at = node;
+      const isBack = (): Promise<boolean> =>
+        this.#until(
+          () => this.#parts.agents.supports(at, 'level4') && candidates().includes(at),
+          updateLimits.reconnectMs,
+        );
+      const result = (await this.#tryOn(at)) ?? ((await isBack()) ? await this.#tryOn(at) : undefined);
+      const { failure, obstacle } = result ?? { obstacle: 'it does not respond' };
+      if (obstacle === undefined)
+        return failure === undefined ? undefined : { message: failure, isRejected: true };
+      obstacles.set(at, `on ${at}, ${obstacle}`);
+    }
+    return untried([...obstacles.values()].join('; ') || 'no trusted node with an engine has all its data');
+  }
+
+  /** Undefined if the node does not respond. */
+  async #tryOn(
+    node: string,
+  ): Promise<Partial<Record<'failure' | 'obstacle', string | undefined>> | undefined> {
+    const { view, agents, withSecrets } = this.#parts;
+    const groups = groupsOfApp(view, this.#app);
+    const obstacle = await this.#copy(groups.filter((group) => group.node !== node));
+    if (obstacle !== undefined) return { obstacle };
+    const body = {
+      services: trialOn(view, this.#app, node).map((one) =>
+        Object.assign(one, { service: withSecrets(node, one.service) }),
+      ),
+      groups: groups.map(triedVolumesOf).filter((volumes) => volumes.length > 0),
+    };
+    const result = await agents.call(node, tryUpdate, body, { signal: this.#signal });
+    this.#signal.throwIfAborted();
+    return result;
+  }
+
+  /** Brings the holders up to date. Returns why that failed. */
+  async #copy(groups: readonly VolumeGroup[]): Promise<string | undefined> {
+    const { view, propose, newId } = this.#parts;
+    for (const { volumes } of groups) {
+      const name = volumes.find(isCopied)?.metadata.name;
+      if (name === undefined) continue;
+      const id = newId();
+      const status = () => view.table('volume').get(name)?.status;
+      const isIdle = (): boolean => status()?.tasks?.some(({ kind }) => kind === 'copy') !== true;
+      await this.#until(isIdle, updateLimits.copyMs);
+      const { result } = await propose(this.#term, { kind: 'volume.startTask', name, id, task: 'copy' });
+      if (result.kind === 'refused') return result.message;
+      if (!(await this.#until(isIdle, updateLimits.copyMs))) return 'its copy took too long';
+      const error = status()?.results?.find((one) => one.id === id)?.error;
+      if (error !== undefined) return `its copy failed: ${error}`;
+    }
+    return undefined;
+  }
+
+  /** Calls an agent, and again if its session has ended meanwhile. */
+  async #ask(
+    node: string,
+    call: (signal: AbortSignal) => Promise<{ readonly error?: string | undefined } | undefined>,
+  ): Promise<{ readonly error?: string | undefined }> {
+    const isConnected = (): boolean => this.#parts.agents.supports(node, 'level4');
+    for (
+      let attempts = 0;
+      attempts < 2 && (await this.#until(isConnected, updateLimits.reconnectMs));
+      attempts++
+    ) {
+      const result = await call(this.#signal);
+      if (result !== undefined) return result;
+    }
+    return { error: `the agent of ${node} does not respond, or is older than 0.4.0` };
+  }
+
+  /** False after `timeoutMs`. */
+  async #until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
+    const { clock } = this.#parts;
+    for (const endMs = clock.monotonicMs() + timeoutMs; ;) {
+      this.#signal.throwIfAborted();
+      if (holds()) return true;
+      if (clock.monotonicMs() >= endMs) return false;
+      await new Promise<void>((resolve) => clock.after(updateLimits.pollMs, resolve));
+    }
+  }
+}
+
+const untried = (obstacle: string): Failure => ({
+  message: `the trial could not run (${obstacle}); --no-trial updates without it`,
+});
+
+/** A cache starts empty. */
+const triedVolumesOf = ({ volumes }: VolumeGroup): { name: string; uid: string }[] =>
+  volumes.filter((one) => !isCache(one)).map(({ metadata: { name, uid } }) => ({ name, uid }));

@@ -1,0 +1,132 @@
+// Updates of apps to newer images. Their state is `status.update` of the services (src/model/services/update-schema.ts).
+//
+//   preparing ─▶ stopping ─▶ keeping ─▶ starting ─▶ updated
+//                                          │ it fails, and nothing was served
+//   an undo with data ─▶ stopping ◀────────┘
+//                           └─▶ restoring ─▶ starting ─▶ undone, or reverted
+//
+// U1. An app has one update at a time. All its services have the same `run`, so a new leader continues at the same step.
+// U2. The app runs untouched until all nodes have the images, and the trial has passed.
+// U3. No new image starts before the data is kept, and the earlier images start on it only after it was restored. So the rollout of an
+//     update neither reverts nor falls back by itself.
+// U4. orion restores data only if nothing was served since it was kept. The entry that lets a replica serve also records that.
+// U5. An update ends if a user changes one of the services.
+
+import { z } from 'zod';
+import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import type { Fenced } from '../../model/preconditions.ts';
+import {
+  exactImageSchema,
+  type UpdateResult,
+  type UpdateRun,
+  type UpdateStatus,
+} from '../../model/services/update-schema.ts';
+
+const targetSchema = z.strictObject({
+  service: nameSchema.describe('A service of the app.'),
+  image: exactImageSchema.describe('NAME:TAG@DIGEST, in the repository of its current image.'),
+});
+
+const checkBodySchema = z.strictObject({
+  app: nameSchema.optional().describe('Checks the services of this app, also those with `update: off`.'),
+  service: nameSchema.optional().describe('Checks this service, and those of its app with the same image.'),
+  to: z
+    .string()
+    .regex(/^\w[\w.-]{0,127}$/, 'expected a tag, such as 2.1')
+    .optional()
+    .describe('Looks up this tag. The services must have the same image.'),
+});
+
+const checkedSchema = z.strictObject({
+  items: z
+    .array(
+      z.strictObject({
+        service: z.string().describe('Its name.'),
+        app: z.string().describe('Its app.'),
+        current: z.string().describe('The image that it runs, as NAME:TAG@DIGEST.'),
+        available: z.string().describe('The newer one, in the same form.'),
+        note: z.string().optional().describe('Why it is not applied automatically, or cannot be applied.'),
+      }),
+    )
+    .describe('The services with a newer image.'),
+  problems: z.array(z.string()).describe('A sentence for each service that could not be checked.'),
+  warnings: z.array(z.string()).describe('What an update of the app could not try or restore.'),
+});
+
+const updateBodySchema = z.strictObject({
+  images: z
+    .array(targetSchema)
+    .min(1)
+    .optional()
+    .describe('The new images. Absent: `status.update.available` of each service.'),
+  trial: z.boolean().optional().describe('false: the images are not tried first.'),
+});
+
+const startedSchema = z.strictObject({
+  id: z.string().describe('`status.update.result` of its services has this id when it has ended.'),
+});
+
+const undoPlanSchema = z.strictObject({
+  revision: z.int().describe('The revision of the app to which it would return.'),
+  services: z.array(z.string()).describe('The services that would go back.'),
+  volumes: z.array(z.string()).describe('The volumes that would be restored.'),
+  time: z.iso.datetime().optional().describe('The moment that their data shows.'),
+  warnings: z.array(z.string()).describe('What would stay as it is.'),
+});
+
+export type UpdateTarget = z.infer<typeof targetSchema>;
+export type CheckBody = z.infer<typeof checkBodySchema>;
+export type Checked = z.infer<typeof checkedSchema>;
+export type UpdateBody = z.infer<typeof updateBodySchema>;
+export type DataUndoPlan = z.infer<typeof undoPlanSchema>;
+
+/** The result of a check. It is ignored once the service has another revision. */
+export interface Finding {
+  readonly service: string;
+  readonly revision: number;
+  readonly available?: Omit<NonNullable<UpdateStatus['available']>, 'since'> | undefined;
+  /** The last news stays. */
+  readonly problem?: string;
+}
+
+/** Refused unless the update `id` is in `step`. */
+type AtStep = Fenced & { readonly id: string; readonly step: UpdateRun['step'] };
+
+export type UpdateCommand =
+  | (Fenced & { readonly kind: 'update.found'; readonly findings: readonly Finding[] })
+  | {
+      readonly kind: 'update.start';
+      readonly id: string;
+      readonly name: string;
+      readonly targets: readonly UpdateTarget[];
+      readonly skipsTrial?: true;
+    }
+  /** `revision`: as in `app.undo`. */
+  | { readonly kind: 'update.undo'; readonly id: string; readonly name: string; readonly revision: number }
+  /** The step is done. */
+  | (AtStep & { readonly kind: 'update.advance' })
+  /** The step has failed. `isRejected`: the images are at fault. `staysStopped`: the data may not fit any images. */
+  | (AtStep & {
+      readonly kind: 'update.fail';
+      readonly message: UpdateResult['message'];
+      readonly isRejected?: true;
+      readonly staysStopped?: true;
+    });
+
+export const updateModel = {
+  commands: commandSet<UpdateCommand>({
+    'update.found': 4,
+    'update.start': 4,
+    'update.undo': 4,
+    'update.advance': 4,
+    'update.fail': 4,
+  }),
+  bodies: { CheckUpdatesBody: checkBodySchema, UpdateAppBody: updateBodySchema },
+  responses: { CheckedUpdates: checkedSchema, UpdateStarted: startedSchema, DataUndoPlan: undoPlanSchema },
+  refusals: {
+    'update-running': (app: string) =>
+      `The app "${app}" is being updated or restored: wait for the result, which \`orion events\` shows.`,
+    'update-blocked': (app: string, obstacle: string) => `The app "${app}" cannot be updated: ${obstacle}.`,
+  },
+} satisfies FeatureModel;

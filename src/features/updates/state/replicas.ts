@@ -1,0 +1,20 @@
+// The replicas of an app that is updated, and the pin that they get. Pure.
+
+import { type AppMembers, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
+import type { Assignment } from '../../../model/objects.ts';
+import type { ImageId } from '../../../model/services/image-pin.ts';
+import { isReserving } from '../../../model/services/replica.ts';
+import { partsOfImage } from '../../../model/services/updates.ts';
+import type { Rows } from '../../../server/state/rows.ts';
+
+/** Those of its services and jobs that may still write. */
+export const replicasLeft = (rows: Rows, app: AppMembers): readonly Assignment[] =>
+  membersOf(app)
+    .flatMap((one) => rows.assignmentsOfService(serviceNameOfMember(one)))
+    .filter(isReserving);
+
+/** The digest of an index selects the image for each architecture. It also stands in for the id, which only an engine knows. */
+export function pinOfUpdate(exact: string): ImageId {
+  const { name, digest } = partsOfImage(exact);
+  return { id: digest, digests: [`${name}@${digest}`] };
+}

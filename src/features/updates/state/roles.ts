@@ -1,0 +1,39 @@
+// The roles that updates need. The leader takes their later steps without a role, so all that those do is checked at the start.
+
+import { membersOf } from '../../../model/apps.ts';
+import { reasonForChange } from '../../../server/state/change-roles.ts';
+import type { Rule } from '../../../server/state/command-roles.ts';
+import { firstOf } from '../../../server/state/privileged.ts';
+import { planUndo } from '../../app-actions/state/undo-plan.ts';
+import { appIn, volumesIn } from './facts.ts';
+
+/** Its jobs are stopped, and follow the images. */
+const allMembers: Rule<{ readonly name: string }> = ({ name }, privileges) => {
+  const app = appIn(privileges.rows, name);
+  return app && firstOf(membersOf(app), (one) => privileges.protectionOf(one));
+};
+
+const allVolumes: Rule<{ readonly name: string }> = ({ name }, privileges) => {
+  const app = appIn(privileges.rows, name);
+  return (
+    app && privileges.protectionOfVolumes(volumesIn(privileges.rows, app).map((one) => one.metadata.name))
+  );
+};
+
+const earlierRevisions: Rule<{ readonly name: string; readonly revision: number }> = (
+  command,
+  privileges,
+) => {
+  const { rows } = privileges;
+  const app = appIn(rows, command.name);
+  const plan = app && planUndo(app, rows, command.revision);
+  return firstOf(plan !== undefined && 'targets' in plan ? plan.targets : [], ({ service, spec }) => {
+    const before = rows.get('service', service);
+    return before && reasonForChange({ before, after: { ...before, spec } }, privileges);
+  });
+};
+
+export const updateRoles = {
+  'update.start': { name: allMembers, id: 'developer', targets: 'developer', skipsTrial: 'developer' },
+  'update.undo': { name: allMembers, revision: earlierRevisions, id: allVolumes },
+} as const;

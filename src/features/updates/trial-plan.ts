@@ -1,0 +1,92 @@
+// Decides which services the trial of an update starts, and on which nodes it may run. Pure.
+//
+// T1. It starts the containers of the app. Those that need a device or the engine are left out, with their dependents.
+// T2. It cannot run if that leaves out a service with a new image.
+// T3. A node needs the data of each group. A holder comes first: it has the data without a copy, and does not run the live app.
+
+import type { AppMembers } from '../../model/apps.ts';
+import { agentSupports } from '../../model/capabilities.ts';
+import type { Service } from '../../model/objects.ts';
+import { activeBindings } from '../../model/services/binding.ts';
+import { partsOfImage, runOf } from '../../model/services/updates.ts';
+import type { VolumeGroup } from '../../model/volumes/groups.ts';
+import { isCache } from '../../model/volumes/policy.ts';
+import type { TrialService } from '../../protocol/agent/backup-orders.ts';
+import { pinFor } from '../../server/state/apply/image-pin.ts';
+import type { View } from '../../server/state/view.ts';
+import { backupLimits } from '../volume-backups/limits.ts';
+import { inStartOrder, obstacleInTrust, trialOf, withoutOutsiders } from '../volume-backups/tested.ts';
+import { isCopied, isServed, type VolumeFacts } from '../volumes/control/copies.ts';
+import { currentHoldersOf } from '../volumes/control/keepers.ts';
+import { groupsOfApp } from './control/way-back.ts';
+import { pinOfUpdate } from './state/replicas.ts';
+
+/** One that sleeps counts. */
+const isOn = ({ spec }: Service): boolean =>
+  spec.stopped !== true && (spec.replicas > 0 || (spec.everyNode ?? spec.scale) !== undefined);
+
+/** T1. */
+function triedServices({ services }: AppMembers): readonly Service[] {
+  return inStartOrder(
+    withoutOutsiders(services.filter((one) => one.spec.runtime === 'container' && isOn(one))),
+  );
+}
+
+/** T2. `targets`: the names of the services with a new image. */
+export function obstacleToTrial(app: AppMembers, targets: readonly string[]): string | undefined {
+  const tried = triedServices(app).map(({ metadata }) => metadata.name);
+  if (tried.length > backupLimits.testedServicesMax)
+    return `the app has more than ${backupLimits.testedServicesMax} services`;
+  const left = app.services.find(({ metadata: { name } }) => targets.includes(name) && !tried.includes(name));
+  if (left === undefined) return undefined;
+  return left.spec.devices === undefined
+    ? `${left.metadata.name} has no replica, or cannot run in isolation`
+    : `${left.metadata.name} needs a device`;
+}
+
+/** Why an update of the app needs a user: its trial would prove nothing. */
+export function obstacleToAutomatic(app: AppMembers, targets: readonly string[]): string | undefined {
+  const bound = app.services.find((one) => one.spec.volumes === undefined && activeBindings(one).length > 0);
+  const obstacle =
+    obstacleToTrial(app, targets) ?? (bound && `${bound.metadata.name} has its data outside of volumes`);
+  return obstacle && `no trial is possible, because ${obstacle}`;
+}
+
+/** T3. */
+export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string[] {
+  const { view, states } = facts;
+  const [groups, services] = [groupsOfApp(view, app), triedServices(app)];
+  const hasData = (group: VolumeGroup, node: string): boolean =>
+    node === group.node
+      ? isServed(group, states)
+      : currentHoldersOf(group, facts).includes(node) &&
+        group.volumes.every((one) => isCopied(one) || isCache(one));
+  const running = services.flatMap(({ metadata }) => view.assignmentsOfService(metadata.name));
+  // Without data, a node that runs the app already has its other images.
+  const rank = (node: string): number =>
+    groups.length > 0
+      ? groups.filter((group) => group.node === node).length
+      : Number(running.every(({ spec }) => spec.node !== node));
+  return [...view.nodes.values()]
+    .filter((node) => agentSupports(node, 'level4') && node.status.runtimes.includes('container'))
+    .filter(({ status }) => status.state === 'ready')
+    .map(({ metadata }) => metadata.name)
+    .filter((node) => groups.every((group) => hasData(group, node)))
+    .filter((node) => obstacleInTrust(view, services, node) === undefined)
+    .sort((a, b) => rank(a) - rank(b));
+}
+
+/** Describes the services for `node`, without their secrets. Those without a new image have the one that they run. */
+export const trialOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
+  trialOf(view, triedServices(app), node).map((one) => {
+    const { service: name, workload } = one.service;
+    const member = view.services.get(name);
+    const exact = member && runOf(member)?.image;
+    if (exact === undefined)
+      return Object.assign(one, {
+        service: { ...pinFor(view.revisionsOf(name).at(-1), node), ...one.service },
+      });
+    const { name: repository, tag } = partsOfImage(exact);
+    const own = { workload: { ...workload, image: `${repository}:${tag}` }, pin: pinOfUpdate(exact) };
+    return Object.assign(one, { service: { ...one.service, ...own } });
+  });

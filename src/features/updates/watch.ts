@@ -1,0 +1,117 @@
+// Runs the daily checks, and begins automatic updates.
+//
+// W1. The services of an app are checked together, so that those with one version are updated together. Those with one image always are.
+// W2. `auto` never tries an image twice: neither one that has failed its trial, nor one that a kept revision has had. So an undo lasts.
+// W3. With a schedule, the check and the update follow its ticks.
+
+import { groupBy } from '../../lib/group-by.ts';
+import { type AppMembers, appNameOf } from '../../model/apps.ts';
+import { isAttempt } from '../../model/jobs/jobs.ts';
+import type { Service } from '../../model/objects.ts';
+import { partsOfImage, runOf } from '../../model/services/updates.ts';
+import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { type Rows, rowsOf } from '../../server/state/rows.ts';
+import { tickAfter } from '../volume-backups/schedules.ts';
+import type { CheckParts, RegistryChecks } from './checks.ts';
+import { updateLimits } from './limits.ts';
+import type { UpdateTarget } from './schema.ts';
+import { appIn, currentRowOf, modeOf, obstacleToUpdate, whyNotUpdatable } from './state/facts.ts';
+import { replicasLeft } from './state/replicas.ts';
+import { obstacleToAutomatic } from './trial-plan.ts';
+
+interface WatchParts extends Pick<CheckParts, 'view' | 'propose' | 'clock'> {
+  readonly checks: Pick<RegistryChecks, 'check'>;
+  readonly random: () => number;
+  readonly newId: () => string;
+  readonly onError: (error: unknown) => void;
+}
+
+/** Whether its registry is asked without a request. It must have run, or there is nothing to compare with. */
+export const isWatched = (rows: Rows, service: Service): boolean =>
+  service.spec.image !== undefined &&
+  modeOf(rows, service) !== 'off' &&
+  whyNotUpdatable(rows, service) === undefined &&
+  currentRowOf(rows, service)?.image !== undefined;
+
+export class UpdateWatch extends LeaderLoop {
+  readonly #parts: WatchParts;
+  /** By app. `atMs` is of the wall clock, like the ticks. */
+  #checks = new Map<string, { readonly dueMs: number; readonly atMs: number }>();
+  #lookMs = 0;
+
+  constructor(parts: WatchParts) {
+    super(parts.onError);
+    this.#parts = parts;
+  }
+
+  protected next(term: number): (() => Promise<unknown>) | undefined {
+    const { view, clock, random, propose, newId } = this.#parts;
+    if (view.level < 4 || clock.monotonicMs() < this.#lookMs) return undefined;
+    this.#lookMs = clock.monotonicMs() + updateLimits.lookMs;
+    const rows = rowsOf(view);
+    const apps = groupBy(
+      rows.all('service').filter((one) => isWatched(rows, one)),
+      appNameOf,
+    );
+    const first = { atMs: clock.wallMs() - updateLimits.windowMs };
+    const dueMs = (): number => clock.monotonicMs() + updateLimits.firstCheckMs * (1 + random());
+    this.#checks = new Map(
+      [...apps.keys()].map((name) => [name, this.#checks.get(name) ?? { ...first, dueMs: dueMs() }]),
+    );
+    for (const [name, services] of apps) {
+      if (services.some(runOf)) continue;
+      if (this.#isDue(name, services)) return () => this.#check(term, name, services);
+      const app = services.some((one) => one.status.update?.available) ? appIn(rows, name) : undefined;
+      const targets = app === undefined ? [] : automaticTargets(rows, app, clock.wallMs());
+      if (targets.length > 0)
+        return () => propose(term, { kind: 'update.start', id: newId(), name, targets });
+    }
+    return undefined;
+  }
+
+  #isDue(app: string, services: readonly Service[]): boolean {
+    const { clock } = this.#parts;
+    const { dueMs = 0, atMs = 0 } = this.#checks.get(app) ?? {};
+    const hasTicked = ({ spec: { update } }: Service): boolean =>
+      update?.schedule !== undefined && tickAfter(update.schedule, atMs) <= clock.wallMs(); // W3
+    return clock.monotonicMs() >= dueMs || services.some(hasTicked);
+  }
+
+  /** W1. */
+  async #check(term: number, app: string, services: readonly Service[]): Promise<void> {
+    const { checks, clock } = this.#parts;
+    const note = (afterMs: number): unknown =>
+      this.#checks.set(app, { dueMs: clock.monotonicMs() + afterMs, atMs: clock.wallMs() });
+    note(updateLimits.checkRetryMs);
+    const findings = await checks.check(term, services);
+    if (findings.every(({ problem }) => problem === undefined)) note(updateLimits.checkEveryMs);
+  }
+}
+
+/** The images that are due now. A running job postpones them. */
+function automaticTargets(rows: Rows, app: AppMembers, nowMs: number): readonly UpdateTarget[] {
+  const minuteMs = nowMs - (nowMs % 60_000); // Ticks are remembered by their start.
+  const isDue = ({ metadata, spec, status }: Service): boolean => {
+    const { available, rejected, result } = status.update ?? {};
+    const { mode, schedule } = spec.update ?? {};
+    if (mode !== 'auto' || available === undefined || available.obstacle !== undefined) return false;
+    const { digest } = partsOfImage(available.image);
+    const hasHad = rows
+      .revisionsOf(metadata.name)
+      .some(({ image }) => image?.digests.some((one) => one.endsWith(digest)));
+    const rests =
+      result?.outcome === 'unchanged' && Math.abs(nowMs - Date.parse(result.time)) < updateLimits.retryMs;
+    const isTime = schedule === undefined || tickAfter(schedule, minuteMs - updateLimits.windowMs) <= nowMs; // W3
+    return isTime && !rests && !hasHad && rejected !== available.image; // W2
+  };
+  const due = app.services.filter(isDue);
+  const targets = app.services.flatMap(({ metadata, spec }) => {
+    const { image } = due.find((one) => one.spec.image === spec.image)?.status.update?.available ?? {}; // W1
+    return image === undefined ? [] : { service: metadata.name, image };
+  });
+  if (targets.length === 0 || replicasLeft(rows, app).some(isAttempt)) return [];
+  const names = targets.map(({ service }) => service);
+  return (obstacleToUpdate(rows, app, targets) ?? obstacleToAutomatic(app, names)) === undefined
+    ? targets
+    : [];
+}

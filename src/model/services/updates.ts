@@ -1,0 +1,63 @@
+// Facts about updates that apply, the controllers and the clients share. Loads without zod.
+
+import { appNameOf } from '../apps.ts';
+import type { Service } from '../objects.ts';
+import { parseImageName } from './image-name.ts';
+import type { UpdateRun } from './update-schema.ts';
+
+export const runOf = ({ status }: Service): UpdateRun | undefined => status.update?.run;
+
+/** Whether an update has stopped its app, and has not ended yet. */
+export const isHeldByUpdate = (service: Service): boolean =>
+  (runOf(service)?.step ?? 'preparing') !== 'preparing';
+
+/** Whether an update has stopped it, and has yet to start it again. */
+export const awaitsUpdate = (service: Service): boolean =>
+  isHeldByUpdate(service) && runOf(service)?.step !== 'starting';
+
+/** Whether the jobs of the app must wait. */
+export const isAppHeld = (app: string | undefined, services: Iterable<Service>): boolean =>
+  [...services].some((one) => isHeldByUpdate(one) && appNameOf(one) === app);
+
+/** The parts of NAME:TAG@DIGEST. */
+export function partsOfImage(exact: string): Readonly<Record<'name' | 'tag' | 'digest', string>> {
+  const [tagged = '', digest = ''] = exact.split('@');
+  const { name, version } = parseImageName(tagged);
+  return { name, tag: version, digest };
+}
+
+/** NAME:TAG@DIGEST, with the digest shortened as Docker does. */
+export const shortImage = (exact: string): string => exact.replace(/@sha\d+:(\w{12})\w*$/, '@$1');
+
+export interface ListedUpdate {
+  readonly service: string;
+  readonly app: string;
+  /** As NAME:TAG@DIGEST, like the next. */
+  readonly current: string;
+  readonly available: string;
+  /** Why it is not applied automatically, or cannot be applied. */
+  readonly note?: string | undefined;
+}
+
+export function listUpdates(services: Iterable<Service>): readonly ListedUpdate[] {
+  return [...services].flatMap((one): ListedUpdate | [] => {
+    const { available, rejected } = one.status.update ?? {};
+    if (available === undefined || one.spec.update?.mode === 'off') return [];
+    const { current, image, obstacle } = available;
+    const note = rejected === image ? 'it has failed its trial' : obstacle;
+    return { service: one.metadata.name, app: appNameOf(one), current, available: image, note };
+  });
+}
+
+const activities: Readonly<Record<UpdateRun['step'], string>> = {
+  preparing: 'fetching the new images, and trying them on a copy of the data',
+  stopping: 'stopping the app',
+  keeping: 'keeping its data',
+  restoring: 'restoring its data',
+  starting: 'starting the new images',
+};
+
+export function updateActivity({ step, skipsTrial, isUndo }: UpdateRun): string {
+  if (step === 'preparing' && skipsTrial === true) return 'fetching the new images';
+  return step === 'starting' && isUndo === true ? 'starting the earlier images' : activities[step];
+}

@@ -1,0 +1,66 @@
+// The calls with which the leader finds, tries and prepares updates (src/features/updates/).
+
+import { z } from 'zod';
+import { volumeIdSchema } from '../../model/services/volume-schema.ts';
+import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
+import { assignedSchema } from './assigned-schema.ts';
+import { trialServiceSchema } from './backup-orders.ts';
+import { agentCall } from './declare.ts';
+
+export const updateMessageCharsMax = 2_000;
+
+const messageSchema = z.string().max(updateMessageCharsMax).optional();
+
+const questionSchema = z.strictObject({
+  /** Takes the place of the image's own tag. */
+  tag: z.string().optional(),
+  /** Selects the highest tag in this range. */
+  range: z.string().optional(),
+  /** The digests of the image that runs. */
+  current: z.array(z.string()),
+  /** A digest that the leader has already compared with these. */
+  seen: z.string().optional(),
+  /** As nodes report them. The image must have all. */
+  architectures: z.array(z.string()),
+});
+
+const foundSchema = z.strictObject({
+  tag: z.string().regex(/^\w[\w.-]{0,127}$/),
+  digest: z.string().regex(/^sha(256|512):[\da-f]{64,128}$/),
+  /** It has the same image for these architectures as the current one. Absent if it was seen. */
+  isCurrent: z.boolean().optional(),
+});
+
+/** Asks the registry of `replica`, which has only what selects its image. Nothing is pulled. */
+export const checkRegistry = agentCall({
+  request: 'updates.check',
+  response: 'updates.checked',
+  capability: 'level4',
+  body: { replica: assignedSchema, question: questionSchema },
+  result: { found: foundSchema.optional(), error: messageSchema },
+  timeoutMs: 120_000,
+});
+
+/** Starts `services` in isolation, on the data that the node has of each group of volumes. Without a message, they have passed. */
+export const tryUpdate = agentCall({
+  request: 'updates.try',
+  response: 'updates.tried',
+  capability: 'level4',
+  body: { services: z.array(trialServiceSchema), groups: z.array(z.array(volumeIdSchema)) },
+  /** `failure`: a service did not work. `obstacle`: the trial could not run. */
+  result: { failure: messageSchema, obstacle: messageSchema },
+  timeoutMs: 4 * 3_600_000,
+});
+
+/** Keeps the data of a group whose services have stopped, as before a rollout. Doing it twice is harmless. */
+export const keepForUpdate = agentCall({
+  request: 'updates.keep',
+  response: 'updates.kept',
+  capability: 'level4',
+  body: { keep: rolloutKeepSchema },
+  result: { error: messageSchema },
+  timeoutMs: 3_600_000,
+});
+
+export type RegistryQuestion = z.infer<typeof questionSchema>;
+export type FoundImage = z.infer<typeof foundSchema>;

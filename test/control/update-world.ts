@@ -1,0 +1,214 @@
+// The real state and controllers of updates, with a model of the agents, the registry and the data of one app.
+// Every entry is checked for the rule that no image runs on data that a later one has migrated.
+
+import { expect } from 'vitest';
+import { RegistryChecks } from '../../src/features/updates/checks.ts';
+import { UpdateController } from '../../src/features/updates/controller.ts';
+import type { PreparationParts } from '../../src/features/updates/preparation.ts';
+import { UpdateWatch } from '../../src/features/updates/watch.ts';
+import { OrionError } from '../../src/lib/errors.ts';
+import type { CommandResult } from '../../src/model/command.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { highestTag } from '../../src/model/services/tag-ranges.ts';
+import type { UpdateStatus } from '../../src/model/services/update-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import { applyingApp, type Members } from './app-world.ts';
+import { OperationWorld } from './operation-world.ts';
+import { drained } from './world.ts';
+
+/** The digest of version `number` of any image. */
+export const digestOf = (number: number): string => `sha256:${String(number).repeat(64)}`;
+
+/** A node that resolves a tag finds version 1. */
+export const versionOf = ({ pin }: Pick<Assigned, 'pin'>): number => Number(pin?.digests[0]?.at(-1) ?? 1);
+
+type Responder = (body: never) => object | undefined;
+
+export class UpdateWorld extends OperationWorld {
+  /** The version of each tag. */
+  readonly registry = new Map([['1', 1]]);
+  /** The highest version of `web` that has run on the data. */
+  schema = 1;
+  readonly calls: string[] = [];
+  /** By request. Undefined: the agent does not respond. */
+  readonly responders: Record<string, Responder> = {};
+  /** `schema` of each kept entry, by its id. */
+  readonly #kept = new Map<string, number>();
+  #timers: { atMs: number; callback: () => void }[] = [];
+  #epoch = 1;
+  #restored: string | undefined;
+
+  readonly #parts = {
+    view: this.lab.state,
+    states: this.states,
+    agents: {
+      supports: (node: string) => this.control.liveNodes.has(node),
+      call: async (node: string, { request }: { request: string }, body: never) => {
+        this.calls.push(request);
+        if (!this.control.liveNodes.has(node)) return undefined;
+        return (this.responders[request] ?? this.#defaults[request])?.(body);
+      },
+    } as unknown as PreparationParts['agents'],
+    withSecrets: (_node: string, assigned: Assigned) => assigned,
+    propose: (...call: Parameters<PreparationParts['propose']>) => this.propose(...call),
+    clock: {
+      monotonicMs: () => this.now,
+      wallMs: () => this.lab.time,
+      after: (ms: number, callback: () => void) => (
+        this.#timers.push({ atMs: this.now + ms, callback }),
+        () => {}
+      ),
+    },
+    newId: () => `id-${this.lab.log.length}`,
+    onError: (error: unknown) => void this.errors.push(error),
+  };
+  readonly checks = new RegistryChecks(this.#parts);
+  readonly #controllers = [
+    new UpdateController(this.#parts),
+    new UpdateWatch({ ...this.#parts, checks: this.checks, random: () => 0.5 }),
+  ] as const;
+
+  readonly #defaults: Record<string, Responder> = {
+    'images.prefetch': () => ({}),
+    'updates.try': () => ({}),
+    'updates.keep': ({ keep }: { keep: { rollout: string } }) => {
+      expect(this.where()).toEqual([]);
+      this.#kept.set(keep.rollout, this.schema);
+      return {};
+    },
+    'updates.check': ({ replica, question }: { replica: Assigned; question: Record<string, string> }) => {
+      const [name, own = ''] = replica.workload.image?.split(':') ?? [];
+      const { range, current } = question;
+      const tag =
+        question['tag'] ?? (range === undefined ? own : highestTag(own, this.registry.keys(), range));
+      const digest = digestOf(name === 'web' ? (this.registry.get(tag) ?? 1) : 1);
+      return { found: { tag, digest, isCurrent: current?.includes(digest) } };
+    },
+  };
+
+  /** The app `shop` runs on n1. */
+  static async running(services: Members, options = {}): Promise<UpdateWorld> {
+    const world = new UpdateWorld(4);
+    const validate = world.onChanges;
+    world.onChanges = (changes) => {
+      validate(changes);
+      world.operations.onChanges(changes);
+      world.#controllers[0].onChanges(changes);
+      for (const { after } of changes) if (after?.kind === 'Assignment') world.#onReplica(after);
+    };
+    for (const controller of [world.operations, ...world.#controllers]) controller.start(1);
+    expect(world.run(applyingApp(services, options)).kind).toBe('applied');
+    await world.pass(10);
+    return world;
+  }
+
+  #onReplica({ spec, status }: Assignment): void {
+    const hasRun = status.state === 'running' || status.state === 'failed';
+    if (spec.service !== 'web' || spec.desired !== 'running' || !hasRun) return;
+    expect(versionOf(spec), 'an image runs on data that a later one has migrated').toBeGreaterThanOrEqual(
+      this.schema,
+    );
+    this.schema = versionOf(spec);
+  }
+
+  update(service = 'web'): UpdateStatus {
+    return this.lab.service(service).status.update ?? {};
+  }
+
+  /** The version of each process of a service. */
+  versions(service = 'web'): number[] {
+    return this.running(service).map(({ spec }) => versionOf(spec));
+  }
+
+  start(version = 2, { tag = '1', skipsTrial = false } = {}): CommandResult {
+    const targets = [{ service: 'web', image: `web:${tag}@${digestOf(version)}` }];
+    return this.run({
+      kind: 'update.start',
+      id: this.#parts.newId(),
+      name: 'shop',
+      targets,
+      ...(skipsTrial && { skipsTrial }),
+    });
+  }
+
+  /** Returns the outcome. `each` is called before each second. */
+  async finish(each: () => unknown = () => {}): Promise<string | undefined> {
+    for (let seconds = 0; this.update().run !== undefined; seconds++) {
+      expect(seconds, `it stays in ${this.update().run?.step}`).toBeLessThan(1_000);
+      await each();
+      await this.pass(1);
+    }
+    await this.pass(10);
+    return this.update().result?.outcome;
+  }
+
+  async check(): Promise<void> {
+    const checked = this.checks.check(this.lab.term, [...this.lab.state.services.values()]);
+    await this.pass(1);
+    await checked;
+  }
+
+  /** Its proposals are lost. */
+  changeLeader(): void {
+    for (const { settle } of this.proposals.splice(0))
+      settle(new OrionError('NO_LEADER', 'it has stepped down'));
+    this.newTerm([...this.control.liveNodes]);
+    this.states.reset();
+    for (const controller of [this.operations, ...this.#controllers]) controller.start(this.lab.term);
+  }
+
+  /** Each tick takes an update at most one step further. */
+  override async pass(seconds: number, tickMs = 1_000): Promise<void> {
+    for (let ms = 0; ms < seconds * 1_000; ms += tickMs) {
+      this.#reportVolumes();
+      await this.tick(tickMs);
+      const due = this.#timers.filter(({ atMs }) => atMs <= this.now);
+      this.#timers = this.#timers.filter((one) => !due.includes(one));
+      for (const { callback } of due) callback();
+      for (const controller of this.#controllers) controller.tick();
+      await drained();
+      while (await this.commit());
+      this.#promote();
+      for (const node of this.control.liveNodes) this.agent(node);
+      this.#reportImages();
+    }
+    expect(this.errors).toEqual([]);
+  }
+
+  #promote(): void {
+    const { epoch = 1 } = this.lab.state.table('volume').get('data')?.status ?? {};
+    if (epoch > this.#epoch) this.schema = this.#kept.get(this.#restored ?? '') ?? this.schema;
+    this.#epoch = Math.max(epoch, 1);
+  }
+
+  #reportImages(): void {
+    for (const { metadata, spec, status } of this.lab.state.assignments.values()) {
+      if (status.state !== 'running' || status.image !== undefined || spec.desired !== 'running') continue;
+      const digests = [
+        `docker.io/library/${spec.workload.image?.split(':')[0]}@${digestOf(versionOf(spec))}`,
+      ];
+      const image = { id: `id-${versionOf(spec)}`, digests };
+      const data = this.data(this.lab.state.assignments.get(metadata.name) as Assignment);
+      this.run(this.lab.reporting(metadata.name, 'running', { image, ready: status.ready, data }));
+    }
+  }
+
+  #reportVolumes(): void {
+    for (const node of this.control.liveNodes) {
+      const lists = { directories: [], missing: [], copies: [], kept: [], results: [] };
+      const state: VolumeState = { ...lists, fences: [], progress: [], warnings: [] };
+      for (const { metadata, status } of this.lab.state.table('volume').values()) {
+        const [{ name, uid }, { epoch, operation }] = [metadata, status];
+        if (status.node !== node) continue;
+        state.directories.push({ name, uid, epoch });
+        for (const id of this.#kept.keys())
+          state.kept.push({ name, uid, id, rollout: id, time: id, reason: 'rollout', path: '/kept' });
+        if (operation?.source?.kind !== 'kept') continue;
+        state.results.push({ uid, id: operation.id, step: 'preparing' });
+        this.#restored = operation.source.id;
+      }
+      this.states.onReport(node, state);
+    }
+  }
+}

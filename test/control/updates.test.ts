@@ -1,0 +1,354 @@
+// The steps of updates, on the real state. test/apps/updates.test.ts has them with a real registry, engine and data.
+
+import { describe, expect, test } from 'vitest';
+import { findUpdates } from '../../src/features/alerts/find-updates.ts';
+import type { Facts } from '../../src/features/alerts/finding.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { listUpdates } from '../../src/model/services/updates.ts';
+import { applyingApp, type Members } from './app-world.ts';
+import { mounting } from './copy-world.ts';
+import { mount } from './data-world.ts';
+import { digestOf, UpdateWorld, versionOf } from './update-world.ts';
+
+const shop = (web: object = {}, db: object = {}): Members => ({
+  db: { image: 'db:1', ...mounting('data'), ...db },
+  web: {
+    image: 'web:1',
+    dependsOn: ['db'],
+    ports: [{ name: 'http', target: 80, publish: 8080 }],
+    health: { ready: { http: '/' } },
+    ...web,
+  },
+});
+
+function crashes(
+  world: UpdateWorld,
+  isBroken = ({ spec }: Parameters<UpdateWorld['crashes']>[0]) => versionOf(spec) === 2,
+) {
+  world.nodeFault = (one) => (isBroken(one) ? { reason: 'CRASH_LOOP', message: 'no such table' } : undefined);
+}
+
+const undo = (world: UpdateWorld) =>
+  world.run({
+    kind: 'update.undo',
+    id: 'undo',
+    name: 'shop',
+    revision: world.lab.state.revisionsOf('web')[0]?.index ?? 0,
+  });
+
+const noticesOf = (world: UpdateWorld): string[] =>
+  [...findUpdates({ view: world.lab.state, nowMs: world.lab.time } as unknown as Facts)].map(
+    ({ alert }) => alert,
+  );
+
+test('an update fetches and tries the images, stops the app, keeps its data, and can be undone with it', async () => {
+  const world = await UpdateWorld.running(shop());
+  expect(world.start().kind).toBe('done');
+  expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
+  expect(await world.finish()).toBe('updated');
+  expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.keep']);
+  expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
+  expect(world.running('web')[0]?.spec.keep).toBeUndefined();
+  expect(noticesOf(world)).toEqual(['update-done']);
+  expect(undo(world).kind).toBe('done');
+  expect(await world.finish()).toBe('undone');
+  expect([world.versions(), world.schema]).toEqual([[1], 1]);
+  expect(world.events()).toEqual(expect.arrayContaining(['Updated', 'UpdateUndone']));
+});
+
+test.each([
+  ['updates.try', { failure: 'no such table' }, 'rejected', /failed the trial.*no such table/],
+  ['updates.try', { obstacle: 'too little memory' }, 'unchanged', /on n1, too little memory.*--no-trial/],
+  ['updates.try', undefined, 'unchanged', /does not respond/],
+  ['images.prefetch', { error: 'not found' }, 'unchanged', /n1 could not fetch/],
+])('after %s gives %j, the app has never stopped', async (request, response, outcome, message) => {
+  const world = await UpdateWorld.running(shop());
+  const before = world.running('web');
+  world.responders[request] = () => response;
+  world.start();
+  expect(await world.finish()).toBe(outcome);
+  expect(world.update().result?.message).toMatch(message);
+  expect(world.running('web')).toEqual(before);
+  expect(noticesOf(world)).toEqual(['update-failed']);
+});
+
+test('data that cannot be kept ends the update, and the app runs again as it was', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.responders['updates.keep'] = () => ({ error: 'the disk is full' });
+  world.start();
+  expect(await world.finish()).toBe('unchanged');
+  expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
+});
+
+test('a version that fails before it serves is replaced by the earlier images and data', async () => {
+  const world = await UpdateWorld.running(shop());
+  crashes(world);
+  world.start(2, { skipsTrial: true });
+  expect(await world.finish()).toBe('reverted');
+  expect(world.calls).not.toContain('updates.try');
+  expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[1], 1, 2]);
+});
+
+test.each<[string, object, RegExp]>([
+  ['other apps can reach its database', { ports: [{ name: 'sql', target: 5432 }] }, /db has served again/],
+  ['it has data in a directory', { mounts: [mount, { volume: 'data', target: '/more' }] }, /not in a volume/],
+])('if %s, a failure neither restores the data nor reverts the image', async (_case, db, why) => {
+  const world = await UpdateWorld.running(shop({}, db));
+  crashes(world);
+  world.start();
+  expect(await world.finish()).toBe('failed');
+  expect(world.update().result?.message).toMatch(why);
+  await world.pass(400);
+  expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[], 2, 1]);
+  expect(undo(world).kind).toBe('done');
+  expect(await world.finish()).toBe('undone');
+  expect([world.versions(), world.schema]).toEqual([[1], 1]);
+});
+
+test.each<[string, object, CommandBody | undefined]>([
+  ['has no volume', { mounts: [mount] }, undefined],
+  ['is restarted', { ports: [{ name: 'sql', target: 5432 }] }, { kind: 'service.restart', name: 'web' }],
+])(
+  'an app that %s does not revert to the image from before its failed update',
+  async (_case, db, command) => {
+    const world = await UpdateWorld.running(shop({}, db));
+    crashes(world);
+    world.start();
+    expect(await world.finish()).toBe('failed');
+    if (command !== undefined) expect(world.run(command).kind).toBe('object');
+    await world.pass(400);
+    expect([world.versions(), world.schema]).toEqual([[], 2]);
+  },
+);
+
+test('a replica that serves while a failed update stops the app keeps its data from being restored', async () => {
+  const db = { ports: [{ name: 'sql', target: 5432 }], health: { ready: { http: '/' } } };
+  const world = await UpdateWorld.running(shop({}, db));
+  world.start();
+  while (world.update().run?.step !== 'keeping') await world.pass(1);
+  world.readiness = () => false;
+  await world.pass(5);
+  const [{ id = '' } = {}, [replica]] = [world.update().run, world.running('db')];
+  world.run({ kind: 'update.fail', fence: { term: world.lab.term }, id, step: 'starting', message: 'late' });
+  expect(world.update().run).toMatchObject({ step: 'stopping', isUndo: true });
+  world.run(world.lab.reporting(replica?.metadata.name ?? '', 'running', { ready: true }));
+  expect([await world.finish(), world.volume().epoch]).toEqual(['failed', 1]);
+  expect(world.update().result?.message).toMatch(/stays because db has served again/);
+});
+
+test('the data from before a failed update outlasts the next one', async () => {
+  const world = await UpdateWorld.running(shop({ ports: [{ name: 'http', target: 80 }] }));
+  const before = world.lab.state.revisionsOf('web').at(-1)?.time;
+  world.nodeFault = ({ spec }) =>
+    spec.service === 'other' && world.schema === 2 ? { reason: 'CRASH_LOOP', message: 'too new' } : undefined;
+  world.run(
+    applyingApp({
+      ...shop({ ports: [{ name: 'http', target: 80 }] }),
+      other: { image: 'db:1', dependsOn: ['web'] },
+    }),
+  );
+  await world.pass(10);
+  world.start();
+  expect([await world.finish(), world.versions()]).toEqual(['failed', [2]]);
+  const keeps: unknown[] = [];
+  world.responders['updates.keep'] = ({ keep }: { keep: unknown }) => (keeps.push(keep), { error: 'enough' });
+  world.start(3);
+  await world.finish();
+  expect(keeps).toMatchObject([{ since: before }]);
+});
+
+test('an update ends when one of its services is deleted', async () => {
+  const world = await UpdateWorld.running({ ...shop(), other: { image: 'db:1' } });
+  world.start();
+  expect(world.run({ kind: 'service.delete', name: 'other' }).kind).not.toBe('refused');
+  expect([await world.finish(), world.calls.includes('updates.keep')]).toEqual(['unchanged', false]);
+});
+
+test('a service that crashes until its database is ready fails no update', async () => {
+  const world = await UpdateWorld.running(shop({ dependsOn: [] }));
+  let isReady = false;
+  world.readiness = ({ spec }) => spec.service !== 'db' || isReady;
+  crashes(world);
+  world.start();
+  await world.pass(120);
+  expect(world.update().run?.step).toBe('starting');
+  isReady = true;
+  const [crashed] = world.rows('web');
+  world.nodeFault = () => undefined;
+  world.run(world.lab.reporting(crashed?.metadata.name ?? '', 'starting'));
+  expect(await world.finish()).toBe('updated');
+});
+
+const phases = [
+  'preparing',
+  'stopping',
+  'keeping',
+  'starting',
+  'stopping to undo',
+  'restoring to undo',
+  'starting to undo',
+];
+
+describe.each(phases)('in the step %s', (phase) => {
+  async function strike(
+    fault: (world: UpdateWorld) => unknown,
+  ): Promise<[string | undefined, number[], number]> {
+    const world = await UpdateWorld.running(shop());
+    if (phase.endsWith('undo')) crashes(world);
+    world.start();
+    let hasStruck = false;
+    const outcome = await world.finish(() => {
+      const { step, isUndo } = world.update().run ?? {};
+      if (hasStruck || `${step}${isUndo ? ' to undo' : ''}` !== phase) return undefined;
+      hasStruck = true;
+      return fault(world);
+    });
+    expect([hasStruck, world.versions('db')]).toEqual([true, [1]]);
+    return [outcome, world.versions(), world.schema];
+  }
+  const expected = phase.endsWith('undo') ? ['reverted', [1], 1] : ['updated', [2], 2];
+
+  test('a new leader goes on', async () => {
+    expect(await strike((world) => world.changeLeader())).toEqual(expected);
+  });
+
+  test('it outlasts a short power cut of the node', async () => {
+    const result = await strike(async (world) => {
+      world.processesOf('n1').clear();
+      world.control.sessionClosed('n1');
+      world.states.onDisconnected('n1');
+      await world.pass(15);
+      world.connect('n1');
+    });
+    expect(result).toEqual(expected);
+  });
+});
+
+test('a change of the app ends its update, and a stopped service starts only with it', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.start();
+  await world.pass(1);
+  expect(world.update().run?.step).toBe('stopping');
+  expect(world.run({ kind: 'app.start', name: 'shop' })).toMatchObject({ code: 'CONFLICT' });
+  world.run(applyingApp(shop({ env: { A: '1' } })));
+  expect(await world.finish()).toBe('unchanged');
+  expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
+
+  world.start();
+  await world.pass(1);
+  world.run({ kind: 'app.stop', name: 'shop' });
+  await world.finish();
+  expect(world.where()).toEqual([]);
+});
+
+test.each(['1', '2'])(
+  'after an update to the tag %s, the earlier file neither undoes it nor starts the earlier image',
+  async (tag) => {
+    const jobs = { cron: { image: 'web:1' } };
+    const world = await UpdateWorld.running(shop(), { jobs });
+    world.start(2, { tag });
+    await world.pass(1);
+    world.run({ kind: 'job.run', name: 'cron' });
+    await world.finish(() => expect(world.rows('job/cron')).toEqual([]));
+    expect(world.rows('job/cron').map(({ spec }) => [spec.workload.image, versionOf(spec)])).toEqual([
+      [`web:${tag}`, 2],
+    ]);
+    expect(world.run(applyingApp(shop(), { jobs }))).toMatchObject({
+      changes: Array.from({ length: 3 }, () => ({ action: 'unchanged' })),
+    });
+    for (const command of [
+      applyingApp(shop({ env: { A: '1' } }), { jobs }),
+      { kind: 'service.restart', name: 'web' } as const,
+      applyingApp(shop({ env: { A: '2' } }), { jobs }),
+      applyingApp(shop({ env: { A: '3' }, image: `web:${tag}` }), { jobs }),
+    ]) {
+      world.run(command);
+      await world.pass(15);
+      expect([world.lab.service('web').spec.image, world.versions()]).toEqual([`web:${tag}`, [2]]);
+    }
+    world.run(
+      applyingApp(
+        { ...shop({ env: { A: '3' }, image: `web:${tag}` }), worker: { image: `web:${tag}` } },
+        { jobs },
+      ),
+    );
+    await world.pass(15);
+    expect(world.versions('worker')).toEqual([2]);
+    world.run(applyingApp(shop({ image: 'web:0' }), { jobs }));
+    expect(world.lab.state.revisionsOf('web').at(-1)).not.toHaveProperty('image');
+  },
+);
+
+describe('checks', () => {
+  test('run about once a day, and write only news', async () => {
+    const world = await UpdateWorld.running(shop({ update: { tags: '^1' } }, { update: 'off' }));
+    const entries = world.lab.log.length;
+    await world.check();
+    expect(world.lab.log).toHaveLength(entries);
+    world.calls.length = 0;
+    world.registry.set('1.5', 2).set('2', 3);
+    await world.pass(50 * 3_600, 600_000);
+    expect(world.calls).toEqual(['updates.check', 'updates.check', 'updates.check']);
+    expect(
+      world.lab.log.slice(entries).filter((one) => JSON.stringify(one).includes('update.found')),
+    ).toHaveLength(1);
+    expect(listUpdates(world.lab.state.services.values())).toMatchObject([
+      { service: 'web', current: `web:1@${digestOf(1)}`, available: `web:1.5@${digestOf(2)}` },
+    ]);
+    expect(world.versions()).toEqual([1]);
+  });
+
+  test('`auto` applies each version once: not again after a failed trial or an undo', async () => {
+    const world = await UpdateWorld.running(shop({ update: 'auto' }));
+    const publish = async (version: number): Promise<string | undefined> => {
+      world.registry.set('1', version);
+      await world.check();
+      await world.pass(3);
+      return world.finish();
+    };
+    const trials = (): number => world.calls.filter((one) => one === 'updates.try').length;
+    world.responders['updates.try'] = () => ({ failure: 'no such table' });
+    expect([await publish(2), await publish(2), trials()]).toEqual(['rejected', 'rejected', 1]);
+    delete world.responders['updates.try'];
+    expect([await publish(3), world.versions()]).toEqual(['updated', [3]]);
+    undo(world);
+    await world.finish();
+    expect([await publish(3), world.versions(), trials()]).toEqual(['undone', [1], 2]);
+  });
+
+  test('`auto` updates all services with the image', async () => {
+    const world = await UpdateWorld.running({
+      ...shop({ update: 'auto' }),
+      worker: { image: 'web:1', update: 'off' },
+    });
+    world.registry.set('1', 2);
+    await world.check();
+    await world.pass(3);
+    expect([await world.finish(), world.versions('worker')]).toEqual(['updated', [2]]);
+  });
+
+  test('`auto` waits for its schedule', async () => {
+    const world = await UpdateWorld.running(shop());
+    const hour = (new Date(world.lab.time).getUTCHours() + 3) % 24;
+    world.run(applyingApp(shop({ update: { mode: 'auto', schedule: `CRON_TZ=UTC 0 ${hour} * * *` } })));
+    world.registry.set('1', 2);
+    await world.check();
+    expect(noticesOf(world)).toEqual(['update-available']);
+    await world.pass(2 * 3_600 - 120, 120_000);
+    expect(world.versions()).toEqual([1]);
+    await world.pass(3_600 + 600, 60_000);
+    expect(world.versions()).toEqual([2]);
+  });
+
+  test('`auto` only notifies if the data is not in volumes', async () => {
+    const world = await UpdateWorld.running(shop({ update: 'auto' }, { mounts: [mount] }));
+    world.registry.set('1', 2);
+    await world.check();
+    await world.pass(30);
+    expect([world.update().available?.obstacle, world.versions(), noticesOf(world)]).toEqual([
+      'no trial is possible, because db has its data outside of volumes',
+      [1],
+      ['update-available'],
+    ]);
+  });
+});
