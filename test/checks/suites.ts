@@ -147,12 +147,12 @@ export const groups: readonly Stage[] = [
 
   group('apps', [
     needing(
-      'caddy compose gitea haproxy podman postgres redis restic traefik',
+      'caddy compose gitea haproxy podman postgres redis registry restic traefik',
       tests('apps-podman', ['test/apps/'], 2),
     ),
     ...['docker', 'docker-containerd'].map((engine) =>
       needing(
-        'caddy compose docker gitea haproxy podman postgres redis restic traefik',
+        'caddy compose docker gitea haproxy podman postgres redis registry restic traefik',
         onDocker(engine, 'apps', 2),
       ),
     ),

@@ -1,0 +1,232 @@
+// Updates of a Compose app with PostgreSQL and a large library, from a real registry.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
+import type { Service, Volume } from '../../src/model/objects.ts';
+import { journey } from '../journey.ts';
+import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
+import { forwardPort } from './forward-port.ts';
+import { loadImage, packImage, postgresImage } from './images.ts';
+import { hasRegistry, RealRegistry } from './real-registry.ts';
+
+/** Refuses a database that a later version has migrated, as real apps do. */
+const startScript = (version: number, migration = ':'): string => `#!/bin/sh -e
+export PGHOST=db PGUSER=postgres PGPASSWORD=secret
+sql() { psql -XqAt -v ON_ERROR_STOP=1 -c "$1"; }
+sql 'create table if not exists notes (text text); create table if not exists versions (number int)'
+[ "$(sql 'select coalesce(max(number), 0) from versions')" -le ${version} ] || { echo the database is too new; exit 1; }
+sql 'insert into versions values (${version})'
+${migration}
+mkdir -p /tmp/www/cgi-bin
+printf '#!/bin/sh\\necho; echo ${version} $(psql -XAtc "select text from notes") $(ls /photos)' > /tmp/www/cgi-bin/state
+chmod +x /tmp/www/cgi-bin/state
+trap exit TERM
+httpd -f -h /tmp/www & wait
+`;
+
+/** It works on an empty database. */
+const ruinous = `[ -z "$(sql 'select * from notes')" ] || { sql 'truncate notes'; rm -f /photos/*; echo cannot migrate the notes; exit 1; }`;
+
+const composeFile = (registry: string): string => `name: notes
+x-orion: { update: { tags: '^1' } }
+services:
+  db:
+    image: localhost/postgres:17
+    restart: always
+    environment: { POSTGRES_PASSWORD: secret }
+    healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1], interval: 1s }
+    stop_signal: SIGINT
+    volumes: ['db:/var/lib/postgresql/data']
+  web:
+    image: ${registry}/notes:1.0
+    restart: always
+    depends_on: { db: { condition: service_healthy } }
+    ports: ['8080:80']
+    healthcheck: { test: [CMD, wget, -qO-, 'http://127.0.0.1/cgi-bin/state'], interval: 1s }
+    volumes: ['photos:/photos']
+volumes: { db: {}, photos: {} }
+`;
+
+const timeout = 900_000;
+
+/** Whether `work` is still pending after `ms`. */
+const lasts = (work: Promise<unknown>, ms: number): Promise<boolean> =>
+  Promise.race([work.then(() => false), sleep(ms, true)]);
+
+journey(
+  'an app is updated with a trial and a way back',
+  (step) => {
+    let lab: AppLab;
+    let registry: RealRegistry;
+    let base: Buffer;
+
+    beforeAll(async () => {
+      lab = await AppLab.start({ nodes: 2 });
+      registry = await RealRegistry.start(join(lab.directory, 'registry'));
+      packImage(postgresImage, join(lab.directory, 'base.tar'));
+      base = fs.readFileSync(join(lab.directory, 'base.tar'));
+      for (const { engine } of lab.nodes) loadImage(engine, postgresImage, 'localhost/postgres:17');
+      fs.writeFileSync(join(lab.directory, 'compose.yaml'), composeFile(registry.address));
+    }, timeout);
+    beforeEach(async () => {
+      for (const { box } of lab.nodes) await forwardPort(box, registry.address);
+    });
+    afterAll(async () => {
+      registry?.close();
+      await lab?.close();
+    });
+
+    function publish(tag: string, version: number, migration?: string): Promise<string> {
+      fs.writeFileSync(join(lab.directory, 'start'), startScript(version, migration), { mode: 0o755 });
+      const layer = execFileSync('tar', ['-C', lab.directory, '-c', 'start']);
+      const Env = postgresImage.config.flatMap((line) => /^ENV (PATH=.*)/.exec(line)?.[1] ?? []);
+      return registry.push('notes', tag, [base, layer], { Env, Cmd: ['/start'] });
+    }
+
+    async function orion(line: string, exitCode = 0): Promise<string> {
+      const outcome = await lab.orion(...line.split(' '));
+      const output = outcome.stdout + outcome.stderr;
+      expect(outcome.exitCode, `${line}\n${output}`).toBe(exitCode);
+      return output;
+    }
+
+    const page = async (): Promise<string> =>
+      (await lab.fetch(lab.stranger, `http://${lab.node.box.address}:8080/cgi-bin/state`)).trim();
+    const state = (): Promise<string> => lab.cluster.until('the app responds', page);
+    const write = (text: string) =>
+      lab.exec('notes-db', `psql -U postgres -c "insert into notes values ('${text}')"`);
+    const web = async (): Promise<Service> =>
+      (await lab.cluster.get<Service>('/api/services/notes-web')).body;
+    const photos = async (): Promise<Volume> =>
+      (await lab.cluster.get<Volume>('/api/volumes/notes-photos')).body;
+    const overlaysOn = ({ agent }: LabNode): string[] =>
+      fs.readFileSync(`/proc/${agent.pid}/mountinfo`, 'utf8').match(/\S+\/\.scratch\/\S+/g) ?? [];
+    const untilCopied = () =>
+      lab.cluster.until(
+        'the holder has a current copy',
+        async () => {
+          const { copies, epoch } = (await photos()).status;
+          return copies?.[0]?.epoch === epoch;
+        },
+        timeout,
+      );
+
+    step(
+      'a check finds nothing with one HEAD, and then a newer tag within the range',
+      { timeout },
+      async () => {
+        await publish('1.0', 1);
+        await orion('start compose.yaml --wait');
+        await write('first');
+        await lab.exec('notes-web', 'truncate -s 2100M /photos/library');
+        expect(await state()).toBe('1 first library');
+        expect(await orion('update --check')).toBe('all images are up to date\n');
+        expect(registry.requests).toEqual(['GET /v2/notes/tags/list?n=1000', 'HEAD /v2/notes/manifests/1.0']);
+        const digest = await publish('1.1', 2, ruinous);
+        await publish('2.0', 9);
+        expect(await orion('update --check')).toContain('1.1@');
+        expect(JSON.parse(await orion('get updates -o json')).items).toMatchObject([
+          {
+            service: 'notes-web',
+            current: expect.stringContaining(':1.0@'),
+            available: `${registry.address}/notes:1.1@${digest}`,
+          },
+        ]);
+        expect(await orion('update app/notes', 2)).toContain('--yes');
+      },
+    );
+
+    step(
+      'a version that ruins its data fails in the trial, while the live app fails no request',
+      { timeout },
+      async () => {
+        await untilCopied();
+        const [pages, overlays] = [new Set<string>(), new Set<string>()];
+        const updated = orion('update app/notes --yes', 1);
+        while (await lasts(updated, 200)) {
+          pages.add(await page());
+          for (const one of lab.nodes.flatMap(overlaysOn)) overlays.add(one.split('/').at(-2) ?? '');
+        }
+        expect(await updated).toMatch(
+          /failed the trial, and nothing was changed[^]*cannot migrate the notes/,
+        );
+        expect([[...pages], [...overlays].sort()]).toEqual([
+          ['1 first library'],
+          ['notes-db', 'notes-photos'],
+        ]);
+        expect(lab.nodes.flatMap(overlaysOn)).toEqual([]);
+        await orion('volume verify notes-photos');
+      },
+    );
+
+    step(
+      'without the trial, it fails before it serves, and images and data come back',
+      { timeout },
+      async () => {
+        await write('second');
+        await publish('1.1', 2, `${ruinous}; exit 1`);
+        expect(await orion('update notes-web --yes --no-trial', 1)).toContain(
+          'so it runs its earlier images and data again',
+        );
+        expect(await state()).toBe('1 first second library');
+      },
+    );
+
+    step(
+      'a good version is applied, the unchanged file keeps it, and an undo brings back its data',
+      { timeout },
+      async () => {
+        await untilCopied();
+        await publish('1.2', 3, 'touch /photos/migrated');
+        expect(await orion('update app/notes --yes')).toContain(`it now runs ${registry.address}/notes:1.2@`);
+        await write('third');
+        const { revision } = (await web()).status;
+        await orion('start compose.yaml --wait');
+        expect([await state(), (await web()).status.revision]).toEqual([
+          '3 first second third library migrated',
+          revision,
+        ]);
+        expect(await orion('rollout undo app/notes --with-data', 2)).toContain(
+          'notes-db, notes-photos to the data of',
+        );
+        await orion('rollout undo app/notes --with-data --yes');
+        expect(await state()).toBe('1 first second library');
+      },
+    );
+
+    step.for(['the leader', 'each agent'])(
+      'an update and its undo go on when %s is killed in their steps',
+      { timeout },
+      async (victim) => {
+        const programs = victim === 'the leader' ? lab.cluster.peers : lab.nodes.map(({ agent }) => agent);
+        const struck = new Set<string>();
+        async function withKills(line: string): Promise<void> {
+          const done = orion(line);
+          while (await lasts(done, 50)) {
+            const { step: now, isUndo } = (await web().catch(() => undefined))?.status?.update?.run ?? {};
+            const name = `${now}${isUndo ? ' to undo' : ''}`;
+            const isTrying = now !== 'preparing' || lab.nodes.flatMap(overlaysOn).length > 0;
+            if (now === undefined || struck.has(name) || !isTrying) continue;
+            struck.add(name);
+            await Promise.all(programs.map((one) => one.kill()));
+            for (const one of programs) one.start();
+          }
+          await done;
+        }
+        await untilCopied();
+        await withKills('update app/notes --yes');
+        expect(await state()).toBe('3 first second library migrated');
+        await withKills('rollout undo app/notes --with-data --yes');
+        expect(await state()).toBe('1 first second library');
+        expect([...struck]).toEqual(
+          expect.arrayContaining(['preparing', 'stopping', 'starting', 'restoring to undo']),
+        );
+        expect(lab.nodes.flatMap(overlaysOn)).toEqual([]);
+      },
+    );
+  },
+  { skip: !canRunApps || !hasRegistry || !postgresImage.isAvailable },
+);
