@@ -135,7 +135,7 @@ class User {
     const node = nodes.find((one) => one !== owner && !this.#faults.has(one));
     return [...text.matchAll(/(?<!and then )`orion ([^`]+)`/g)]
       .map(([, command = '']) => command.replace('SERVICE', 'db').replace('NODE', node ?? 'NODE'))
-      .filter((command) => !command.includes('NODE'));
+      .filter((command) => !command.includes('NODE') && command !== 'volume import'); // Only the user has its source.
   }
 
   /** Runs all commands in `text` that only read, and one of the others. False if there is no such command. */
