@@ -52,7 +52,7 @@ async function parseCommand(line: string, isComplete: boolean): Promise<void> {
   const invalid = invalidOption([...words, 'VALUE'], cli.options());
   if (invalid !== undefined) throw new Error(invalid);
   const kind = /^[a-z]+/.exec(second ?? '')?.[0];
-  if (kind === 'app' || (entry.path === 'get' && (kind === 'apps' || kind === 'models'))) return; // summaries, not kinds
+  if (kind === 'app' || (entry.path === 'get' && /^(apps|models|updates)$/.test(kind ?? ''))) return; // summaries, not kinds
   if (['get', 'describe', 'delete'].includes(entry.path) && kind !== undefined) parseKind(kind);
 }
 

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
+import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import type { Service, Volume } from '../../src/model/objects.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
@@ -76,6 +77,9 @@ journey(
     });
     afterAll(async () => {
       registry?.close();
+      // An agent that was killed in a trial leaves these until its next start.
+      for (const point of mountsWithin(lab?.directory ?? '/none').filter((one) => one.includes('/.scratch/')))
+        execFileSync('umount', ['--lazy', point]);
       await lab?.close();
     });
 

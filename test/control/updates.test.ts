@@ -254,7 +254,7 @@ test.each(['1', '2'])(
       [`web:${tag}`, 2],
     ]);
     expect(world.run(applyingApp(shop(), { jobs }))).toMatchObject({
-      changes: Array.from({ length: 3 }, () => ({ action: 'unchanged' })),
+      changes: Array.from({ length: 4 }, () => ({ action: 'unchanged' })),
     });
     for (const command of [
       applyingApp(shop({ env: { A: '1' } }), { jobs }),
