@@ -2,23 +2,28 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../agent/rig.ts';
 import type { Box } from '../hosts/box.ts';
 
+/** Each direction ends on its own, so that the end of a request does not cut off its response. */
+function splice(one: Socket, other: Socket): void {
+  one.on('error', () => other.destroy()).pipe(other);
+  other.on('error', () => one.destroy()).pipe(one);
+}
+
 const script = `const [, port, path] = process.argv;
-net.createServer((one) => stream.pipeline(one, net.connect(path), one, () => {})).listen(port, '127.0.0.1', console.log);`;
+net.createServer({ allowHalfOpen: true }, (one) => (${String(splice)})(one, net.connect({ path, allowHalfOpen: true }))).listen(port, '127.0.0.1', console.log);`;
 
 /** `address` is `127.0.0.1:PORT`, on both sides. It lasts until the test ends. */
 export async function forwardPort(box: Box, address: string): Promise<void> {
   const [host, port = ''] = address.split(':');
   const path = join(temporaryDirectory(), 'socket');
-  const server = createServer((one) => pipeline(one, connect(Number(port), host), one, () => {})).listen(
-    path,
-  );
+  const server = createServer({ allowHalfOpen: true }, (one) =>
+    splice(one, connect({ port: Number(port), host, allowHalfOpen: true })),
+  ).listen(path);
   const [program, ...args] = [...box.prefix, process.execPath, '-e', script, port, path];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => {
