@@ -16,6 +16,7 @@ import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
 import { imageReplicaOf } from '../prefetch/plan.ts';
 import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
+import { unreportedNodes } from '../volumes/control/survivors.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
 import { isKept } from './state/facts.ts';
@@ -121,7 +122,9 @@ export class Preparation {
     const obstacles = new Map<string, string>();
     const candidates = (): readonly string[] =>
       trialNodes(this.#parts, this.#app).filter((one) => !obstacles.has(one));
-    await this.#until(() => candidates().length > 0, updateLimits.reconnectMs);
+    // A new leader would otherwise pass over a holder that has not reported yet.
+    const isKnown = (): boolean => candidates().length > 0 && unreportedNodes(this.#parts).length === 0;
+    await this.#until(isKnown, updateLimits.reconnectMs);
     for (let [node] = candidates(); node !== undefined; [node] = candidates()) {
       const at = node;
       const isBack = (): Promise<boolean> =>
