@@ -5,6 +5,7 @@
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import type { Volume } from '../model/objects.ts';
+import type { VolumeFiles } from '../model/volumes/files-schema.ts';
 import type {
   HistoryEntry,
   ImportBody,
@@ -17,7 +18,7 @@ import type { Connection, Request } from './connection.ts';
 import { passingCodes } from './failures.ts';
 import type { WriteOptions } from './options.ts';
 import { pause } from './pause.ts';
-import { jsonBody, keyOf, objectPath } from './request-parts.ts';
+import { jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
 
 export interface WaitOptions extends Pick<WriteOptions, 'idempotencyKey'> {
   /** Gets the volume after each poll, while the work is in progress. */
@@ -43,6 +44,15 @@ interface FailoverOptions extends Pick<WriteOptions, 'idempotencyKey'> {
   /** Volumes with `copies: 0` start empty even if they have backups. */
   readonly empty?: boolean | undefined;
 }
+
+interface FileOptions {
+  /** The names that `files` lists, joined by slashes. */
+  readonly path: string;
+  /** The id or time of an entry of the history. Default: the live data. */
+  readonly at?: string | undefined;
+}
+
+type ListOptions = Readonly<Partial<Record<keyof FileOptions | 'after', string | undefined>>>;
 
 type AcceptOptions = Pick<WriteOptions, 'idempotencyKey'> & { readonly epoch?: number | undefined };
 
@@ -120,6 +130,29 @@ export class VolumeClient {
   async forget(id: string): Promise<void> {
     const path = `${this.#path}/history/${encodeURIComponent(id)}`;
     await this.#connection.text({ method: 'DELETE', path, answerMs: historyMs });
+  }
+
+  /** One page of a directory. `after` is the `next` of the page before. */
+  async files({ path, at, after }: ListOptions = {}): Promise<VolumeFiles> {
+    const query = queryText({ path, at, after });
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/files${query}`, answerMs: historyMs });
+  }
+
+  /** The path and query that download a file. The request needs credentials, which a link cannot send: see {@link fileUrl}. */
+  filePath({ path, at }: FileOptions): string {
+    return `${this.#path}/file${queryText({ path, at })}`;
+  }
+
+  /** A URL from which a browser can download a file. It expires, so ask for it on a click. */
+  async fileUrl(file: FileOptions): Promise<string> {
+    const request = this.#post('file-link', { path: file.path, at: file.at }, {});
+    const { path } = await this.#connection.json<{ path: string }>(request);
+    return `${this.#connection.peers[0]}${path}`;
+  }
+
+  /** Restores one file or directory while its services run. What it replaces becomes an entry of the history with `only`. */
+  async restorePath({ at, path, signal }: Record<'at' | 'path', string> & WaitOptions): Promise<void> {
+    await this.#connection.text({ ...this.#post('restore-path', { at, path }, {}), stop: signal });
   }
 
   async #perform(kind: Work['kind'], body: object, options: WaitOptions): Promise<Volume> {

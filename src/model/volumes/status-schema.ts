@@ -189,6 +189,13 @@ export const keptSchema = z.strictObject({
     ),
   time: time.describe('The moment that its data shows.'),
   path: z.string().max(4_096).describe('Its directory.'),
+  only: z
+    .string()
+    .max(4_096)
+    .optional()
+    .describe(
+      'It has only this file or directory, which a restore has replaced. It cannot be restored as a whole.',
+    ),
 });
 
 const scheduleStateSchema = z.strictObject({
