@@ -2,14 +2,10 @@
 
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import {
-  candidatesOf,
-  planProtection,
-  type Situation,
-} from '../../src/cli/commands/services/protect/plan.ts';
 import { suggestSync } from '../../src/cli/commands/services/protect/suggest-sync.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import type { Protection } from '../../src/importing/compose/translate/storage.ts';
+import { candidatesOf, planProtection, type Situation } from '../../src/importing/protection.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../src/model/data-facts.ts';
 import { documentOf, parseManifests } from '../../src/model/manifest/manifest.ts';

@@ -7,6 +7,7 @@ import type { OrionObject } from '../../../model/objects.ts';
 import { isLive, warningPrefix } from '../../../model/services/replica.ts';
 import { appsOf } from '../../../views/apps/apps.ts';
 import type { Endpoints } from '../../../views/apps/endpoints.ts';
+import { partOf } from '../../../views/apps/parts.ts';
 import { type MemberDiagnosis, type Problem, whyApp } from '../../../views/explain/why-members.ts';
 import { kindView } from '../../../views/kinds/list.ts';
 import { stateTones } from '../../../views/model/states.ts';
@@ -20,7 +21,6 @@ import { renderFacts } from '../../output/facts.ts';
 import type { Views } from '../../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { renderWhy } from '../../output/why.ts';
-import { partOf } from './objects.ts';
 import { survivalOf } from './survival.ts';
 
 /** The arguments of `show`. */

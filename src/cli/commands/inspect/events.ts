@@ -2,9 +2,9 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
+import { partOf } from '../../../views/apps/parts.ts';
 import { findApp } from '../../apps.ts';
 import { isKindWord, parseTarget } from '../../kinds.ts';
-import { partOf } from '../apps/objects.ts';
 import { KindCommand } from './kind-command.ts';
 
 export class EventsCommand extends KindCommand {

@@ -7,6 +7,13 @@ import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
 import { lossesText, variablesFor } from '../../../importing/losses.ts';
+import {
+  type Candidate,
+  candidatesOf,
+  mayBeCopied,
+  planProtection,
+  type ProtectionPlan,
+} from '../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
@@ -27,13 +34,6 @@ import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import type { TableStyle } from '../../output/table.ts';
-import {
-  type Candidate,
-  candidatesOf,
-  mayBeCopied,
-  planProtection,
-  type ProtectionPlan,
-} from './protect/plan.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { suggestSync } from './protect/suggest-sync.ts';
 import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';

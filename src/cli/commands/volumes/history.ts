@@ -1,11 +1,9 @@
 // `orion volume history|forget`: lists and deletes the earlier data of a volume or an app.
 
 import { Option } from 'clipanion';
-import { unreachable } from '../../../lib/assert.ts';
 import { presentMs } from '../../../model/volumes/ages.ts';
 import type { HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
-import { leadOf } from '../../../model/volumes/moments.ts';
-import type { Kept, KeptCause } from '../../../model/volumes/status-schema.ts';
+import { asEntry, whatOf, whereOf } from '../../../views/explain/history-text.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { confirm } from '../../confirm.ts';
@@ -13,30 +11,6 @@ import { objectName } from '../../kinds.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import type { AppVolumes } from './app-volumes.ts';
 import { VolumeCommand, VolumeOrAppCommand } from './volume-command.ts';
-
-const reasons: Readonly<Record<Kept['reason'] | KeptCause, string>> = {
-  rollout: 'kept before a rollout',
-  failover: 'set aside after a failover',
-  replaced: 'replaced by a restore or import',
-  collapse: 'kept before a collapse',
-  superseded: 'superseded by other data',
-  damage: 'kept because of damage',
-  spare: 'kept from a former copy',
-};
-
-export function whatOf(entry: HistoryEntry): string {
-  switch (entry.kind) {
-    case 'copy':
-    case 'backup':
-      return entry.kind;
-    case 'kept':
-      return reasons[entry.cause ?? entry.reason];
-    default:
-      return unreachable(entry);
-  }
-}
-
-export const whereOf = (entry: HistoryEntry): string => (entry.kind === 'backup' ? entry.target : entry.node);
 
 /** Piped output keeps RFC 3339, which is one field for a script. */
 const columnsFor = <Row extends Pick<HistoryEntry, 'id' | 'time'>>(
@@ -55,13 +29,6 @@ const entryColumnsFor = (style: TableStyle, nowMs: number): readonly Column<Hist
   ...columnsFor(style, nowMs, (entry: HistoryEntry) => entry),
   { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
 ];
-
-/** A moment is shown as its first entry, with its own id and time. */
-export const asEntry = (moment: Moment): HistoryEntry => ({
-  ...leadOf(moment),
-  id: moment.id,
-  time: moment.time,
-});
 
 function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean): readonly Column<Moment>[] {
   const volumes: Column<Moment> = { title: 'VOLUMES', cell: ({ entries }) => Object.keys(entries).join() };

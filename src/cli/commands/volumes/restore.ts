@@ -9,21 +9,18 @@ import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volume
 import { chooseEntry } from '../../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
-import { ageOf } from '../../../views/text.ts';
-import { timeText } from '../../../views/time.ts';
+import {
+  asEntry,
+  describeEntry,
+  effectsOf,
+  fateOf,
+  keptText,
+  namesIn,
+} from '../../../views/explain/history-text.ts';
 import { confirm } from '../../confirm.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import type { AppVolumes } from './app-volumes.ts';
-import { asEntry, whatOf, whereOf } from './history.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
-
-const describe = (entry: HistoryEntry): string =>
-  `the data of ${timeText(entry.time)} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
-
-const namesIn = ({ entries }: Moment): string => Object.keys(entries).join(', ');
-
-const keptText =
-  'The replaced data stays in the history for at least 7 days, and until three later restores or imports.';
 
 export class VolumeRestoreCommand extends VolumeOrAppCommand {
   static override paths = [['volume', 'restore']];
@@ -48,7 +45,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const wanted = this.at === undefined ? undefined : timeOrId(this.at);
     const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
     const at = asks ? await this.#confirmed(wanted) : wanted;
-    const onStart = (entry: HistoryEntry): void => this.say(`restoring ${describe(entry)}`);
+    const onStart = (entry: HistoryEntry): void => this.say(`restoring ${describeEntry(entry)}`);
     await this.follow(
       (options) =>
         this.client()
@@ -67,7 +64,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const entry = chooseEntry(name, entries, at);
     const caches = failover?.emptied.filter((one) => one !== name) ?? [];
     const effects = [
-      `this replaces the volume ${name} with ${describe(entry)}`,
+      `this replaces the volume ${name} with ${describeEntry(entry)}`,
       ...(entry.kind === 'backup' || entry.node === node ? [] : [`moves it to ${entry.node}`]),
       ...(usedBy.length === 0 ? [] : [`restarts ${usedBy.join(', ')}`]),
       ...(caches.length === 0
@@ -88,7 +85,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const client = this.client().appVolumes(app.name);
     const requests = await this.#requestsFor(app);
     const onStart = ({ moment }: { readonly moment: Moment }): void =>
-      this.say(`restoring ${namesIn(moment)} to ${describe(asEntry(moment))}`);
+      this.say(`restoring ${namesIn(moment)} to ${describeEntry(asEntry(moment))}`);
     const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
       const restored: Volume[] = [];
       for (const request of requests)
@@ -146,35 +143,6 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       group: Object.keys(entries)[0],
     }));
   }
-}
-
-/** What a restore of its app means for a volume without backups. `isApart`: nothing of its group is restored. */
-function fateOf({ metadata: { name }, status }: Volume, hasCopy: boolean, isApart: boolean): string {
-  const keeps = 'it keeps its present data, which may not match the others';
-  if (isApart) return keeps;
-  if (status.outage === undefined)
-    return hasCopy ? keeps : `${keeps}; it starts empty if the restore has to leave ${status.node}`;
-  return hasCopy
-    ? `the app then waits for \`orion volume failover ${name}\`, which continues with its copy`
-    : `no working node has a copy, so it starts empty on another node; ${status.node} sets its directory aside`;
-}
-
-function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly string[] {
-  const lead = asEntry(moment);
-  const replaced = volumes.filter(({ metadata }) => Object.hasOwn(moment.entries, metadata.name));
-  const users = new Set(replaced.flatMap(({ status }) => status.usedBy));
-  const isMoved = lead.kind !== 'backup' && replaced.some(({ status }) => status.node !== lead.node);
-  const leavesNode = isMoved || replaced.some(({ status }) => status.outage !== undefined);
-  const emptied = volumes
-    .filter(isCache)
-    .map(({ metadata }) => metadata.name)
-    .filter((name) => moment.lacks.includes(name));
-  return [
-    `replaces ${namesIn(moment)} with ${describe(lead)}`,
-    ...(isMoved ? [`moves them to ${whereOf(lead)}`] : []),
-    ...(users.size === 0 ? [] : [`restarts ${[...users].join(', ')}`]),
-    ...(leavesNode && emptied.length > 0 ? [`starts ${emptied.join(', ')} empty`] : []),
-  ];
 }
 
 /** Converts an age or a local time to RFC 3339. Any other text is an id. */

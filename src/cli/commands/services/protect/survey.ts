@@ -2,12 +2,12 @@
 
 import type { OrionClient } from '../../../../client/index.ts';
 import type { Finding } from '../../../../importing/draft.ts';
+import { type Candidate, mayBeCopied } from '../../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
 import type { Node, Volume } from '../../../../model/objects.ts';
 import { conversionLimits, type Survey } from '../../../../model/volumes/conversion-schema.ts';
 import type { OriginalSource } from '../../../../model/volumes/status-schema.ts';
 import type { LiveLines } from '../../../output/live-lines.ts';
-import { type Candidate, mayBeCopied } from './plan.ts';
 
 export const emptySurvey: Survey = { findings: [], isMeasuring: false, spareBytes: 0 };
 

@@ -1,8 +1,8 @@
 // The table that `orion start --protect` shows before it asks.
 
+import type { ProtectionPlan, Row } from '../../../../importing/protection.ts';
 import { formatBytes } from '../../../../views/text.ts';
 import { type Column, renderTable, type TableStyle } from '../../../output/table.ts';
-import type { ProtectionPlan, Row } from './plan.ts';
 
 const columns: readonly Column<Row>[] = [
   { title: 'PATH', cell: ({ title }) => title },

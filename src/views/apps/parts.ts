@@ -1,7 +1,7 @@
 // Selects the objects of any kind that belong to an app, for lists and events.
 
-import { type AppMembers, membersOf, serviceNameOfMember, volumesOfApp } from '../../../model/apps.ts';
-import type { OrionObject } from '../../../model/objects.ts';
+import { type AppMembers, membersOf, serviceNameOfMember, volumesOfApp } from '../../model/apps.ts';
+import type { OrionObject } from '../../model/objects.ts';
 
 /** The name of a replica begins with this much of the name of its service. */
 const stemCharsMax = 40;

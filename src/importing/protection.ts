@@ -3,15 +3,15 @@
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
 // P2. A directory that another app uses stays, since that app would keep using the original.
 
-import { validName } from '../../../../importing/compose/translate/names.ts';
-import type { DataReport, Fate, HostPath } from '../../../../importing/compose/translate/storage.ts';
-import { isWideDirectory } from '../../../../importing/compose/translate/system-paths.ts';
-import { OrionError } from '../../../../lib/errors.ts';
-import type { DataFacts } from '../../../../model/data-facts.ts';
-import { isWithin } from '../../../../model/security/privileges.ts';
-import { imageVolumeNameOf } from '../../../../model/services/image-volumes.ts';
-import type { Converted, Finding, Survey } from '../../../../model/volumes/conversion-schema.ts';
-import type { OriginalSource } from '../../../../model/volumes/status-schema.ts';
+import { OrionError } from '../lib/errors.ts';
+import type { DataFacts } from '../model/data-facts.ts';
+import { isWithin } from '../model/security/privileges.ts';
+import { imageVolumeNameOf } from '../model/services/image-volumes.ts';
+import type { Converted, Finding, Survey } from '../model/volumes/conversion-schema.ts';
+import type { OriginalSource } from '../model/volumes/status-schema.ts';
+import { validName } from './compose/translate/names.ts';
+import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
+import { isWideDirectory } from './compose/translate/system-paths.ts';
 
 export interface Project {
   readonly name: string;
