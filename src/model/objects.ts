@@ -46,7 +46,7 @@ import { dockerfileSchema } from './services/dockerfile-schema.ts';
 import { fallbackSchema } from './services/fallback-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
-import { replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
+import { leftUpdatesSchema, replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
 import { metricsSchema } from './services/metrics-schema.ts';
 import { modelSchema } from './services/model-schema.ts';
 import { mountedFilesSchema } from './services/mounted-files-schema.ts';
@@ -460,6 +460,7 @@ const nodeSchema = z.strictObject({
         .describe('It was removed by force, and is deleted once its replicas may be replaced.'),
       returnedAt: timestampSchema.optional().describe('When it last came back after being down.'),
       leftData: leftDataSchema,
+leftUpdates: leftUpdatesSchema,
       deletedVolumes: deletedVolumesSchema,
       places: nodePlacesSchema,
       files: digestsSchema.optional().describe('SHA-256 of each named file that it has. Absent: none.'),

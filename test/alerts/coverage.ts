@@ -169,6 +169,7 @@ export const coverage: readonly Entry[] = [
      Service.volumes Service.disks.name Service.disks.exceptOn Service.running Service.ready Service.rollout Service.hooks.reason
      Node.address Node.capacity Node.allocated Node.runtimes Node.git Node.runtimeVersions Node.arch Node.disks
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt
+     Node.leftUpdates Volume.leftUpdates
      Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp
      Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode

@@ -279,6 +279,64 @@ test.each(['1', '2'])(
   },
 );
 
+describe.each(['1', '2'])('after an update to the tag %s and a deletion', (tag) => {
+  const deleteApp: CommandBody = { kind: 'app.delete', name: 'shop' };
+  const oneByOne = ['db', 'web'].map((name): CommandBody => ({ kind: 'service.delete', name }));
+
+  async function updated(services: Members): Promise<UpdateWorld> {
+    const world = await UpdateWorld.running(services);
+    world.start(2, { tag, skipsTrial: true });
+    expect(await world.finish()).toBe('updated');
+    return world;
+  }
+
+  async function runAll(world: UpdateWorld, ...commands: readonly CommandBody[]): Promise<void> {
+    for (const command of commands) {
+      expect(world.run(command)).not.toHaveProperty('code');
+      await world.pass(15);
+    }
+  }
+
+  test.each<[string, object, CommandBody[]]>([
+    ['a volume', {}, [deleteApp]],
+    ['a directory', { mounts: [mount] }, [deleteApp]],
+    ['a volume whose service went first', {}, oneByOne],
+    ['a directory whose service went first', { mounts: [mount] }, oneByOne],
+  ])('the earlier file starts the updated image on %s', async (_case, db, deletion) => {
+    const file = applyingApp(shop({}, db));
+    const world = await updated(shop({}, db));
+    await runAll(world, ...deletion, file, file, ...deletion);
+    world.connect('n1');
+    await runAll(world, file);
+    expect([world.lab.service('web').spec.image, world.versions()]).toEqual([`web:${tag}`, [2]]);
+    expect(world.versions('db')).toEqual([1]);
+  });
+
+  test('a renamed service keeps the update, and another image does not', async () => {
+    const world = await updated(shop());
+    const { db = {}, web = {} } = shop();
+    await runAll(world, deleteApp, applyingApp({ db, front: web, other: { image: 'web:0' } }));
+    expect([world.versions('front'), world.versions('other')]).toEqual([[2], [1]]);
+  });
+
+  test('the update goes with the volume', async () => {
+    const world = await updated(shop());
+    await runAll(world, deleteApp, { kind: 'volume.delete', name: 'data' });
+    world.schema = 1;
+    await runAll(world, applyingApp(shop()));
+    expect(world.versions()).toEqual([1]);
+  });
+
+  test('an update that was undone does not return', async () => {
+    const world = await updated({ ...shop(), other: { image: 'db:1' } });
+    await runAll(world, { kind: 'service.delete', name: 'other' });
+    undo(world);
+    expect(await world.finish()).toBe('undone');
+    await runAll(world, deleteApp, applyingApp(shop()));
+    expect(world.versions()).toEqual([1]);
+  });
+});
+
 describe('checks', () => {
   test('run about once a day, and write only news', async () => {
     const world = await UpdateWorld.running(shop({ update: { tags: '^1' } }, { update: 'off' }));

@@ -29,6 +29,22 @@ export const replicaPinSchema = z.strictObject({
     ),
 });
 
+const leftUpdateSchema = z.strictObject({
+  app: z.string().describe('Name of the app.'),
+  service: z.string().describe('Name of the service.'),
+  from: z.string().describe('The image that its file names.'),
+  image: z.string().describe('The image that the update has chosen.'),
+  pin: imageIdSchema.optional().describe('The exact image.'),
+});
+
+export const leftUpdatesSchema = z
+  .array(leftUpdateSchema)
+  .optional()
+  .describe(
+    'The updates of apps with data here, as of their last deletion. A service that is created again keeps its update.',
+  );
+
+export type LeftUpdate = z.infer<typeof leftUpdateSchema>;
 export type ImageId = z.infer<typeof imageIdSchema>;
 export type ReplicaImage = z.infer<typeof replicaImageSchema>;
 export type ReplicaPin = z.infer<typeof replicaPinSchema>;

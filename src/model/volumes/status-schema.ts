@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
+import { leftUpdatesSchema } from '../services/image-pin.ts';
 
 const time = z.iso.datetime();
 
@@ -257,6 +258,7 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('The VOLUME of an image for which it was made.'),
+leftUpdates: leftUpdatesSchema,
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
   original: originalSchema.optional().describe('The data with which `orion start --protect` has filled it.'),
   fence: z

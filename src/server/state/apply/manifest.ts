@@ -10,6 +10,7 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
@@ -27,6 +28,7 @@ import { storeFileKeys } from './file-keys.ts';
 import { withImageMounts } from './image-volumes.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { changedValues } from './kept-values.ts';
+import { leaveUpdates } from './left-updates.ts';
 import { refusedModels } from './models.ts';
 import { absorbNetworks, recordNetworkNames, refusedNetworks } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
@@ -47,7 +49,7 @@ import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
 import { keepStopped } from './stopping.ts';
-import { updatedPinOf, updatedSiblingOf, withUpdatedImage } from './updated-image.ts';
+import { inheritedUpdateOf, updatedPinOf, withUpdatedImage } from './updated-image.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 import { storeValues } from './values.ts';
@@ -225,10 +227,10 @@ function applyService(
   const isRevised = hasOtherValues || (existing !== undefined && mayFix(overlay, existing, spec));
   const wanted = absorbDefaults(overlay, existing, { ...written, spec }, isRevised);
   if (existing === undefined) {
-    const sibling = spec.app === undefined ? undefined : updatedSiblingOf(overlay, owner, spec.image);
+    const update = inheritedUpdateOf(overlay, { name: written.name, owner }, spec);
     const own =
-      sibling === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image: sibling.spec.image } };
-    const updated = sibling && { image: sibling.image, updatedFrom: spec.image };
+      update === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image: update.image } };
+    const updated = update && { image: update.pin, updatedFrom: spec.image };
     beginRevision(overlay, newService(overlay, owner, own), { revision: 1, commit, ...updated });
     return 'created';
   }
@@ -302,7 +304,9 @@ function newService(overlay: Overlay, owner: string, { name, labels, spec }: Man
 
 /** Prunes only the owners that the request names (M3). */
 function pruneOwners(overlay: Overlay, manifests: readonly Manifest[]): ObjectChange[] {
-  return prunedBy(overlay, manifests).map((one) => {
+  const pruned = prunedBy(overlay, manifests);
+  for (const app of new Set(pruned.map(appNameOf))) leaveUpdates(overlay, app);
+  return pruned.map((one) => {
     const { kind, metadata } = one;
     if (kind === 'Service') removeService(overlay, one);
     else if (kind === 'Job') removeJob(overlay, one);

@@ -1,5 +1,6 @@
 // Service commands other than manifests: scale, undo, restart, delete, and the controllers' updates.
 
+import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -10,6 +11,7 @@ import { refusedApp } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { leaveData } from './binding.ts';
 import { keepImageVolumes } from './image-volumes.ts';
+import { leaveUpdates } from './left-updates.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withCurrentNetworking } from './ports.ts';
@@ -125,6 +127,7 @@ export function deleteService(overlay: Overlay, command: CommandOf<'service.dele
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
+  leaveUpdates(overlay, appNameOf(service));
   removeService(overlay, service);
   return { kind: 'deleted' };
 }

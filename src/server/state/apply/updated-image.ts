@@ -3,6 +3,7 @@
 // U1. A manifest that still names the image from before the update stands for the updated one. Once it names another, it decides again.
 // U2. A new revision with the same image name inherits the pin.
 // U3. A job or a new service of the app that names the same image runs the updated one, too.
+// U4. So does a service that is created again after its deletion, as long as the app has data (left-updates.ts).
 
 import type { Assignment, Job, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -10,6 +11,7 @@ import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { pinFor } from './image-pin.ts';
+import { leftUpdatesOf } from './left-updates.ts';
 
 /** U1. `row`: the current revision. An edit changes what runs, and says nothing about the manifest. */
 export function withUpdatedImage(
@@ -44,7 +46,7 @@ export function withoutFindings(status: Service['status']): Service['status'] {
 }
 
 /** U3. The current revision of a service of `owner` that an update has taken from `image`, or to it. */
-export function updatedSiblingOf(
+function updatedSiblingOf(
   overlay: Overlay,
   owner: string | undefined,
   image: string | undefined,
@@ -55,6 +57,21 @@ export function updatedSiblingOf(
     .filter(({ metadata }) => metadata.owner === owner)
     .flatMap(({ metadata }) => overlay.revisionsOf(metadata.name).at(-1) ?? [])
     .find((one) => one.updatedFrom !== undefined && [one.updatedFrom, one.spec.image].includes(image));
+}
+
+/** U3, U4. What the new service `name` runs in place of the image in `spec`. Its own update counts first. */
+export function inheritedUpdateOf(
+  overlay: Overlay,
+  { name, owner }: { readonly name: string; readonly owner: string },
+  { image, app, volumes, mounts }: ServiceSpec,
+): { readonly image: string | undefined; readonly pin: RevisionPin | undefined } | undefined {
+  if (image === undefined || overlay.level < 4) return undefined;
+  const left = leftUpdatesOf(overlay, owner).filter((one) => [one.from, one.image].includes(image));
+  const own = left.findLast(({ service }) => service === name);
+  const sibling = (app ?? volumes ?? mounts) === undefined ? undefined : updatedSiblingOf(overlay, owner, image);
+  if (own === undefined && sibling !== undefined) return { image: sibling.spec.image, pin: sibling.image };
+  const update = own ?? left.at(-1);
+  return update && { image: update.image, pin: update.pin && { ...update.pin, nodes: {} } };
 }
 
 /** U3. `spec`: of an attempt of `job`. */

@@ -1,0 +1,55 @@
+// Lets an update outlive its service, as the migrated data does (U4 of updated-image.ts). The record is stored with that data: on the
+// volumes of the app, and on the nodes that have its directories. It counts only while its service does not exist.
+
+import { appNamed, appNameOf, membersOf, volumesOfApp } from '../../../model/apps.ts';
+import type { Node, Service, Volume } from '../../../model/objects.ts';
+import { sharedMountsOf } from '../../../model/services/binding.ts';
+import type { LeftUpdate } from '../../../model/services/image-pin.ts';
+import { stateLimits } from '../limits.ts';
+import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
+import { withField } from '../with-field.ts';
+
+/** Call it before members of the app are deleted. It records all its updates: one service may have migrated the data of another. */
+export function leaveUpdates(overlay: Overlay, name: string): void {
+  const app = overlay.level < 4 ? undefined : appNamed(name, [...overlay.services(), ...overlay.jobs()]);
+  if (app === undefined) return;
+  const updates = app.services.flatMap((one) => updateOf(overlay, one) ?? []);
+  const revised = <Row extends Node | Volume>(row: Row, hasData: boolean): Row | undefined => {
+    const { leftUpdates: before = [] } = row.status;
+    if (!hasData && !before.some((one) => one.app === name)) return undefined;
+    const others = before.filter((one) => one.app !== name || isDeleted(overlay, one));
+    const after = [...others, ...updates].slice(-stateLimits.leftDataMax);
+    if (same(before, after)) return undefined;
+    return { ...row, status: withField(row.status, 'leftUpdates', after.length === 0 ? undefined : after) };
+  };
+  const mounted = volumesOfApp(app);
+  for (const volume of overlay.volumes()) {
+    const row = revised(volume, mounted.includes(volume.metadata.name));
+    if (row !== undefined) overlay.put('volume', row);
+  }
+  const bound = new Set(membersOf(app).flatMap(({ status }) => status.bindings?.map(({ node }) => node)));
+  const isOnAllNodes = app.services.some(({ spec }) => sharedMountsOf(spec).length > 0);
+  for (const node of overlay.nodes()) {
+    const row = revised(node, isOnAllNodes || bound.has(node.metadata.name));
+    if (row !== undefined) overlay.put('node', row);
+  }
+}
+
+/** The updates of the deleted services of `app`. */
+export const leftUpdatesOf = (overlay: Overlay, app: string): readonly LeftUpdate[] =>
+  [...overlay.nodes(), ...overlay.volumes()]
+    .flatMap(({ status }) => status.leftUpdates ?? [])
+    .filter((one) => one.app === app && isDeleted(overlay, one));
+
+const isDeleted = (overlay: Overlay, { app, service }: LeftUpdate): boolean =>
+  overlay.get('service', service)?.metadata.owner !== app;
+
+function updateOf(overlay: Overlay, service: Service): LeftUpdate | undefined {
+  const { name } = service.metadata;
+  const { updatedFrom: from, image: pin } = overlay.revisionsOf(name).at(-1) ?? {};
+  const { image } = service.spec;
+  if (from === undefined || image === undefined) return undefined;
+  const pinned = pin && { pin: { id: pin.id, digests: pin.digests } };
+  return { app: appNameOf(service), service: name, from, image, ...pinned };
+}
