@@ -460,7 +460,7 @@ const nodeSchema = z.strictObject({
         .describe('It was removed by force, and is deleted once its replicas may be replaced.'),
       returnedAt: timestampSchema.optional().describe('When it last came back after being down.'),
       leftData: leftDataSchema,
-leftUpdates: leftUpdatesSchema,
+      leftUpdates: leftUpdatesSchema,
       deletedVolumes: deletedVolumesSchema,
       places: nodePlacesSchema,
       files: digestsSchema.optional().describe('SHA-256 of each named file that it has. Absent: none.'),

@@ -2,8 +2,10 @@
 
 import { expect, test } from 'vitest';
 import { type AppForm, emptyForm } from '../../src/importing/form/fields.ts';
+import { formOfSetting } from '../../src/importing/form/kept-form.ts';
 import { pastedVariables } from '../../src/importing/form/pasted.ts';
-import { proposalOf } from '../../src/importing/form/proposal.ts';
+import { type Proposal, proposalOf } from '../../src/importing/form/proposal.ts';
+import { withChangedValues } from '../../src/importing/form/revision.ts';
 import { splitVariables } from '../../src/importing/form/variables.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 
@@ -65,7 +67,7 @@ test('variables replace the .env of a Compose file, and secrets stay references'
     PASSWORD: '${secrets.web-env-password}',
     URL: 'db://app:${secrets.web-env-password}@db',
   });
-  expect(values).toEqual([{ kind: 'secret', name: 'web-env-password', data: 'hunter2' }]);
+  expect(values).toContainEqual({ kind: 'secret', name: 'web-env-password', data: 'hunter2' });
 });
 
 test('the host name leads to the chosen port of a Compose file', async () => {
@@ -104,4 +106,58 @@ test('an edit keeps references, and overwrites no secret', () => {
 
 test('a pasted password keeps its dollar sign', () => {
   expect(pastedVariables('\uFEFFexport A=pa$word\r\n')).toEqual([{ name: 'A', value: 'pa$word' }]);
+});
+
+const keptOf = ({ name, values }: Proposal): AppForm | undefined =>
+  formOfSetting(name, values.find((one) => one.name === `pasted-compose-${name}`)?.data ?? '');
+
+const secretsOf = ({ values }: Proposal): string[] =>
+  values.filter(({ kind }) => kind === 'secret').map(({ name, data }) => `${name}=${data}`);
+
+const configured = (content: string): Partial<AppForm> => ({
+  source: 'compose',
+  compose: `services:\n  web: { image: web, configs: [app] }\nconfigs: { app: { content: "${content}" } }`,
+});
+
+test.each<[Partial<AppForm>, string]>([
+  [compose('environment: { A: "${PASSWORD}" }'), 'hunter2'],
+  [compose('environment:', '  DB_PASSWORD: hunter3 # the database', '  B: c'), 'hunter3'],
+  [compose('environment: { DB_PASSWORD: hunter$$3 }'), 'hunter$3'],
+  [compose('environment: { DB_PASSWORD: 314159 }'), '314159'],
+  [compose('environment: [URL=db://app:hunter3@db]'), 'hunter3'],
+  [compose('environment:', '  - TOKEN=${UNSET:-hunter3}'), 'hunter3'],
+  [compose('environment:', '  KEY: |', '    hunter3', '    hunter4', '  B: c'), 'hunter3\nhunter4'],
+  [compose('x-env: &env { TOKEN: hunter3 }', 'environment: { <<: *env }', 'env_file: .env'), 'hunter3'],
+  [
+    { ...compose('environment: { TOKEN: $WORD }'), variables: [{ name: 'WORD', value: 'hunter3' }] },
+    'hunter3',
+  ],
+])('%j is kept without its password, and then gives the same app', async (form, data) => {
+  const first = await propose(form);
+  const secret = first.values.find((one) => one.data === data);
+  expect(JSON.stringify(first.service.env)).toContain(`\${secrets.${secret?.name}}`);
+  expect(JSON.stringify(keptOf(first))).not.toMatch(/hunter|314159/);
+  const second = await propose({ ...keptOf(first) });
+  expect([second.manifests, keptOf(second), secretsOf(second)]).toEqual([first.manifests, keptOf(first), []]);
+});
+
+test('a new password replaces no secret to which the file still refers', async () => {
+  const edited = compose(
+    'environment: { TOKEN: new, A: "${secrets.web-web-token} ${secrets.web-env-password}" }',
+  );
+  expect(secretsOf(await propose(edited))).toEqual(['web-env-password-2=hunter2', 'web-web-token-2=new']);
+});
+
+test('a file whose password cannot be replaced is deployed, but not kept', async () => {
+  const proposal = await propose(configured('password: hunter3'));
+  expect([keptOf(proposal), secretsOf(proposal).length]).toEqual([undefined, 1]);
+  expect(proposal.notes.join()).toContain('not kept');
+});
+
+test('an edit writes the content of a file only if that has changed, or is missing', async () => {
+  const [deployed, edited] = [await propose(configured('a')), await propose(configured('b'))];
+  expect(keptOf(withChangedValues(deployed, deployed, () => true))).toMatchObject(configured('a'));
+  expect(secretsOf(withChangedValues(deployed, deployed, () => true))).toEqual([]);
+  expect(secretsOf(withChangedValues(deployed, deployed, () => false))).toHaveLength(1);
+  expect(secretsOf(withChangedValues(edited, deployed, () => true))).toHaveLength(1);
 });

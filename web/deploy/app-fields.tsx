@@ -36,7 +36,7 @@ export function AppFields(props: Props): VNode {
   );
   return (
     <>
-      <Choice {...props} field="source" legend="Source" titles={sources} />
+      {!isDeployed && <Choice {...props} field="source" legend="Source" titles={sources} />}
       {source === 'image' && text('image', { required: true, placeholder: 'ghcr.io/acme/shop:1.4' })}
       {source === 'git' && (
         <>
@@ -57,9 +57,9 @@ export function AppFields(props: Props): VNode {
       {source === 'compose' &&
         text('compose', {
           required: true,
-          rows: 12,
+          rows: isDeployed ? 20 : 12,
           class: 'mono',
-          hint: 'The variables below take the place of its .env file.',
+          hint: 'The variables below take the place of its .env file. Developers can read and edit the text later.',
         })}
       <div class="field-pairs">
         {source !== 'template' && text('name', { placeholder: defaultName(form), disabled: isDeployed })}

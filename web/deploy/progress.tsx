@@ -1,6 +1,6 @@
-// Follows the rollout of a new app: the cause while it is not ready, and its links once it is.
+// Follows the rollout of an app: the cause while it is not ready, and its links once it is.
 
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Service } from '../../src/model/objects.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
@@ -14,7 +14,7 @@ import { Panel } from '../ui/parts.tsx';
 import { Badge, capitalized, Link } from '../ui/text.tsx';
 import { RolloutBar } from '../views/rollout.tsx';
 import { Diagnosis } from '../views/why.tsx';
-import { attempt, edit, type Planned, startOver } from './attempt.ts';
+import type { Attempt, Planned } from './attempt.ts';
 
 function isUp(service: Service | undefined): boolean {
   if (service === undefined) return false;
@@ -34,7 +34,15 @@ function problemsAt(url: string): readonly string[] {
   }).problems;
 }
 
-export function Progress({ proposal: { name, next }, response }: Planned): VNode {
+interface Props {
+  readonly attempt: Attempt;
+  readonly applied: Planned;
+  /** Further buttons. */
+  readonly children?: ComponentChildren;
+}
+
+export function Progress({ attempt, applied: { proposal, response }, children }: Props): VNode {
+  const { name, next } = proposal;
   const { world } = store;
   const applied = response.changes.filter(({ action }) => action !== 'deleted');
   // Until the watch has the write, the services are those of the last attempt.
@@ -49,7 +57,7 @@ export function Progress({ proposal: { name, next }, response }: Planned): VNode
   const isFailing = services.some((one) => stateIn(world, one).tone === 'bad');
   const urls = isReady ? endpointsIn(world).of(...services) : [];
   const link = urls.find(isBrowsable);
-  useEndOnLeave(isReady);
+  useEndOnLeave(attempt, isReady);
   return (
     <div class="stack deploy-progress" aria-live="polite">
       <Panel
@@ -76,8 +84,8 @@ export function Progress({ proposal: { name, next }, response }: Planned): VNode
               Open {name}
             </a>
           )}
-          <button onClick={() => edit({})}>Change and deploy again</button>
-          <button onClick={startOver}>Deploy another app</button>
+          <button onClick={() => attempt.edit({})}>Change and deploy again</button>
+          {children}
         </div>
       </Panel>
       {services.map(({ kind, metadata }) => (
@@ -102,13 +110,13 @@ function ServiceRow({ service }: { readonly service: Service }): VNode {
   );
 }
 
-/** After a success, the next visit starts with an empty form. */
-function useEndOnLeave(isReady: boolean): void {
+/** After a success, the next visit starts over. */
+function useEndOnLeave(attempt: Attempt, isReady: boolean): void {
   const wasReady = useRef(false);
   wasReady.current = isReady;
   useLayoutEffect(
     () => () => {
-      if (wasReady.current && attempt.value.step.kind === 'applied') startOver();
+      if (wasReady.current && attempt.value.step.kind === 'applied') attempt.startOver();
     },
     [],
   );

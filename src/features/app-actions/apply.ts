@@ -3,10 +3,12 @@
 import { type AppMembers, appNamed } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
+import { pastedFormName } from '../../model/pasted-form.ts';
 import { isCompleted } from '../../model/services/replica.ts';
 import { awaitsUpdate } from '../../model/services/updates.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
+import { deleteSetting } from '../../server/state/apply/setting.ts';
 import { startService, stopService } from '../../server/state/apply/stopping.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { Rule } from '../../server/state/command-roles.ts';
@@ -121,8 +123,16 @@ function deleteApp(
   sections: readonly SectionApplier[],
 ): ApplyResult {
   pauseRepository(overlay, name);
+  deletePastedForm(overlay, name);
   const manifests = [{ owner: name, services: [] }];
   return applyManifests(overlay, { kind: 'manifest.apply', manifests, prune: true }, sections);
+}
+
+/** It stays if a service uses it like any other setting. */
+function deletePastedForm(overlay: Overlay, app: string): void {
+  const name = pastedFormName(app);
+  if (overlay.get('setting', name)?.metadata.owner === app)
+    deleteSetting(overlay, { kind: 'setting.delete', name });
 }
 
 /** Otherwise the next commit would bring the app back. With `retry`, resuming deploys it without a new commit. */

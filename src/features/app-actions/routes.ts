@@ -61,7 +61,7 @@ export const appActionSpec = {
     path: '/api/apps/{name}',
     summary: 'Delete an app, and keep its data',
     description:
-      'Deletes its services, jobs, routes, alert rules and channels, and pauses the repository that deploys it. Volumes, secrets, settings and backup targets stay.',
+      'Deletes its services, jobs, routes, alert rules, channels and pasted Compose file, and pauses the repository that deploys it. Volumes, secrets, settings and backup targets stay.',
     errors: ['NOT_FOUND', ...submitting],
   },
 } as const satisfies Spec;

@@ -55,11 +55,11 @@ export function convertCompose(
   options: LoadOptions,
   cluster?: Cluster,
 ): ComposeDraft {
-  const unset = new UnsetVariables(options.variables);
+  const unset = new UnsetVariables(options);
   const project = loadProject(
     disk,
     paths,
-    { ...options, env: { ...options.env, ...unset.given } },
+    { ...options, env: { ...options.env, ...unset.placeholders, ...unset.given } },
     unset.textFor,
   );
   const findings = new Findings((text) => project.model.spend(costOfText(text)));

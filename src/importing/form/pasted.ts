@@ -9,6 +9,7 @@ import type { Disk } from '../compose/load/disk.ts';
 import { readDotenv } from '../compose/load/dotenv.ts';
 import type { LoadOptions } from '../compose/load/project.ts';
 import type { Cluster } from '../compose/translate/app.ts';
+import { secretsNamedIn, withSecretVariables } from '../compose/translate/coolify.ts';
 import type { Variable } from './fields.ts';
 
 function diskWith(file: string, text: string): Disk {
@@ -30,16 +31,16 @@ function diskWith(file: string, text: string): Disk {
   };
 }
 
-/** Throws with the line. */
+/** `text` can contain `${secrets.NAME}`. Throws with the line. */
 export const pastedCompose = (
   text: string,
   options: Pick<LoadOptions, 'name' | 'variables'>,
   cluster: Cluster,
 ): ComposeDraft =>
   convertCompose(
-    diskWith('compose.yaml', text),
+    diskWith('compose.yaml', withSecretVariables(text)),
     ['compose.yaml'],
-    { ...options, env: {}, profiles: [], isExact: true },
+    { ...options, secrets: secretsNamedIn(text), env: {}, profiles: [], isExact: true },
     cluster,
   );
 

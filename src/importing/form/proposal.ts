@@ -5,13 +5,11 @@ import type { PlanBody, RepositoryBody } from '../../features/git/schema.ts';
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { type RandomRecipe, randomSecret } from '../../lib/random-secret.ts';
-import type { ClusterFacts, StoredValue } from '../../model/commit-plan.ts';
+import type { ClusterFacts, StoredValue, UnsetUse } from '../../model/commit-plan.ts';
 import { Passwords } from '../../model/templates/passwords.ts';
 import { templates } from '../../model/templates/templates.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
 import { commitText } from '../../views/commit-text.ts';
-import { remoteCluster } from '../compose/translate/app.ts';
-import { documentOfDraft, editsOf, summaryOf } from '../draft.ts';
 import {
   addReadyCheck,
   addRoute,
@@ -21,8 +19,9 @@ import {
   type WrittenManifest,
   type WrittenService,
 } from './additions.ts';
+import { ofCompose } from './compose-source.ts';
 import { type AppForm, appName, fieldError, labels } from './fields.ts';
-import { pastedCompose } from './pasted.ts';
+import { secretsOfForm } from './kept-form.ts';
 import { splitVariables } from './variables.ts';
 
 export interface Proposal {
@@ -30,6 +29,8 @@ export interface Proposal {
   readonly manifests: readonly WrittenManifest[];
   readonly values: readonly StoredValue[];
   readonly notes: readonly string[];
+  /** The values of a Compose file that lack a variable. */
+  readonly unset?: readonly UnsetUse[];
   /** To follow once the manifests are applied. */
   readonly repository?: RepositoryBody;
   /** A command to run once the app is ready. */
@@ -59,7 +60,11 @@ export async function proposalOf(
 ): Promise<Proposal> {
   const name = appName(form);
   const facts = factsFor(name);
-  const { env, values } = splitVariables(form.variables, { owner: name, isSecure: facts.isSecure });
+  const { env, values } = splitVariables(form.variables, {
+    owner: name,
+    isSecure: facts.isSecure,
+    taken: secretsOfForm(form),
+  });
   const part = await sources[form.source]({ name, form, env, facts, planRepository });
   const notes = part.manifests.flatMap(({ spec }) => spec.services).flatMap((one) => notesOn(one, facts));
   return {
@@ -134,17 +139,6 @@ function ofTemplate({ form, env, facts: { isSecure } }: Input): Part {
     notes: ['Its passwords are settings, which are not encrypted.'],
     next,
   };
-}
-
-function ofCompose({ name, form, env, facts }: Input): Part {
-  const draft = pastedCompose(form.compose, { name, variables: env }, remoteCluster(facts));
-  const notes = summaryOf(draft);
-  if (draft.services.length === 0 || editsOf(draft).length > 0)
-    throw new OrionError('INVALID', ['The Compose file needs an edit.', ...notes].join('\n'));
-  const manifest = documentOfDraft(draft) as WrittenManifest;
-  manifest.spec.services.forEach(addReadyCheck);
-  addRoute([manifest], form, facts);
-  return { manifests: [manifest], values: draft.stored, notes };
 }
 
 /**

@@ -18,6 +18,14 @@ interface Options {
   readonly taken?: Iterable<string>;
 }
 
+/** A name for `title` that is not in `taken`. It is added there. */
+export function takeName(title: string, taken: Set<string>): string {
+  let name = validName(title);
+  for (let count = 2; taken.has(name); count += 1) name = validName(`${title}-${count}`);
+  taken.add(name);
+  return name;
+}
+
 /** Skips empty rows. Throws INVALID. */
 export function splitVariables(
   variables: readonly Variable[],
@@ -34,9 +42,7 @@ export function splitVariables(
     env.set(name, value);
     if (!isSecure || !isSecret(variable)) continue;
     if (value === '') throw fieldError(label, `type the value of the secret ${name}`);
-    let secret = validName(`${owner}-env-${name}`);
-    for (let count = 2; secrets.has(secret); count += 1) secret = validName(`${owner}-env-${name}-${count}`);
-    secrets.add(secret);
+    const secret = takeName(`${owner}-env-${name}`, secrets);
     values.push({ kind: 'secret', name: secret, data: value });
     env.set(name, `\${secrets.${secret}}`);
   }

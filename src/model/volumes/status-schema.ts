@@ -258,7 +258,7 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('The VOLUME of an image for which it was made.'),
-leftUpdates: leftUpdatesSchema,
+  leftUpdates: leftUpdatesSchema,
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
   original: originalSchema.optional().describe('The data with which `orion start --protect` has filled it.'),
   fence: z

@@ -18,6 +18,8 @@ export interface LoadOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Stand in for a `.env` that is not there. A value can contain `${secrets.NAME}`. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** The secrets that the file itself refers to, through the variables of `withSecretVariables`. */
+  readonly secrets?: readonly string[];
   readonly profiles: readonly string[];
   /** Instead of `.env`. */
   readonly envFiles?: readonly string[] | undefined;

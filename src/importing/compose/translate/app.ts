@@ -82,6 +82,8 @@ export interface Member {
 
 /** Supplies the variables that have no value (coolify.ts). */
 export interface Unset {
+  /** Whether the file itself refers to the secret, which must then keep its value. */
+  isInFile(secret: string): boolean;
   readonly given: LoadOptions['variables'];
   readonly textFor: Scope['whenUnset'];
   generated(name: string, valueOf: Scope['valueOf']): string | undefined;

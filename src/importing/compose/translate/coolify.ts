@@ -18,6 +18,15 @@ const addressName = /^SERVICE_(FQDN|URL)_([\w-]+?)(?:_(\d{2,5}))?$/;
 const placeholder = /\$\{(SERVICE_\w+)\}/g;
 const secretReference = /(?<!\$)\$\{secrets\.([a-z0-9-]+)\}/g;
 
+const variableOf = (secret: string): string => `SERVICE_SECRET_${secret.toUpperCase().replaceAll('-', '_')}`;
+
+export const secretsNamedIn = (text: string): readonly string[] =>
+  [...text.matchAll(secretReference)].map(([, name = '']) => name);
+
+/** `text` with a variable in place of each reference to a secret. */
+export const withSecretVariables = (text: string): string =>
+  text.replaceAll(secretReference, (_reference, secret: string) => `\${${variableOf(secret)}}`);
+
 function recipeOf(name: string): RandomRecipe | undefined {
   const [, kind, digits = '32'] = randomName.exec(name) ?? [];
   const length = Number(digits);
@@ -81,18 +90,22 @@ export class UnsetVariables implements Unset {
   readonly #routed = new Map<string, { readonly member: Member; readonly port: string | undefined }>();
   /** The given variables, with placeholders for their secrets. */
   readonly given: LoadOptions['variables'];
+  /** The variables of the secrets in the file. Each has its own placeholder as its value. */
+  readonly placeholders: Readonly<Record<string, string>>;
 
-  constructor(variables: LoadOptions['variables']) {
-    const hide = (reference: string, secret: string): string => {
-      const name = `SERVICE_SECRET_${secret.toUpperCase().replaceAll('-', '_')}`;
-      this.#references.set(name, reference);
-      return `\${${name}}`;
-    };
+  constructor({ variables, secrets = [] }: Pick<LoadOptions, 'variables' | 'secrets'>) {
+    for (const secret of [...secrets, ...Object.values(variables ?? {}).flatMap(secretsNamedIn)])
+      this.#references.set(variableOf(secret), `\${secrets.${secret}}`);
+    this.placeholders = Object.fromEntries(secrets.map(variableOf).map((name) => [name, `\${${name}}`]));
     this.given =
       variables &&
       Object.fromEntries(
-        Object.entries(variables).map(([name, value]) => [name, value.replaceAll(secretReference, hide)]),
+        Object.entries(variables).map(([name, value]) => [name, withSecretVariables(value)]),
       );
+  }
+
+  isInFile(secret: string): boolean {
+    return variableOf(secret) in this.placeholders;
   }
 
   readonly textFor: Scope['whenUnset'] = (name, valueOf) => {

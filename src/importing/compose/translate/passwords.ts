@@ -18,7 +18,8 @@ export function setEnvironment(member: Member, app: App): void {
         readable.add(name);
         return resolved;
       }
-      const secret = valueNames.of(`${title} ${name}${at > 1 ? ` ${(at + 1) / 2}` : ''}`);
+      let secret = valueNames.of(`${title} ${name}${at > 1 ? ` ${(at + 1) / 2}` : ''}`);
+      while (unset.isInFile(secret)) secret = valueNames.of(secret);
       stored.set(secret, { kind: 'secret', name: secret, data: part });
       passwords.push(part);
       return `\${secrets.${secret}}`;

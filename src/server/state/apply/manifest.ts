@@ -228,8 +228,7 @@ function applyService(
   const wanted = absorbDefaults(overlay, existing, { ...written, spec }, isRevised);
   if (existing === undefined) {
     const update = inheritedUpdateOf(overlay, { name: written.name, owner }, spec);
-    const own =
-      update === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image: update.image } };
+    const own = update === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image: update.image } };
     const updated = update && { image: update.pin, updatedFrom: spec.image };
     beginRevision(overlay, newService(overlay, owner, own), { revision: 1, commit, ...updated });
     return 'created';

@@ -85,7 +85,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(defaultTrust !== undefined && { defaultTrust }),
       ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
-...(existing?.status.leftUpdates !== undefined && { leftUpdates: existing.status.leftUpdates }),
+      ...(existing?.status.leftUpdates !== undefined && { leftUpdates: existing.status.leftUpdates }),
       ...(existing?.status.places !== undefined && { places: existing.status.places }),
       ...(existing?.status.files !== undefined && { files: existing.status.files }),
       ...(existing?.status.resumable !== undefined && { resumable: existing.status.resumable }),

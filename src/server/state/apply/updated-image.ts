@@ -68,7 +68,8 @@ export function inheritedUpdateOf(
   if (image === undefined || overlay.level < 4) return undefined;
   const left = leftUpdatesOf(overlay, owner).filter((one) => [one.from, one.image].includes(image));
   const own = left.findLast(({ service }) => service === name);
-  const sibling = (app ?? volumes ?? mounts) === undefined ? undefined : updatedSiblingOf(overlay, owner, image);
+  const sibling =
+    (app ?? volumes ?? mounts) === undefined ? undefined : updatedSiblingOf(overlay, owner, image);
   if (own === undefined && sibling !== undefined) return { image: sibling.spec.image, pin: sibling.image };
   const update = own ?? left.at(-1);
   return update && { image: update.image, pin: update.pin && { ...update.pin, nodes: {} } };
