@@ -35,7 +35,7 @@ import type {
 import { keepsNoSecrets } from '../model/security/security.ts';
 import type { StoredImage } from '../model/services/stored-image.ts';
 import type { ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
-import { type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
+import { loggedAppOf, type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage, UsageRange } from '../protocol/agent/usage.ts';
 import type {
   ApplyResponse,
@@ -359,7 +359,7 @@ export class OrionClient {
     return this.#act('services', name, 'undo', revision === undefined ? {} : { revision }, options);
   }
 
-  /** Stops all services of an app in one write. This and the next four methods need feature level 4. */
+  /** Stops all services of an app in one write. This and the next five methods need feature level 4. */
   async stopApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
     return this.#write('POST', `${appPath(name)}/stop`, {}, options);
   }
@@ -379,6 +379,11 @@ export class OrionClient {
   /** Undoes its last change. `revision` is the `index` of a revision of any of its services. */
   async undoApp(name: string, { revision, ...options }: UndoOptions = {}): Promise<ApplyResponse> {
     return this.#write('POST', `${appPath(name)}/undo`, { revision }, options);
+  }
+
+  /** Sets `failover: auto` for its volumes that have copies and no setting. Later starts of a Compose app keep that. */
+  async protectApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/protect`, {}, options);
   }
 
   /** Keeps its volumes, secrets, settings and backup targets, and pauses the repository that deploys it. */
@@ -527,8 +532,10 @@ export class OrionClient {
   logs(service: string, options: LogsOptions = {}): AsyncGenerator<LogLine, void, undefined> {
     const { signal: _signal, onBreak: _onBreak, follow, tail: _tail, ...query } = options;
     const { kind, name } = logSubjectOf(service);
+    const app = loggedAppOf(service);
+    const subject = app === undefined ? objectPath(collectionOf(kind), name) : appPath(app);
     const open = async (tail: number | undefined, stop: AbortSignal): Promise<AsyncIterable<Uint8Array>> => {
-      const path = `${objectPath(collectionOf(kind), name)}/logs${queryText({ follow, tail, ...query })}`;
+      const path = `${subject}/logs${queryText({ follow, tail, ...query })}`;
       const headers = { accept: 'application/x-ndjson' };
       return (await this.#connection.stream({ path, headers, stop, guard: 'leader' })).body;
     };

@@ -88,9 +88,9 @@ export async function* readLogs(
 }
 
 /** Every new connection reports the missing replicas again. */
-function isToldAgain({ index, missing }: LogLine, told: Set<string>): boolean {
+function isToldAgain({ source, index, missing }: LogLine, told: Set<string>): boolean {
   if (missing === undefined) return false;
-  const key = `${index} ${missing.node} ${missing.since}`;
+  const key = `${source} ${index} ${missing.node} ${missing.since}`;
   const isTold = told.has(key);
   told.add(key);
   return isTold;

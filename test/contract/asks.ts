@@ -76,13 +76,14 @@ export function soundAsks(facts: {
     'post /api/services/{name}/start': { ...named(service.name), body: {} },
     'post /api/services/{name}/rollout': { ...named(service.name), body: { action: 'pause' } },
     ...Object.fromEntries(
-      ['stop', 'start', 'restart', 'undo'].map((verb) => [
+      ['stop', 'start', 'restart', 'protect', 'undo'].map((verb) => [
         `post /api/apps/{name}/${verb}`,
         { ...named('data'), body: {} },
       ]),
     ),
     'delete /api/apps/{name}': named('data'),
     'get /api/apps/{name}': named('contract'),
+    'get /api/apps/{name}/logs': named('contract'),
     'get /api/watch': { headOfStreams: true },
     'get /api/nodes/{name}': named(nodeName),
     'delete /api/nodes/{name}': named(nodeName),

@@ -217,7 +217,7 @@ journey('a cluster gives every response of its document', (step) => {
     }); // it is insecure
     await ask('post /api/jobs/{name}/run', '201');
     await ask('delete /api/runs/{name}', '200');
-    for (const collection of ['jobs', 'runs']) await ask(`get /api/${collection}/{name}/logs`, '200');
+    for (const collection of ['jobs', 'runs', 'apps']) await ask(`get /api/${collection}/{name}/logs`, '200');
     await ask('post /api/apply', '409 CONFLICT', { body: manifestOf(cluster, 'another') });
     await ask('delete /api/settings/{name}', '409 CONFLICT');
     await ask('post /api/services/{name}/undo', '409 CONFLICT', { body: {} });
@@ -242,7 +242,9 @@ journey('a cluster gives every response of its document', (step) => {
     await ask('post /api/apply', '202', { body: withData });
     const services = withData.spec.services.map((one) => Object.assign({}, one, { image: 'db:2' }));
     await ask('post /api/apply', '202', { body: { ...withData, spec: { ...withData.spec, services } } });
-    const ofApp = ['undo', 'stop', 'start', 'restart'].map((verb) => `post /api/apps/{name}/${verb}`);
+    const ofApp = ['undo', 'stop', 'start', 'restart', 'protect'].map(
+      (verb) => `post /api/apps/{name}/${verb}`,
+    );
     for (const name of [...ofApp, 'delete /api/apps/{name}']) {
       const headers = { 'idempotency-key': 'app', 'content-type': 'application/json' };
       await ask(name, '202', { headers, body: '{}' });

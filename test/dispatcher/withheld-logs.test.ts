@@ -70,3 +70,10 @@ test.each([{ previous: true }, { service: 'run/dump-1' }])(
     expect((await read(3, { ...request, maySeeSecrets: true })).sent).toHaveLength(1);
   },
 );
+
+test('the log of an app withholds the same replicas', async () => {
+  expect(await read(4, { service: 'app/hello' })).toMatchObject({
+    sent: [{ assignmentId: 'new', withoutSecrets: true }],
+    notes: [expect.stringMatching(/old.*withheld/)],
+  });
+});

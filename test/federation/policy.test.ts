@@ -88,11 +88,11 @@ const pathsByMethod = {
   GET: `${collections.replaceAll(/\w+/g, '$& $&/*')}
     audit cluster cluster/stats openapi.json operations/* rebalance security usage watch whoami
     archives/*/content assignments/*/metrics files/*/upload jobs/*/logs runs/*/logs volumes/*/history
-    apps/*/undo-with-data apps/*/volumes/history nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
+    apps/*/logs apps/*/undo-with-data apps/*/volumes/history nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
     services/*/logs services/*/revisions services/*/tunnel services/*/usage`,
   POST: `apply deploy images silences archives/*/copies jobs/*/run jobs/*/unbind
     apps/*/volumes/backup apps/*/volumes/restore apps/*/volumes/test apps/*/undo-with-data apps/*/update updates/check
-    apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
+    apps/*/protect apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
     queues/*/batch queues/*/messages queues/*/messages/*/extend queues/*/messages/*/release queues/*/requeue
     repositories/*/pause repositories/*/plan repositories/*/resume repositories/*/retry repositories/*/sync
     services/*/move services/*/restart services/*/rollout services/*/scale

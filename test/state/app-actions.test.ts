@@ -2,6 +2,8 @@
 
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { automaticFailover } from '../../src/model/volumes/policy.ts';
 import { applying, Lab } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';
 
@@ -60,7 +62,53 @@ test('a developer changes no member of an app that has a privileged one', () => 
   lab.run(applying('shop', { db: {}, tool: root }));
   lab.run(applying('shop', { db: { entry: '2' }, tool: { ...root, image: 'tool:2' } }));
   const before = [...lab.state.services.values()];
-  for (const kind of ['app.stop', 'app.start', 'app.restart', 'app.undo', 'app.delete'] as const)
+  for (const kind of [
+    'app.stop',
+    'app.start',
+    'app.restart',
+    'app.undo',
+    'app.protect',
+    'app.delete',
+  ] as const)
     expect([kind, asDeveloper(lab, { kind, name: 'shop' })]).toEqual([kind, 'FORBIDDEN']);
   expect([...lab.state.services.values()]).toEqual(before);
+});
+
+test('protection sets the failover that no file has decided, and restarts nothing', () => {
+  const listed = [{ name: 'cache', copies: 0 }, { name: 'data' }, { name: 'manual', failover: 'manual' }];
+  const mounts = [...listed, { name: 'other' }].map(({ name }) => ({
+    volume: name,
+    target: `/${name}`,
+    readOnly: name === 'other',
+  }));
+  const apply = (name: string, spec: object): CommandBody => ({
+    kind: 'manifest.apply',
+    prune: true,
+    manifests: parseManifests(
+      JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec }),
+      'json',
+    ),
+  });
+  const lab = labWith(
+    apply('other', { volumes: [{ name: 'other' }] }),
+    apply('shop', {
+      together: true,
+      imageVolumes: {},
+      volumes: listed,
+      services: [{ name: 'db', image: 'db:1', mounts }],
+    }),
+    { kind: 'app.protect', name: 'shop' },
+  );
+  expect(mounts.map(({ volume }) => lab.state.table('volume').get(volume)?.spec.failover)).toEqual([
+    undefined,
+    automaticFailover,
+    'manual',
+    undefined,
+  ]);
+  expect(lab.service('db')).toMatchObject({
+    metadata: { labels: { 'orion/protect': 'true' } },
+    spec: { imageVolumes: { failover: automaticFailover } },
+    status: { revision: 1 },
+  });
+  expect(lab.run({ kind: 'app.protect', name: 'shop' })).toMatchObject({ changes: [] });
 });

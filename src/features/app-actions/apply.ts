@@ -14,6 +14,7 @@ import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { Rule } from '../../server/state/command-roles.ts';
 import type { Applier, FeatureState, SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { protectApp } from './apply-protect.ts';
 import type { AppCommand } from './schema.ts';
 import { planUndo } from './state/undo-plan.ts';
 
@@ -28,6 +29,7 @@ export const appActionState = {
     'app.start': withApp(startApp),
     'app.restart': withApp(restartApp),
     'app.undo': withApp(undoApp),
+    'app.protect': withApp(protectApp),
     'app.delete': withApp(deleteApp),
   },
   // Each object that a command changes is checked, too (change-roles.ts).
@@ -36,6 +38,7 @@ export const appActionState = {
     'app.start': { name: allServices },
     'app.restart': { name: allServices, pull: 'developer' },
     'app.undo': { name: 'developer', revision: 'developer' },
+    'app.protect': { name: allServices },
     'app.delete': { name: allServices },
   },
 } satisfies FeatureState<AppCommand>;

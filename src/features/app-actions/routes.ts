@@ -1,4 +1,4 @@
-// `POST /api/apps/NAME/stop`, `/start`, `/restart` and `/undo`, and `DELETE /api/apps/NAME`.
+// `POST /api/apps/NAME/stop`, `/start`, `/restart`, `/undo` and `/protect`, and `DELETE /api/apps/NAME`.
 
 import type { FastifyReply } from 'fastify';
 import { appNamed } from '../../model/apps.ts';
@@ -55,6 +55,11 @@ export const appActionSpec = {
     description:
       'Only the services that it changed go back. `revision` is the `index` of a revision of any service: all return to what they ran then. `warnings` names what stays.',
   }),
+  protect: action('protect', 'ProtectBody', {
+    summary: 'Let the volumes of an app fail over by themselves',
+    description:
+      'Sets `failover: auto` for its own volumes that have copies and no such setting. Later starts of a Compose app keep it. It converts no data.',
+  }),
   delete: {
     ...common,
     method: 'delete',
@@ -67,7 +72,7 @@ export const appActionSpec = {
 } as const satisfies Spec;
 
 export const appActionRoutes: readonly Handler[] = [
-  ...(['stop', 'start'] as const).map((verb) =>
+  ...(['stop', 'start', 'protect'] as const).map((verb) =>
     handle(appActionSpec[verb], async (call) => {
       await call.readFields();
       return run(call, { kind: `app.${verb}`, name: call.params.name });

@@ -8,6 +8,7 @@ export type AppCommand =
   | { readonly kind: 'app.restart'; readonly name: string; readonly pull?: true }
   /** `revision`: a log index; each service returns to the workload that it had then. Default: undo the last change. */
   | { readonly kind: 'app.undo'; readonly name: string; readonly revision?: number | undefined }
+  | { readonly kind: 'app.protect'; readonly name: string }
   | { readonly kind: 'app.delete'; readonly name: string };
 
 export const appActionModel = {
@@ -16,6 +17,7 @@ export const appActionModel = {
     'app.start': 4,
     'app.restart': 4,
     'app.undo': 4,
+    'app.protect': 4,
     'app.delete': 4,
   }),
   refusals: {

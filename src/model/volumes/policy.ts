@@ -24,6 +24,10 @@ export const policyOf = (spec: Omit<VolumeSpec, 'backup'>): VolumePolicy => ({
 export const failsOverByItself = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
   policyOf(spec).failover !== 'manual';
 
+/** Whether it could fail over by itself, and its file has not decided that. */
+export const lacksFailoverSetting = ({ failover, copies, sync }: Omit<VolumeSpec, 'backup'>): boolean =>
+  failover === undefined && copies !== 0 && sync !== true;
+
 /** A volume with neither copies nor backups has data that can be rebuilt. */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
   spec.copies === 0 && spec.backup === undefined;

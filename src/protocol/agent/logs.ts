@@ -9,6 +9,8 @@ export interface LogLine {
   readonly index: number;
   /** In the logs of jobs: the name of the run. `index` is then that of its task. */
   readonly run?: string;
+  /** In the logs of an app: the service, or `job/NAME`. */
+  readonly source?: string;
   /** RFC 3339: when the agent read it. */
   readonly time: string;
   readonly line: string;
@@ -35,12 +37,15 @@ export function logSubjectOf(text: string): {
   return { kind: prefix === undefined ? 'Service' : prefix === 'job' ? 'Job' : 'Run', name };
 }
 
+/** The name in `app/NAME`, which stands for all members of that app. */
+export const loggedAppOf = (text: string): string | undefined => /^app\/(.*)$/s.exec(text)?.[1];
+
 /** The line in place of a log that its reader may not see. */
 export const withheldNote = (what: string): string =>
   `${notePrefix}${what} is withheld: it may contain secrets, and needs the role developer`;
 
 export interface LogRequest {
-  /** Or `job/NAME`, or `run/NAME`. */
+  /** Or `job/NAME`, `run/NAME` or `app/NAME`. */
   readonly service: string;
   /** Only this replica; undefined = all of them. */
   readonly replica: number | undefined;

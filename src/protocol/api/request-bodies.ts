@@ -48,6 +48,7 @@ export const bodySchemas = {
       .optional()
       .describe('Pull the tag of its image again, instead of running the pinned image.'),
   }),
+  ProtectBody: z.strictObject({}),
   StopBody: z.strictObject({}),
   StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),

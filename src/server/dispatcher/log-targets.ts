@@ -1,11 +1,13 @@
-// The logs that a request names: those of the replicas of a service, or of the attempts of a job (`job/NAME`) or a run (`run/NAME`).
+// The logs that a request names: those of the replicas of a service, of the attempts of a job (`job/NAME`) or a run (`run/NAME`), or of
+// all members of an app (`app/NAME`).
 
 import { jobLimits } from '../../lib/limits.ts';
+import { appNameOf, serviceNameOfMember } from '../../model/apps.ts';
 import { listsCapability } from '../../model/capabilities.ts';
 import { isActive } from '../../model/jobs/jobs.ts';
 import type { Assignment, AssignmentState } from '../../model/objects.ts';
 import { hasSecrets, hasUpstreamInput } from '../../model/security/secret-output.ts';
-import { logSubjectOf } from '../../protocol/agent/logs.ts';
+import { loggedAppOf, logSubjectOf } from '../../protocol/agent/logs.ts';
 import type { View } from '../state/view.ts';
 
 export interface LogTarget {
@@ -20,9 +22,21 @@ export interface LogTarget {
   readonly revision?: number;
   /** For an attempt: the name of its run. */
   readonly run?: string;
+  /** In the log of an app: its member. */
+  readonly source?: string;
 }
 
+const sourcesOfApp = (view: View, app: string): readonly string[] =>
+  [...view.services.values(), ...view.table('job').values()]
+    .filter((one) => appNameOf(one) === app)
+    .map(serviceNameOfMember);
+
 export function logTargets(view: View, subject: string): readonly LogTarget[] {
+  const app = loggedAppOf(subject);
+  if (app !== undefined)
+    return sourcesOfApp(view, app).flatMap((source) =>
+      logTargets(view, source).map((target) => Object.assign({ source }, target)),
+    );
   const { kind, name } = logSubjectOf(subject);
   if (kind === 'Service') {
     return view
@@ -59,6 +73,8 @@ const secretsIn = (attempt: Assignment | undefined): boolean | undefined =>
 
 /** False when no further log can come. */
 export function mayHaveMoreLogs(view: View, subject: string): boolean {
+  const app = loggedAppOf(subject);
+  if (app !== undefined) return sourcesOfApp(view, app).length > 0;
   const { kind, name } = logSubjectOf(subject);
   if (kind !== 'Run') return view.table(kind === 'Job' ? 'job' : 'service').get(name) !== undefined;
   const run = view.table('run').get(name);

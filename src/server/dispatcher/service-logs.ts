@@ -1,4 +1,4 @@
-// The logs of a service, job or run as one stream, merged from its replicas' streams for as long as a reader
+// The logs of a service, job, run or app as one stream, merged from its replicas' streams for as long as a reader
 // stays.
 // Owns: the readers. Does not own: the agents' sessions, on which it opens a stream for each replica.
 // L1. A following reader gets new replicas from their first line, and resumes a replica whose node reconnects
@@ -64,10 +64,9 @@ export class ServiceLogs {
     const nodes =
       previous === true || access === true
         ? [...view.nodes.values()].map(({ metadata }) => metadata.name)
-        : view
-            .assignmentsOfService(service)
-            .filter(({ spec }) => replica === undefined || spec.index === replica)
-            .map(({ spec }) => spec.node);
+        : logTargets(view, service)
+            .filter(({ index }) => replica === undefined || index === replica)
+            .map(({ node }) => node);
     for (const node of nodes) if (streamsOf(node)?.hasQueries === false) throw cannotSelect(node);
   }
 
@@ -87,9 +86,10 @@ const cannotSelect = (node: string): OrionError =>
     `The agent of node ${node} cannot filter logs: upgrade it, or omit since, until, grep and level.`,
   );
 
+type Place = Pick<LogTarget, 'node' | 'index' | 'source'>;
+
 interface OpenStream {
-  readonly node: string;
-  readonly index: number;
+  readonly place: Place;
   readonly close: () => void;
 }
 
@@ -175,12 +175,13 @@ class Reader {
   }
 
   #openStream(target: LogTarget, isFirst: boolean): void {
-    const { id, index, node, state, run } = target;
+    const { id, index, node, state, run, source } = target;
+    const marks = { ...(run !== undefined && { run }), ...(source !== undefined && { source }) };
     const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
     if (streams === undefined) return this.#reportMissing(id, target);
     if (!this.#request.maySeeSecrets && (target.hasSecrets ?? !streams.knowsSecrets)) {
       this.#finished.add(id);
-      return this.#withhold(`the log of ${id}`, { index, ...(run !== undefined && { run }) });
+      return this.#withhold(`the log of ${id}`, { index, ...marks });
     }
     if (this.#options.openStreams() >= limits.logStreamsMax) {
       this.#failure ??= new OrionError('BUSY', `The logs of replica ${index} are currently unavailable.`);
@@ -213,7 +214,7 @@ class Reader {
       (lines) =>
         lines
           .filter((line) => seen.isNew(line))
-          .map((line) => (run === undefined ? line : Object.assign({ run }, line))),
+          .map((line) => ((run ?? source) === undefined ? line : Object.assign({}, marks, line))),
     );
   }
 
@@ -239,10 +240,10 @@ class Reader {
   }
 
   // L5
-  #withhold(what: string, source: Pick<LogLine, 'index' | 'run'>): void {
+  #withhold(what: string, origin: Pick<LogLine, 'index' | 'run' | 'source'>): void {
     if (this.#state === 'ended') return;
     const time = new Date(this.#options.clock.wallMs()).toISOString();
-    void this.#sink.onLines([{ ...source, time, line: withheldNote(what) }]);
+    void this.#sink.onLines([{ ...origin, time, line: withheldNote(what) }]);
   }
 
   #openAccess(isFirst: boolean): void {
@@ -260,13 +261,13 @@ class Reader {
 
   #begin(
     id: string,
-    { node, index }: { readonly node: string; readonly index: number },
+    place: Place,
     { hasQueries }: LogStreams,
     open: (sink: StreamSink) => () => void,
     prepare = (lines: readonly LogLine[]): readonly LogLine[] => lines,
   ): void {
     if (this.#state === 'ended') return; // An earlier node ended it.
-    if (this.#request.select !== undefined && !hasQueries) return this.end(cannotSelect(node));
+    if (this.#request.select !== undefined && !hasQueries) return this.end(cannotSelect(place.node));
     const merged = this.#merge.begin();
     // Other agents do not report the end of their backlog.
     if (this.#request.follow && !hasQueries) merged.onCurrent();
@@ -277,29 +278,29 @@ class Reader {
       onEnd: (error) => {
         hasEnded = true;
         merged.end();
-        this.#onStreamEnd(id, { node, index }, error);
+        this.#onStreamEnd(id, place, error);
       },
     });
     const closeAll = (): void => {
       close();
       merged.end();
     };
-    if (!hasEnded) this.#open.set(id, { node, index, close: closeAll });
+    if (!hasEnded) this.#open.set(id, { place, close: closeAll });
   }
 
   /** L3: an unresponsive node may keep its session for a while. */
   #leaveAway(): void {
     if (this.#request.follow) return;
-    for (const [id, { node, index, close }] of this.#open) {
-      if (this.#options.view.nodes.get(node)?.status.state !== 'unknown') continue;
+    for (const [id, { place, close }] of this.#open) {
+      if (this.#options.view.nodes.get(place.node)?.status.state !== 'unknown') continue;
       close();
       this.#open.delete(id);
       this.#finished.add(id);
-      if (this.#hasReplicas) this.#reportMissing(id, { node, index });
+      if (this.#hasReplicas) this.#reportMissing(id, place);
     }
   }
 
-  #reportMissing(id: string, { node, index }: { readonly node: string; readonly index: number }): void {
+  #reportMissing(id: string, { node, index, source }: Place): void {
     if (this.#missing.has(id)) return;
     this.#missing.add(id);
     const { view, clock } = this.#options;
@@ -307,7 +308,7 @@ class Reader {
     const ready = view.nodes.get(node)?.status.conditions.find(({ type }) => type === 'Ready');
     const since = ready?.status === 'True' ? now : (ready?.lastTransitionTime ?? now);
     const isReplaced = view
-      .assignmentsOfService(this.#request.service)
+      .assignmentsOfService(source ?? this.#request.service)
       .some(
         ({ metadata, spec, status }) =>
           metadata.name !== id && spec.index === index && ['running', 'starting'].includes(status.state),
@@ -316,14 +317,18 @@ class Reader {
       ? `what replica ${index} wrote on node ${node} is out of reach`
       : `the log of replica ${index} is missing`;
     const line = `[orion] ${what}: node ${node} has not been heard of since ${since}`;
-    void this.#sink.onLines([{ index, time: now, line, missing: { node, since, isReplaced } }]);
+    void this.#sink.onLines([
+      {
+        ...(source !== undefined && { source }),
+        index,
+        time: now,
+        line,
+        missing: { node, since, isReplaced },
+      },
+    ]);
   }
 
-  #onStreamEnd(
-    id: string,
-    place: { readonly node: string; readonly index: number },
-    error: OrionError | undefined,
-  ): void {
+  #onStreamEnd(id: string, place: Place, error: OrionError | undefined): void {
     this.#open.delete(id);
     const isAway = error?.code === 'NO_LEADER';
     // A disconnected node may return with the replica; any other end is final.

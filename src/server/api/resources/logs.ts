@@ -1,10 +1,11 @@
-// `GET /api/{services,jobs,runs}/:name/logs`: streams lines from the agents, with backpressure.
+// `GET /api/{services,jobs,runs,apps}/:name/logs`: streams lines from the agents, with backpressure.
 // Agents are connected to the leader, so other peers forward the request (pass-on.ts).
 
 import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseMoment } from '../../../lib/moment.ts';
+import { renderReason } from '../../../model/refusals/reason.ts';
 import { askedOf } from '../../../model/scheduling/every-node.ts';
 import { includes } from '../../../model/security/roles.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
@@ -12,7 +13,8 @@ import { fileKeysOf } from '../../../model/services/mounted-files.ts';
 import { lineTestOf } from '../../../platform/logging/line-filter.ts';
 import { type LogLevel, logLevels } from '../../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../../protocol/agent/log-selection.ts';
-import { type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
+import { loggedAppOf, type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
+import { mayHaveMoreLogs } from '../../dispatcher/log-targets.ts';
 import type { View } from '../../state/view.ts';
 import { handle, type Handler } from '../handle.ts';
 import { ReplyStream } from '../reply-stream.ts';
@@ -30,6 +32,7 @@ export const logRoutes: readonly Handler[] = [
   handleLogs(serviceSpec.logs, ''),
   handleLogs(jobSpec.logs, 'job/'),
   handleLogs(jobSpec.runLogs, 'run/'),
+  handleLogs(serviceSpec.appLogs, 'app/'),
 ];
 
 function handleLogs(route: NamedRoute, prefix: string): Handler {
@@ -118,6 +121,11 @@ function levelNamed(text: string): LogLevel {
 /** A replica exists while its service wants it, and for as long as anything of it is left. */
 function assertExists(view: View, { service, replica, previous }: LogRequest): void {
   if (previous === true) return; // Nodes keep logs of what was deleted, too.
+  const app = loggedAppOf(service);
+  if (app !== undefined) {
+    if (mayHaveMoreLogs(view, service)) return;
+    throw new OrionError('NOT_FOUND', renderReason(['no-such-app', app]));
+  }
   const { kind, name } = logSubjectOf(service);
   if (kind !== 'Service') return void findObject(view, kind, name);
   const row = findObject(view, 'Service', service);
@@ -148,5 +156,6 @@ const hidden = (): OrionError =>
 const wantsJson = (accept: string | undefined): boolean =>
   /\bapplication\/(x-)?ndjson\b|\bapplication\/json\b/.test(accept ?? '');
 
-const textLine = ({ index, time, line }: LogLine): string => `${index} ${time} ${line}\n`;
+const textLine = ({ source, index, time, line }: LogLine): string =>
+  `${source === undefined ? '' : `${source}/`}${index} ${time} ${line}\n`;
 const jsonLine = (line: LogLine): string => `${JSON.stringify(line)}\n`;

@@ -195,6 +195,23 @@ export const serviceSpec = {
     responses: logResponses,
     errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
   },
+  appLogs: {
+    method: 'get',
+    path: '/api/apps/{name}/logs',
+    access: 'readonly',
+    linked: true,
+    tag: 'apps',
+    summary: 'Read the logs of all services and jobs of an app',
+    description:
+      'Lines SOURCE/INDEX TIME LINE in time order, or JSON objects with "source". A note replaces each log that the caller may not read.',
+    query: [
+      flagParameter('follow', 'stream new lines, also of new members'),
+      countParameter('tail', 'as for a service', limits.logTailLinesMax),
+      ...selectingLines,
+    ],
+    responses: logResponses,
+    errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
+  },
 } as const satisfies Spec;
 
 export const tunnelSpec = {

@@ -1,0 +1,36 @@
+// The last step of protecting an app without its file: its volumes fail over by themselves. It restarts nothing.
+
+import { type AppMembers, volumesOfApp } from '../../model/apps.ts';
+import type { ApplyResult, ObjectChange } from '../../model/command.ts';
+import { protectLabel } from '../../model/volumes/conversion.ts';
+import { automaticFailover, lacksFailoverSetting } from '../../model/volumes/policy.ts';
+import type { VolumeSettings } from '../../model/volumes/spec-schema.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { same } from '../../server/state/same.ts';
+import { withField } from '../../server/state/with-field.ts';
+
+const withFailover = <Settings extends VolumeSettings>(settings: Settings): Settings =>
+  lacksFailoverSetting(settings) ? { ...settings, failover: automaticFailover } : settings;
+
+export function protectApp(overlay: Overlay, app: AppMembers): ApplyResult {
+  const changes: ObjectChange[] = [];
+  for (const name of volumesOfApp(app)) {
+    const volume = overlay.get('volume', name);
+    if (volume?.metadata.owner !== app.name || !lacksFailoverSetting(volume.spec)) continue;
+    overlay.put('volume', { ...volume, spec: withFailover(volume.spec) });
+    changes.push({ kind: 'Volume', name, action: 'updated' });
+  }
+  // The next import of its Compose file recognises the protection by these two marks.
+  for (const service of app.services.filter(({ spec }) => spec.app !== undefined)) {
+    const { metadata, spec } = service;
+    const marked = {
+      ...service,
+      metadata: { ...metadata, labels: { ...metadata.labels, [protectLabel]: 'true' } },
+      spec: withField(spec, 'imageVolumes', spec.imageVolumes && withFailover(spec.imageVolumes)),
+    };
+    if (same(marked, service)) continue;
+    overlay.put('service', marked);
+    changes.push({ kind: 'Service', name: metadata.name, action: 'updated' });
+  }
+  return { kind: 'applied', changes };
+}
