@@ -18,6 +18,9 @@ export function pathOf(ref: Ref, tab = ''): string {
   return `/${sectionOf(kind)}/${encodeURIComponent(name)}${tab && `/${tab}`}`;
 }
 
+export const appPath = (name: string, tab = ''): string =>
+  `/apps/${encodeURIComponent(name)}${tab && `/${tab}`}`;
+
 /** `source`: the name of a service, `job/NAME` or `run/NAME`. */
 export function logsPath(source: string, replica?: number): string {
   const object = source.includes('/') ? source.replace('/', 's/') : `services/${source}`;
@@ -26,12 +29,14 @@ export function logsPath(source: string, replica?: number): string {
 
 export function parsePath(path: string): {
   readonly section: string;
+  /** Of the object or app. Empty on the page of a section. */
+  readonly name: string;
   readonly subject: Ref | undefined;
   readonly tab: string;
 } {
   const [, section = '', name = '', tab = ''] = path.split('/').map(decoded);
   const kind = [...objectKinds, 'Peer' as const].find((one) => sectionOf(one) === section);
-  return { section, subject: kind === undefined || name === '' ? undefined : { kind, name }, tab };
+  return { section, name, subject: kind === undefined || name === '' ? undefined : { kind, name }, tab };
 }
 
 function decoded(segment: string): string {

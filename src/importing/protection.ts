@@ -1,4 +1,4 @@
-// Decides what `orion start --protect` does with each path and engine volume of an app, from a survey of its node. Pure.
+// Decides what protection does with each path and engine volume of an app, from a survey of its node. Pure.
 //
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
 // P2. A directory that another app uses stays, since that app would keep using the original.
@@ -7,7 +7,7 @@ import { OrionError } from '../lib/errors.ts';
 import type { DataFacts } from '../model/data-facts.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { imageVolumeNameOf } from '../model/services/image-volumes.ts';
-import type { Converted, Finding, Survey } from '../model/volumes/conversion-schema.ts';
+import type { Converted, Finding, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
 import { validName } from './compose/translate/names.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
@@ -16,7 +16,7 @@ import { isWideDirectory } from './compose/translate/system-paths.ts';
 export interface Project {
   readonly name: string;
   readonly directory: string;
-  readonly data: DataReport;
+  readonly data: Pick<DataReport, 'paths' | 'engineVolumes' | 'reviewsAll' | 'sent' | 'hasCopies'>;
 }
 
 /** A path, engine volume or image `VOLUME` of the app that may have data on a node. */
@@ -36,6 +36,7 @@ export interface Row {
   readonly title: string;
   readonly bytes?: number | undefined;
   readonly result: string;
+  readonly conversion?: Converted | undefined;
 }
 
 export interface ProtectionPlan {
@@ -100,7 +101,16 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
 export const mayBeCopied = ({ path, isVolumeTaken }: Candidate): boolean =>
   path === undefined ? isVolumeTaken !== true : path.isWritable && path.obstacle === undefined;
 
-type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly conversion?: Converted };
+/** What a survey must find out. */
+export const originalsOf = (candidates: readonly Candidate[]): SurveyBody['originals'] =>
+  candidates.map((one) => ({
+    source: one.source,
+    inner: [...(one.path?.inner ?? [])],
+    disk: one.disk,
+    measures: mayBeCopied(one),
+  }));
+
+type Decision = Omit<Row, 'title'> & { readonly fate?: Fate };
 
 /** Throws CONFLICT. */
 export function planProtection(candidates: readonly Candidate[], situation: Situation): ProtectionPlan {
@@ -126,7 +136,7 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   return {
     node,
     rows: [
-      ...decided.map(({ title, bytes, result }) => ({ title, bytes, result })),
+      ...decided.map(({ title, bytes, result, conversion }) => ({ title, bytes, result, conversion })),
       ...(project.data.reviewsAll ? project.data.sent : []).map((title) => ({
         title,
         result: 'travels with the app',

@@ -15,6 +15,7 @@ export interface Command {
   readonly key?: string;
   /** For the command of a section, if it needs a higher role than the section. */
   readonly role?: Role;
+  readonly isDestructive?: true;
   readonly run: () => void;
 }
 

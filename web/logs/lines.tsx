@@ -3,6 +3,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { fnv1a } from '../../src/lib/fnv.ts';
 import { isRestartMark, isErrorLine } from '../../src/model/services/output.ts';
 import { levelOf, type LogLevel } from '../../src/protocol/agent/log-level.ts';
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
@@ -19,6 +20,10 @@ const levelTones: Partial<Record<LogLevel, string>> = { warn: 'warn', error: 'ba
 /** Escape sequences stay readable, and have no effect. */
 export const asText = (line: string): string =>
   printable(line.replaceAll('\x1b', '\\e').replaceAll('\t', '    '));
+
+/** `0`, or in the log of an app `web/0`. */
+export const writerOf = ({ source, index }: LogLine): string =>
+  source === undefined ? String(index) : `${source}/${index}`;
 
 interface LinesProps {
   readonly buffer: LogBuffer;
@@ -143,7 +148,7 @@ function Line({ line, buffer }: { readonly line: LogLine; readonly buffer: LogBu
 }
 
 function rowOf(line: LogLine, buffer: LogBuffer): VNode {
-  const { index, time, skipped, missing } = line;
+  const { source, index, time, skipped, missing } = line;
   const level = levelOf(line.line) ?? (isErrorLine(line.line) ? 'error' : 'info');
   const tone = (skipped ?? missing) === undefined ? levelTones[level] : 'warn';
   return (
@@ -151,7 +156,11 @@ function rowOf(line: LogLine, buffer: LogBuffer): VNode {
       <time class="dim" dateTime={time} title={timeText(time)}>
         {clockText(time)}
       </time>{' '}
-      <span class={`log-replica ${replicaTones[index % replicaTones.length]}`}>{index}</span>{' '}
+      <span
+        class={`log-replica ${replicaTones[(source === undefined ? index : fnv1a(source)) % replicaTones.length]}`}
+      >
+        {writerOf(line)}
+      </span>{' '}
       <span class={tone}>
         {buffer
           .split(line.line)

@@ -1,4 +1,4 @@
-// The merged logs of a service's replicas, of a job, or of a run.
+// The merged logs of a service's replicas, of a job, a run or an app.
 
 import './logs.css';
 import type { VNode } from 'preact';
@@ -6,13 +6,13 @@ import { useMemo, useState } from 'preact/hooks';
 import { limits } from '../../src/lib/limits.ts';
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
 import { useParam } from '../router.ts';
-import { asText, Lines } from './lines.tsx';
+import { asText, Lines, writerOf } from './lines.tsx';
 import { useLogStream } from './stream.ts';
 
 const tailDefault = 1_000;
 const tails = [limits.logTailLines, tailDefault, limits.logTailLinesMax];
 
-/** `source`: the name of a service, `job/NAME` or `run/NAME`. */
+/** `source`: the name of a service, `job/NAME`, `run/NAME` or `app/NAME`. */
 export function Logs({ source }: { readonly source: string }): VNode {
   const [search, setSearch] = useParam('search');
   const [replicaText, setReplica] = useParam('replica');
@@ -113,7 +113,7 @@ export function Logs({ source }: { readonly source: string }): VNode {
 }
 
 function download(source: string, lines: readonly LogLine[]): void {
-  const text = lines.map(({ index, time, line }) => `${index} ${time} ${asText(line)}\n`).join('');
+  const text = lines.map((one) => `${writerOf(one)} ${one.time} ${asText(one.line)}\n`).join('');
   const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
   Object.assign(document.createElement('a'), { href, download: `${source}.log` }).click();
   URL.revokeObjectURL(href);

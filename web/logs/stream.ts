@@ -12,7 +12,7 @@ import { LogBuffer } from './buffer.ts';
 const retryMs = 2_000;
 
 interface LogQuery {
-  /** The name of a service, `job/NAME` or `run/NAME`. */
+  /** The name of a service, `job/NAME`, `run/NAME` or `app/NAME`. */
   readonly source: string;
   readonly replica: number | undefined;
   readonly tail: number;

@@ -23,6 +23,7 @@ import { Sidebar } from './sidebar.tsx';
 import { Banners, Liveness } from './status.tsx';
 
 const ObjectPage = lazy(async () => (await import('../views/object-page.tsx')).ObjectPage);
+const AppPage = lazy(async () => (await import('../apps/app-page.tsx')).AppPage);
 const Switcher = lazy(async () => (await import('../federation/clusters.tsx')).Switcher, {
   isPreloaded: false,
 });
@@ -35,7 +36,7 @@ export function App(): VNode {
   useLayoutEffect(schedulePreload, []);
   const url = useUrl();
   const place = parsePath(url.pathname);
-  const page = `${place.section}/${place.subject?.name}`;
+  const page = `${place.section}/${place.name}`;
   const [menuUrl, setMenuUrl] = useState<URL | undefined>(undefined); // any navigation closes the menu
   const isMenuOpen = menuUrl === url;
   const main = useRef<HTMLElement>(null);
@@ -80,7 +81,7 @@ export function App(): VNode {
   );
 }
 
-function Page({ section: id, subject, tab }: ReturnType<typeof parsePath>): VNode {
+function Page({ section: id, name, subject, tab }: ReturnType<typeof parsePath>): VNode {
   const section = sections.find((one) => one.id === id);
   if (section === undefined)
     return (
@@ -105,6 +106,7 @@ function Page({ section: id, subject, tab }: ReturnType<typeof parsePath>): VNod
       </p>
     );
   if (subject !== undefined) return <ObjectPage subject={subject} tab={tab} />;
+  if (id === 'apps' && name !== '') return <AppPage name={name} tab={tab} />;
   const tabs = area === undefined ? [] : sectionsIn(area);
   return (
     <>

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { appNamesOf } from '../../src/model/apps.ts';
 import { objectKinds } from '../../src/model/kinds.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { objectNames, type Verb, verbs } from '../../src/views/model/verbs.ts';
@@ -9,7 +10,7 @@ import { printable } from '../../src/views/text.ts';
 import { type Command, commandsFor, mayChange } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
-import { logsPath, pathOf } from '../paths.ts';
+import { appPath, logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { commandsOf, mayOpen, sections } from './sections.ts';
@@ -39,6 +40,9 @@ function allEntries(): readonly Entry[] {
   return [
     ...sections.filter(mayOpen).map(({ id, title }) => link(title, 'Page', `/${id}`)),
     ...refs.map((ref) => link(ref.name, ref.kind, pathOf(ref))),
+    ...appNamesOf([...services.values(), ...objects.Job.values()]).map((name) =>
+      link(name, 'App', appPath(name)),
+    ),
     ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', logsPath(name))),
     ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
     ...refs.flatMap((ref) =>

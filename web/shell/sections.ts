@@ -11,13 +11,12 @@ import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
+import { AllApps } from '../overview/apps.tsx';
 import { setupCommands } from '../overview/setup/commands.tsx';
 import { sectionOf } from '../paths.ts';
 import { may } from '../session/session.ts';
 import { lazy } from '../ui/lazy.tsx';
-import { Cluster } from '../views/cluster.tsx';
-import { Events } from '../views/events.tsx';
-import { type About, List, Nodes, Replicas, Runs, Services, Settings, Top } from '../views/lists.tsx';
+import type { About } from '../views/lists.tsx';
 import { Overview } from '../views/overview.tsx';
 
 export interface Section {
@@ -36,6 +35,12 @@ export interface Section {
   readonly hasTab?: () => boolean;
 }
 
+const list = (name: 'Nodes' | 'Replicas' | 'Runs' | 'Services' | 'Settings' | 'Top'): Section['View'] =>
+  lazy<Partial<About>>(async () => (await import('../views/lists.tsx'))[name]);
+
+const List = lazy(async () => (await import('../views/lists.tsx')).List);
+const Cluster = lazy(async () => (await import('../views/cluster.tsx')).Cluster);
+const Events = lazy(async () => (await import('../views/events.tsx')).Events);
 const ClusterMap = lazy(async () => (await import('../map/map.tsx')).ClusterMap);
 const Clusters = lazy(async () => (await import('../federation/clusters.tsx')).Clusters, {
   isPreloaded: false,
@@ -49,10 +54,13 @@ const Apply = lazy(async () => (await import('../views/manifest.tsx')).Apply);
 /** What the dashboard adds to the descriptor of a kind: graphics and forms. */
 const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Event: { View: Events, keys: ['5', '6'] },
-  Service: { View: Services },
-  Assignment: { title: 'Replicas', View: Replicas },
-  Run: { View: Runs },
-  Node: { View: Nodes, command: { label: 'Rebalance', key: 'B', run: () => settle(rebalance(store.world)) } },
+  Service: { View: list('Services') },
+  Assignment: { title: 'Replicas', View: list('Replicas') },
+  Run: { View: list('Runs') },
+  Node: {
+    View: list('Nodes'),
+    command: { label: 'Rebalance', key: 'B', run: () => settle(rebalance(store.world)) },
+  },
   Peer: { title: 'Cluster', View: Cluster },
   Cluster: { title: 'All clusters', View: Clusters, hasTab: () => store.clusterName !== undefined },
   Hub: { hasTab: () => store.world.objects.Hub.size > 0 },
@@ -63,7 +71,7 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Volume: { command: setupCommands.volumes },
   Channel: { command: setupCommands.channel },
   Certificate: { command: { label: 'New certificate', run: () => editCertificate() } },
-  Setting: { View: Settings, command: { label: 'New setting', run: () => editSetting() } },
+  Setting: { View: list('Settings'), command: { label: 'New setting', run: () => editSetting() } },
   Secret: { command: { label: 'New secret', run: () => editSecret() } },
   Token: { command: { label: 'New token', run: addToken } },
 };
@@ -83,10 +91,11 @@ function kindSection(kind: KindName): Section {
 
 export const sections: readonly Section[] = [
   { id: '', title: 'Overview', View: Overview, area: 'Overview', keys: ['0'] },
+  { id: 'apps', title: 'Apps', View: AllApps, area: 'Apps' },
   { id: 'map', title: 'Map', View: ClusterMap, area: 'Machines' },
   ...kindNames.map(kindSection),
   { id: 'queues', title: 'Queues', View: Queues, area: 'Jobs' },
-  { id: 'top', title: 'Usage', View: Top, area: 'Apps' },
+  { id: 'top', title: 'Usage', View: list('Top'), area: 'Apps' },
   { id: 'audit', title: 'Audit', View: Audit, area: 'Activity', role: 'developer' },
   { id: 'deploy', title: 'Deploy', View: Deploy, role: 'developer' },
   { id: 'apply', title: 'Apply a manifest', View: Apply, role: 'developer' },

@@ -4,7 +4,7 @@ import { offerFor } from '../../src/views/model/actions.ts';
 import { commandsFor } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
-import { parsePath, pathOf } from '../paths.ts';
+import { appPath, parsePath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { openHelp, singleKeys, terminalOnlyKeys } from './help.tsx';
 import { openPalette } from './palette.tsx';
@@ -19,8 +19,8 @@ function focusRow(step: number): void {
 }
 
 function goUp(): void {
-  const { section, subject, tab } = parsePath(location.pathname);
-  if (subject !== undefined) navigate(tab === '' ? `/${section}` : pathOf(subject));
+  const { section, name, subject, tab } = parsePath(location.pathname);
+  if (name !== '') navigate(tab === '' ? `/${section}` : subject ? pathOf(subject) : appPath(name));
 }
 
 const fixed: Readonly<Record<string, () => void>> = {

@@ -9,6 +9,8 @@ export const iconPaths = {
   route: 'M2 8h4l3-4h5M6 8l3 4h5M12 2l2 2-2 2M12 10l2 2-2 2',
   sliders: 'M2 5h12M2 11h12M6 3v4M10 9v4',
   pulse: 'M1 8h3l2-5 4 10 2-5h3',
+  folder: 'M1.5 3H6l1.5 2h7v8h-13z',
+  file: 'M3.5 1.5H9L12.5 5v9.5h-9zM9 1.5V5h3.5',
   search: 'M7 2a5 5 0 1 0 0 10A5 5 0 0 0 7 2M11 11l3 3',
   menu: 'M2 4h12M2 8h12M2 12h12',
   check: 'M3 8.5 6.5 12 13 4.5',

@@ -5,7 +5,13 @@ import { useParam } from '../router.ts';
 
 const pageRows = 25;
 
-export function FilterField({ label }: { readonly label: string }): VNode {
+export function FilterField({
+  label,
+  hint = 'A text, !text to exclude it, or -l key=value',
+}: {
+  readonly label: string;
+  readonly hint?: string;
+}): VNode {
   const [filter, setFilter] = useParam('filter');
   const [, setPage] = useParam('page');
   return (
@@ -14,7 +20,7 @@ export function FilterField({ label }: { readonly label: string }): VNode {
       class="filter"
       aria-label={`Filter ${label}`}
       placeholder="Filter"
-      title="A text, !text to exclude it, or -l key=value"
+      title={hint}
       value={filter}
       onInput={(event) => {
         setFilter(event.currentTarget.value);

@@ -3,8 +3,10 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Line, Span } from '../../src/views/model/cells.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
+import { plural } from '../../src/views/model/wording.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
+import { store } from '../live/store.ts';
 import { Url } from '../overview/links.tsx';
 import { pathOf } from '../paths.ts';
 
@@ -45,3 +47,19 @@ export const Time = ({ at }: { readonly at: string }): VNode => (
     {timeText(at)}
   </time>
 );
+
+const units = [
+  ['day', 86_400],
+  ['hour', 3_600],
+  ['minute', 60],
+] as const;
+
+export function Ago({ at }: { readonly at: string }): VNode {
+  const seconds = (store.wallMs - Date.parse(at)) / 1_000;
+  const unit = units.find(([, size]) => seconds >= size);
+  return (
+    <time dateTime={at} title={timeText(at)}>
+      {unit === undefined ? 'just now' : `${plural(Math.floor(seconds / unit[1]), unit[0])} ago`}
+    </time>
+  );
+}

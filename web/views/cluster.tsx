@@ -4,29 +4,14 @@ import type { VNode } from 'preact';
 import { alertNameOf } from '../../src/views/explain/alert-text.ts';
 import { grouped } from '../../src/views/model/wording.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
-import { quorumSpans } from '../../src/views/pages/pulse.ts';
 import { formatBytes, printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
 import { store } from '../live/store.ts';
 import { StandbyPeers } from '../session/standby.tsx';
 import { Empty, Panel, Tile } from '../ui/parts.tsx';
 import { Table } from '../ui/table.tsx';
-import { Badge, spans } from '../ui/text.tsx';
-
-export function QuorumTile(): VNode {
-  const { world } = store;
-  if (world.cluster === undefined)
-    return (
-      <Tile title="Quorum" value="–">
-        not known yet
-      </Tile>
-    );
-  return (
-    <Tile title="Quorum" value={world.cluster.leader ?? 'No peer'} unit="leads">
-      {spans(quorumSpans(world).slice(0, 1))}
-    </Tile>
-  );
-}
+import { Badge } from '../ui/text.tsx';
+import { QuorumTile } from './quorum.tsx';
 
 export function Cluster(): VNode {
   const { cluster } = store.world;

@@ -4,6 +4,7 @@
 import type { VNode } from 'preact';
 import type { Condition } from '../../src/model/metadata.ts';
 import type { Line } from '../../src/views/model/cells.ts';
+import type { Ref } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { objectOf } from '../../src/views/model/world.ts';
 import { describeLines } from '../../src/views/pages/describe.ts';
@@ -16,6 +17,16 @@ import type { About } from './lists.tsx';
 
 /** The page has its own views of these sections, and of the field Cause. */
 const replaced = new Set(['Conditions', 'Replicas', 'Events']);
+/** The fields that are folded away: those of every object, and those of one kind. */
+const bookkeeping = ['Name', 'Owner', 'Annotations', 'Created', 'Changed', 'Version'];
+const internals: Readonly<Partial<Record<Ref['kind'], readonly string[]>>> = {
+  Service: ['Labels', 'Revision', 'Placement', 'Runtime', 'Path', 'Restart', 'Stop'],
+  Job: ['Labels', 'Placement', 'Runtime', 'Path', 'Restart', 'Stop'],
+  Assignment: ['Labels', 'Pid', 'Runtime', 'Path', 'Restart', 'Stop'],
+  Volume: ['Copying', 'Last pause', 'Directory', 'Epoch'],
+  Node: ['Assignments'],
+  Peer: ['Store', 'Match', 'Replication'],
+};
 const conditionTones = { True: 'good', False: 'bad', Unknown: 'warn' } as const;
 
 function sectionsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
@@ -27,15 +38,34 @@ function sectionsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
   return sections;
 }
 
+/** A line without a title continues the field above it. */
+function sortFields(fields: readonly Line[], { kind }: Ref): Readonly<Record<'usual' | 'technical', Line[]>> {
+  const sorted = { usual: [] as Line[], technical: [] as Line[] };
+  const folded = new Set([...(kind === 'Peer' ? [] : bookkeeping), ...(internals[kind] ?? [])]);
+  let title = '';
+  for (const line of fields) {
+    title = line[0]?.text.trim() || title;
+    if (title !== 'Cause') sorted[folded.has(title) ? 'technical' : 'usual'].push(line);
+  }
+  return sorted;
+}
+
 export function Details({ subject }: About): VNode {
   const object = objectOf(store.world, subject);
   useCurrentUsage(object?.kind === 'Node' && object.status.capacity.gpus !== undefined);
   const [fields = [], ...sections] = sectionsOf(describeLines(subject, store.context()));
+  const { usual, technical } = sortFields(fields.slice(1), subject); // The heading has the name and the state.
   const conditions = object !== undefined && 'conditions' in object.status ? object.status.conditions : [];
   return (
     <div class="cards wide">
       <Panel title="Details">
-        <Fields fields={fields.filter(([name]) => name?.text.trim() !== 'Cause')} />
+        <Fields fields={usual} />
+        {technical.length > 0 && (
+          <details>
+            <summary class="dim">Technical details</summary>
+            <Fields fields={technical} />
+          </details>
+        )}
         {conditions.length > 0 && (
           <Conditions
             conditions={conditions}

@@ -3,8 +3,7 @@
 import type { VNode } from 'preact';
 import type { Event } from '../../src/model/objects.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
-import { type Ref, refOf, refText } from '../../src/views/model/refs.ts';
-import { objectOf } from '../../src/views/model/world.ts';
+import { refOf, refText } from '../../src/views/model/refs.ts';
 import { eventsOf, latestFirst, regardingText } from '../../src/views/pages/events.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import { printable } from '../../src/views/text.ts';
@@ -14,6 +13,7 @@ import { useParam } from '../router.ts';
 import { Empty, Panel } from '../ui/parts.tsx';
 import { Table } from '../ui/table.tsx';
 import { Link } from '../ui/text.tsx';
+import { Regarding } from './latest-events.tsx';
 import type { About } from './lists.tsx';
 
 const eventsView = listView('Event');
@@ -29,17 +29,6 @@ const rangesMs = new Map([
 
 export const isDeployment = ({ spec }: Event): boolean =>
   spec.regarding.kind === 'Service' && ['Created', 'Updated'].includes(spec.reason);
-
-/** The object of an event: a link while it exists. */
-export function Regarding({ event }: { readonly event: Event }): VNode {
-  const ref = event.spec.regarding as Ref;
-  const text = regardingText(event, store);
-  return ref.kind === 'Peer' || objectOf(store.world, ref) ? (
-    <Link to={ref} text={text} />
-  ) : (
-    <span>{printable(text)}</span>
-  );
-}
 
 const cell =
   (show: (event: Event) => VNode) =>

@@ -24,10 +24,10 @@ export function Heading(props: {
         {props.children}
       </div>
       <div class="row">
-        {props.commands?.map(({ label, key, run }) => (
+        {props.commands?.map(({ label, key, isDestructive, run }) => (
           <button
-            key={key}
-            class={key === deleteKey ? 'bad' : undefined}
+            key={key ?? label}
+            class={key === deleteKey || isDestructive ? 'bad' : undefined}
             title={key && `Shortcut: ${key}`}
             onClick={run}
           >

@@ -2,6 +2,7 @@
 
 import type { FunctionComponent, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { appNameOf } from '../../src/model/apps.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
 import type { Role } from '../../src/model/security/roles.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
@@ -11,7 +12,7 @@ import { yamlLines } from '../../src/views/model/yaml-text.ts';
 import { commandsFor } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
 import { ServiceLinks } from '../overview/links.tsx';
-import { logsPath, pathOf } from '../paths.ts';
+import { appPath, logsPath, pathOf } from '../paths.ts';
 import { may } from '../session/session.ts';
 import { Logs, Terminal } from '../shell/on-demand.ts';
 import { lazy } from '../ui/lazy.tsx';
@@ -41,6 +42,7 @@ interface Tab {
 }
 
 const Manifest = lazy(async () => (await import('./manifest.tsx')).Manifest);
+const VolumeData = lazy(async () => (await import('../data/data.tsx')).VolumeData);
 const Pipeline = lazy(async () => (await import('../pipeline/pipeline.tsx')).Pipeline);
 const Yaml = ({ subject }: About): VNode => (
   <div class="card">
@@ -103,6 +105,12 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
     group('Manifest', manifest, stored),
   ],
   Run: [summary(Diagnosis, PipelineOf), single(logs), group('Diagnose', why), group('Manifest', stored)],
+  Volume: [
+    summary(),
+    single({ id: 'data', title: 'Files and history', parts: [VolumeData] }),
+    single(events),
+    group('Manifest', stored),
+  ],
   Event: [summary(), group('Manifest', stored)],
 };
 
@@ -145,6 +153,11 @@ export function ObjectPage({ subject, tab }: About & { readonly tab: string }): 
         {state && <Badge {...state} />}
         {subject.kind === 'Service' && <ServiceLinks name={subject.name} />}
         {object?.kind === 'Assignment' && <ServiceLinks name={object.spec.service} />}
+        {(object?.kind === 'Service' || object?.kind === 'Job') && (
+          <a class="chip small" href={appPath(appNameOf(object))}>
+            app/{appNameOf(object)}
+          </a>
+        )}
         {owner && (
           <span class="dim">
             of <Link to={owner} text={refText(owner)} />

@@ -1,31 +1,31 @@
-// The cluster at a glance: apps and problems, what a failure would do, then totals, nodes and the latest events.
+// The cluster at a glance: problems and apps, what a failure would do, then totals, nodes and the latest events.
 
 import type { VNode } from 'preact';
 import type { Node } from '../../src/model/objects.ts';
 import { shownState } from '../../src/model/services/replica.ts';
 import '../overview/overview.css';
+import { causesOf } from '../../src/views/model/causes.ts';
 import type { Span } from '../../src/views/model/cells.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { stateIn } from '../../src/views/model/service-state.ts';
 import { nodeSpan, stateSpan } from '../../src/views/model/states.ts';
 import { grouped } from '../../src/views/model/wording.ts';
 import { replicaName } from '../../src/views/model/world.ts';
-import { latestFirst } from '../../src/views/pages/events.ts';
-import { formatBytes, coresOf, printable } from '../../src/views/text.ts';
+import { formatBytes, coresOf } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Apps } from '../overview/apps.tsx';
 import { Checklist } from '../overview/checklist.tsx';
 import { Losses } from '../overview/losses.tsx';
 import { pathOf } from '../paths.ts';
+import { Icon } from '../ui/icon.tsx';
 import { Bar, Empty, Meter, Panel, Tile } from '../ui/parts.tsx';
-import { Badge, Link, Time } from '../ui/text.tsx';
-import { QuorumTile } from './cluster.tsx';
-import { Regarding } from './events.tsx';
+import { Badge, Link } from '../ui/text.tsx';
+import { LatestEvents } from './latest-events.tsx';
 import { Problems } from './problems.tsx';
+import { QuorumTile } from './quorum.tsx';
 
 const boxesMax = 12;
 const chipsMax = 12;
-const eventsMax = 6;
 
 const troubleFirst = (a: Span, b: Span): number => Number(a.tone === 'good') - Number(b.tone === 'good');
 
@@ -35,11 +35,18 @@ export function Overview(): VNode {
     (a, b) => troubleFirst(nodeSpan(a), nodeSpan(b)) || (a.metadata.name < b.metadata.name ? -1 : 1),
   );
   const services = [...world.services.values()].filter((one) => stateIn(world, one).tone !== 'dim');
-  const events = [...world.events.values()].sort(latestFirst).slice(0, eventsMax);
+  const causes = causesOf(world, store.wallMs);
+  const hasBanner = store.freshness.banner(performance.now(), String) !== undefined; // stale data, no quorum, or an alert of a peer
   return (
     <>
+      <Problems causes={causes} />
+      {causes.length === 0 && !hasBanner && (
+        <p class="notice good row">
+          <Icon name="check" />
+          No problems
+        </p>
+      )}
       <Apps />
-      <Problems />
       <Losses />
       <Checklist />
       <div class="tiles">
@@ -72,25 +79,7 @@ export function Overview(): VNode {
             ))}
           </ul>
         </Panel>
-        <Panel title="Latest events" aside={<a href="/events">All events</a>}>
-          {events.length === 0 && <Empty text="No events yet" />}
-          <ul class="list small">
-            {events.map((event) => (
-              <li key={event.metadata.name}>
-                <p class="row spread">
-                  <span>
-                    <Regarding event={event} />{' '}
-                    <span class={event.spec.type === 'Warning' ? 'warn strong' : 'dim'}>
-                      {printable(event.spec.reason)}
-                    </span>
-                  </span>
-                  <Time at={event.status.lastSeen} />
-                </p>
-                <p class="dim">{printable(event.spec.message.split('\n')[0] ?? '')}</p>
-              </li>
-            ))}
-          </ul>
-        </Panel>
+        <LatestEvents />
       </div>
     </>
   );

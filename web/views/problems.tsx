@@ -1,56 +1,108 @@
-// The objects and peers that need attention, the most severe first.
+// What needs attention: one sentence and a button for each cause, with its effects folded away.
 
+import './problems.css';
 import type { VNode } from 'preact';
-import { problemsOf } from '../../src/views/model/problems.ts';
-import { refText } from '../../src/views/model/refs.ts';
+import { headlineOf } from '../../src/views/explain/headline.ts';
+import type { Cause } from '../../src/views/model/causes.ts';
+import { type Ref, refText } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { plural } from '../../src/views/model/wording.ts';
-import { printable } from '../../src/views/text.ts';
+import { withLocalTimes } from '../../src/views/time.ts';
+import { type Command, commandsFor } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
+import { pathOf } from '../paths.ts';
 import { useParam } from '../router.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Panel } from '../ui/parts.tsx';
-import { Badge, Link } from '../ui/text.tsx';
+import { Badge, capitalized, Link, withCode } from '../ui/text.tsx';
 
 const shownMax = 5;
+const effectsMax = 30;
+const failoversMax = 3;
 
-export function Problems(): VNode | null {
-  const { world, wallMs, freshness } = store;
+export function Problems({ causes }: { readonly causes: readonly Cause[] }): VNode | null {
   const [extent, setExtent] = useParam('problems');
-  const problems = problemsOf(world, wallMs).toSorted(
-    (a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'),
-  );
-  if (problems.length === 0) {
-    const hasBanner = freshness.banner(performance.now(), String) !== undefined; // stale data, no quorum, or an alert of a peer
-    return hasBanner ? null : (
-      <p class="notice good row">
-        <Icon name="check" />
-        No problems
-      </p>
-    );
-  }
+  if (causes.length === 0) return null;
   const isAll = extent === 'all';
   return (
     <Panel
-      title={plural(problems.length, 'problem')}
+      title={plural(causes.length, 'problem')}
       aside={
-        problems.length > shownMax && (
+        causes.length > shownMax && (
           <button aria-pressed={isAll} onClick={() => setExtent(isAll ? '' : 'all')}>
             Show all
           </button>
         )
       }
     >
-      <ul class="list">
-        {problems.slice(0, isAll ? undefined : shownMax).map(({ ref, tone, state, why }) => (
-          <li key={refText(ref)} class="row" data-row>
-            <Icon name="alert" tone={tone} />
-            <Link to={ref} text={refText(ref)} />
-            <Badge text={textOf(state)} tone={tone} />
-            <span class="dim">{printable(why)}</span>
-          </li>
+      <ul class="list problems">
+        {causes.slice(0, isAll ? undefined : shownMax).map((cause) => (
+          <Problem key={cause.key} cause={cause} />
         ))}
       </ul>
     </Panel>
   );
+}
+
+function Problem({ cause }: { readonly cause: Cause }): VNode {
+  const { ref, tone, why, effects } = cause;
+  const all = [cause, ...effects];
+  const failovers = failoversOf(all.map((one) => one.ref));
+  const isExplained = ref.kind !== 'Alert' && (ref.kind !== 'Node' || tone === 'warn') && why !== '';
+  return (
+    <li data-row>
+      <Icon name="alert" tone={tone} />
+      <h3>{withCode(headlineOf(cause, store.world))}.</h3>
+      <div class="row">
+        {failovers.map(({ label, run }) => (
+          <button key={label} class="primary" onClick={run}>
+            {label}
+          </button>
+        ))}
+        <a class="button" href={pathOf(ref)}>
+          {ref.kind === 'Service' || ref.kind === 'Job'
+            ? 'See why'
+            : `Open ${ref.kind === 'Node' ? ref.name : 'it'}`}
+        </a>
+      </div>
+      <details class="small">
+        <summary class="dim">
+          {isExplained
+            ? withCode(capitalized(why))
+            : effects.length > 0
+              ? plural(effects.length, 'effect')
+              : 'Details'}
+        </summary>
+        {all.slice(0, effectsMax).map((one) => (
+          <p key={one.key}>
+            <Link to={one.ref} text={refText(one.ref)} /> <Badge text={textOf(one.state)} tone={one.tone} />{' '}
+            <span class="dim">{withCode(withLocalTimes(one.why))}</span>
+          </p>
+        ))}
+        {all.length > effectsMax && <p class="dim">and {all.length - effectsMax} more</p>}
+      </details>
+    </li>
+  );
+}
+
+/** One command for each group of volumes that could continue on another node. */
+function failoversOf(refs: readonly Ref[]): readonly Command[] {
+  const covered = new Set<string>();
+  const commands: Command[] = [];
+  for (const ref of refs) {
+    const volume =
+      ref.kind === 'Volume' && !covered.has(ref.name) && store.world.objects.Volume.get(ref.name);
+    const command =
+      volume &&
+      volume.status.failover?.targets.length !== 0 &&
+      commandsFor(ref).find(({ key }) => key === 'F');
+    if (!command) continue;
+    for (const name of volume.status.groupedWith ?? []) covered.add(name);
+    const label = `Fail over ${volume.metadata.owner ?? ref.name}`;
+    commands.push({
+      ...command,
+      label: commands.some((one) => one.label === label) ? `Fail over ${ref.name}` : label,
+    });
+  }
+  return commands.slice(0, failoversMax);
 }

@@ -29,7 +29,7 @@ export const imageView: KindView<Image> = {
     aliases: ['image'],
     description: 'container images that the cluster stores',
   },
-  area: 'Apps',
+  area: 'Data',
   empty: 'no images: `orion image push IMAGE` adds one',
   columns: [
     nameColumn,

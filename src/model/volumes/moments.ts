@@ -7,7 +7,7 @@
 
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { hash128 } from '../../lib/hash.ts';
+import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
 import { lastMsOf, newestFirst } from './history.ts';
@@ -112,7 +112,7 @@ function idOf(entries: Moment['entries']): string {
   const lead = leadOf({ entries });
   if (lead.kind !== 'copy') return lead.id;
   const ids = Object.entries(entries).map(([name, { id }]) => [name, id]);
-  return `copy-${lead.node}-${hash128(JSON.stringify(ids)).slice(0, 8)}`;
+  return `copy-${lead.node}-${fnv1a(JSON.stringify(ids)).toString(16).padStart(8, '0')}`;
 }
 
 /**

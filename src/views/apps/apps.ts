@@ -5,6 +5,7 @@ import { appNameOf } from '../../model/apps.ts';
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
+import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
 import type { AppView } from '../../protocol/api/apps.ts';
@@ -18,7 +19,7 @@ export interface App {
   readonly name: string;
   /** The first one needs attention most, or else serves clients. */
   readonly services: readonly string[];
-  /** That of its first service, or else of its first job. */
+  /** That of its first service, or else of its first job. An app that an update has stopped is `updating`. */
   readonly state: State;
   readonly urls: readonly string[];
   /** The copies and backups that exist, as in the output of 0.3.0. */
@@ -65,10 +66,13 @@ export function appsOf(
       return {
         name,
         services: ranked.map((one) => one.name),
-        state: ranked[0]?.word ?? jobs.get(name)?.[0]?.status.lastRun?.state ?? 'never ran',
+        state:
+          (services.some(isHeldByUpdate) ? 'updating' : ranked[0]?.word) ??
+          jobs.get(name)?.[0]?.status.lastRun?.state ??
+          'never ran',
         urls: endpoints.of(...services),
         protection,
-        data: view === undefined ? protection : backupOf(view, world),
+        data: view === undefined ? explained(protection) : backupOf(view, world),
         view,
       };
     })
@@ -100,6 +104,9 @@ function protectionOf(services: readonly Service[], world: World): Span {
   if (volumes.some(({ status }) => status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
   return span(text, backup === 'backed up' ? 'good' : 'plain');
 }
+
+const explained = ({ text, tone }: Span): Span =>
+  span(text.replace(/^only on .*/, 'no copy: its files are $&'), tone);
 
 function backupOf({ status }: AppView, world: World): Span {
   const volumes = status.volumes.flatMap((name) => world.objects.Volume.get(name) ?? []);

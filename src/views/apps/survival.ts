@@ -3,7 +3,7 @@
 import type { OrionClient } from '../../client/client.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp, Survives } from '../../protocol/api/apps.ts';
-import type { Tone } from '../model/cells.ts';
+import type { Span, Tone } from '../model/cells.ts';
 
 /** More nodes than this are counted instead of named. */
 const namedNodesMax = 3;
@@ -15,6 +15,10 @@ const isLasting = ({ isPassing }: Obstacle): boolean => isPassing !== true;
 /** Whether `orion volume failover` overcomes the obstacle. */
 const allowsManualFailover = ({ kind }: Obstacle): boolean =>
   ['manual-failover', 'stale-copy', 'cache', 'node-down'].includes(kind);
+
+/** Whether the obstacle would outlast `failover: auto`. */
+export const blocksFailover = (obstacle: Obstacle): boolean =>
+  isLasting(obstacle) && obstacle.kind !== 'manual-failover';
 
 export function survivalWith(obstacles: readonly Obstacle[]): Survives {
   if (obstacles.length === 0) return 'yes';
@@ -28,6 +32,21 @@ export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
 /** An app that is still being set up is no cause for alarm. */
 export const survivalTone = ({ survives, obstacles }: Pick<AppLoss, 'survives' | 'obstacles'>): Tone =>
   survives === 'no' && outlookOf(obstacles) !== 'no' ? 'warn' : tones[survives];
+
+const verdicts = {
+  yes: 'Survives its machine',
+  manual: 'Survives its machine after a manual failover',
+  no: 'Does not survive its machine',
+} as const;
+
+export function survivalVerdict({ status }: AppView): Span {
+  const { survives, obstacles, losesNothing } = status;
+  const tone = survivalTone(status);
+  if (survives === 'manual' && obstacles.some(({ kind }) => kind === 'node-down'))
+    return { text: 'Waits for a failover', tone };
+  const yet = survives === 'no' && tone !== 'bad' ? ' yet' : '';
+  return { text: verdicts[survives] + yet + (losesNothing ? ', and loses nothing' : ''), tone };
+}
 
 export const survivalText = ({ status: { survives, losesNothing } }: AppView): string =>
   losesNothing ? `${survives}, loses nothing` : survives;
@@ -45,7 +64,7 @@ export async function readSurvival(client: OrionClient): Promise<ReadonlyMap<str
   }
 }
 
-const listed = (names: readonly string[], word: string): string =>
+export const listed = (names: readonly string[], word: string): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
 
 /** One line, such as "photos survives the loss of pi-1: it continues on pi-2 by itself." */

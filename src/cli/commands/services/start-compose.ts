@@ -26,6 +26,7 @@ import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
 import { localDisk } from '../../../project/import/compose/local-disk.ts';
+import { blocksFailover } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
@@ -157,8 +158,7 @@ export class ComposeStart {
   async withFailover(): Promise<ComposeDraft | undefined> {
     if (!this.draft.data.isProtected) return undefined;
     const { obstacles } = (await readAppStatus(this.#client, this.draft.name)).status;
-    if (obstacles.some(({ kind, isPassing }) => isPassing !== true && kind !== 'manual-failover'))
-      return undefined;
+    if (obstacles.some(blocksFailover)) return undefined;
     const automatic = this.#import({ isAutomatic: true });
     return settingsOf(automatic) === settingsOf(this.draft) ? undefined : automatic;
   }

@@ -4,6 +4,7 @@
 // file never gives one volume the data of another.
 
 import { fnv1a } from '../../../lib/fnv.ts';
+import { basename } from '../../../lib/posix-path.ts';
 
 const charsMax = 63;
 
@@ -33,6 +34,11 @@ export class Names {
     this.#project = slugOf(project);
     const sorted = known.toSorted();
     for (const title of [...sorted.filter((one) => one === slugOf(one)), ...sorted]) this.of(title);
+  }
+
+  /** For an absolute path: its last segment, and a digest of the whole. */
+  ofPath(path: string): string {
+    return withDigest(`${this.#project}-${slugOf(basename(path))}`, path);
   }
 
   /** `hasDigest`: for a part without a name of its own, so that a part that is added later cannot take its name. */

@@ -3,9 +3,14 @@
 
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { App } from './app.ts';
-import type { Mount } from './host-paths.ts';
-import type { HostPath } from './storage.ts';
+import type { HostPath, Storage } from './storage.ts';
 import { isSystemPath, isWideDirectory } from './system-paths.ts';
+
+interface Mount {
+  readonly source?: string;
+  readonly readOnly?: boolean | undefined;
+  readonly shared?: true | undefined;
+}
 
 /** Paths that a comment names. */
 const namedMax = 6;
@@ -17,8 +22,19 @@ const sourcesOf = (some: readonly Mount[]): readonly string[] => [
 const isBelow = (path: string, others: readonly string[]): boolean =>
   others.some((other) => other !== path && isWithin(path, [other]));
 
+interface PathContext {
+  readonly project: { readonly directory: string };
+  readonly storage: Pick<
+    Storage,
+    'services' | 'isLocal' | 'hasLocalWithin' | 'titleOf' | 'isInProject' | 'volumeFor'
+  >;
+}
+
 /** Paths below a writable path share its files, so they are listed only as its `inner`. */
-export function hostPathsOf(mounts: readonly Mount[], { project, storage }: App): readonly HostPath[] {
+export function hostPathsOf(
+  mounts: readonly Mount[],
+  { project, storage }: PathContext,
+): readonly HostPath[] {
   const own = mounts.filter(({ shared }) => shared !== true);
   const all = sourcesOf(own);
   const written = sourcesOf(own.filter(({ readOnly }) => readOnly !== true));

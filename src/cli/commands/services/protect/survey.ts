@@ -2,7 +2,7 @@
 
 import type { OrionClient } from '../../../../client/index.ts';
 import type { Finding } from '../../../../importing/draft.ts';
-import { type Candidate, mayBeCopied } from '../../../../importing/protection.ts';
+import { type Candidate, mayBeCopied, originalsOf } from '../../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
 import type { Node, Volume } from '../../../../model/objects.ts';
 import { conversionLimits, type Survey } from '../../../../model/volumes/conversion-schema.ts';
@@ -18,14 +18,8 @@ export async function surveyOn(
   candidates: readonly Candidate[],
   lines: LiveLines,
 ): Promise<Survey> {
-  const originals = candidates.map((one) => ({
-    source: one.source,
-    inner: [...(one.path?.inner ?? [])],
-    disk: one.disk,
-    measures: mayBeCopied(one),
-  }));
   for (;;) {
-    const survey = await client.survey(node, { originals });
+    const survey = await client.survey(node, { originals: originalsOf(candidates) });
     lines.show(survey.isMeasuring ? [{ key: 'survey', text: `measuring the data on ${node}` }] : []);
     if (!survey.isMeasuring) return survey;
   }

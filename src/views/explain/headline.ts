@@ -1,0 +1,55 @@
+// States the cause of problems in one sentence.
+
+import { appNameOf } from '../../model/apps.ts';
+import { listed } from '../apps/survival.ts';
+import type { Cause } from '../model/causes.ts';
+import type { Ref } from '../model/refs.ts';
+import { textOf } from '../model/table.ts';
+import { objectOf, type World } from '../model/world.ts';
+
+const namedMax = 3;
+
+/** For the states that do not read well after "is". */
+const predicates: Readonly<Record<string, string>> = {
+  crashing: 'keeps crashing',
+  failed: 'has failed',
+  unready: 'does not become ready',
+  unplaced: 'fits on no machine',
+  unknown: 'does not respond',
+  degraded: 'lacks replicas',
+  reverted: 'went back to its last working version',
+  canary: 'waits for the promotion of its canary',
+  'not spread': 'has its replicas on too few machines',
+  ready: 'needs attention',
+  active: 'needs attention',
+};
+
+const nouns: Readonly<Partial<Record<Ref['kind'], string>>> = {
+  BackupTarget: 'backup target',
+  Backup: 'cluster backup',
+  Node: 'machine',
+};
+
+/** Without a full stop. */
+export function headlineOf(cause: Cause, world: World): string {
+  const { ref, state, why } = cause;
+  if (ref.kind === 'Alert') return why.split(/\.(?: |$)/)[0] ?? why;
+  const word = ref.kind === 'Peer' ? 'unknown' : textOf(state.slice(-1));
+  const subject =
+    ref.kind === 'Address'
+      ? 'The shared address'
+      : `The ${nouns[ref.kind] ?? ref.kind.toLowerCase()} ${ref.name}`;
+  const apps = affectedApps(cause, world);
+  const names = apps.length > namedMax ? `${apps.length} apps` : listed(apps, 'and');
+  const isOwn = apps.every((app) => app === appOf(ref, world));
+  return `${subject} ${predicates[word] ?? `is ${word}`}${isOwn ? '' : `, which affects ${names}`}`;
+}
+
+function appOf(ref: Ref, world: World): string | undefined {
+  const object = objectOf(world, ref);
+  if (object?.kind === 'Volume') return object.metadata.owner;
+  return object?.kind === 'Service' || object?.kind === 'Job' ? appNameOf(object) : undefined;
+}
+
+const affectedApps = (cause: Cause, world: World): readonly string[] =>
+  [...new Set([cause, ...cause.effects].flatMap(({ ref }) => appOf(ref, world) ?? []))].sort();

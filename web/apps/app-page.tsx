@@ -1,0 +1,63 @@
+// The page of an app: its state, links and commands, and the tabs with its services, logs and data.
+
+import './apps.css';
+import type { VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { appNamed } from '../../src/model/apps.ts';
+import { stateSpan } from '../../src/views/model/states.ts';
+import { hasPastedCompose } from '../deploy/pasted.ts';
+import { store } from '../live/store.ts';
+import { useApps } from '../overview/apps.tsx';
+import { Urls } from '../overview/links.tsx';
+import { appPath } from '../paths.ts';
+import { Logs } from '../shell/on-demand.ts';
+import { lazy } from '../ui/lazy.tsx';
+import { Empty } from '../ui/parts.tsx';
+import { Tabs } from '../ui/tabs.tsx';
+import { Badge } from '../ui/text.tsx';
+import { Heading } from '../views/heading.tsx';
+import { appCommands } from './commands.tsx';
+import { Summary } from './summary.tsx';
+import { UpdateStatus } from './update-status.tsx';
+
+const EditCompose = lazy(async () => (await import('../deploy/edit-compose.tsx')).EditCompose);
+const AppData = lazy(async () => (await import('../data/data.tsx')).AppData);
+
+export function AppPage({ name, tab }: Readonly<Record<'name' | 'tab', string>>): VNode {
+  const { world } = store;
+  const app = appNamed(name, [...world.services.values(), ...world.objects.Job.values()]);
+  const shown = useApps().find((one) => one.name === name);
+  const logs = useMemo(() => <Logs source={`app/${name}`} />, []); // It renders by itself, not for each frame.
+  if (app === undefined)
+    return (
+      <>
+        <Heading title={name} />
+        <p class="empty dim">
+          There is no such app. The data of a deleted app stays in its <a href="/volumes">volumes</a>.
+        </p>
+      </>
+    );
+  const tabs = [
+    { id: '', title: 'Summary', content: <Summary app={app} view={shown?.view} /> },
+    { id: 'logs', title: 'Logs', content: logs },
+    { id: 'data', title: 'Data', content: <AppData app={app} /> },
+    ...(hasPastedCompose(world, name)
+      ? [{ id: 'compose', title: 'Compose file', content: <EditCompose app={name} /> }]
+      : []),
+  ];
+  return (
+    <>
+      <Heading title={name} commands={appCommands(app)}>
+        {shown && <Badge {...stateSpan(shown.state)} />}
+        {shown && <Urls urls={shown.urls} />}
+      </Heading>
+      <Tabs
+        links={tabs.map(({ id, title }) => ({ title, href: appPath(name, id), isCurrent: id === tab }))}
+      />
+      <UpdateStatus app={app} isBrief={tab !== ''} />
+      {tabs.find(({ id }) => id === tab)?.content ?? (
+        <Empty text="This tab does not exist, or your role may not open it." />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,79 @@
+// The update of an app: its progress, its result, or that one is available.
+
+import type { VNode } from 'preact';
+import type { AppMembers } from '../../src/model/apps.ts';
+import type { UpdateResult } from '../../src/model/services/update-schema.ts';
+import { listUpdates, runOf, updateActivity } from '../../src/model/services/updates.ts';
+import { printable } from '../../src/views/text.ts';
+import { store } from '../live/store.ts';
+import { may } from '../session/session.ts';
+import { Ago, capitalized, withCode } from '../ui/text.tsx';
+import { changeText, openUpdate } from './update.tsx';
+
+/** How long the page shows a result. Its event stays. */
+const shownMs = { good: 3_600_000, warn: 86_400_000, bad: 7 * 86_400_000 };
+
+const outcomes = {
+  updated: ['good', 'The app was updated'],
+  undone: ['good', 'The app is back at its earlier version and data'],
+  rejected: ['warn', 'The new version failed its trial, so nothing was changed'],
+  unchanged: ['warn', 'The change could not be made'],
+  reverted: ['warn', 'The new version failed, so the app went back with its data'],
+  failed: ['bad', 'The update has failed'],
+} as const satisfies Record<UpdateResult['outcome'], readonly [keyof typeof shownMs, string]>;
+
+/** `isBrief`: it shows only an update in progress. */
+export function UpdateStatus({
+  app,
+  isBrief,
+}: {
+  readonly app: AppMembers;
+  readonly isBrief: boolean;
+}): VNode | null {
+  const run = app.services.map(runOf).find(Boolean);
+  if (run !== undefined)
+    return (
+      <p class="notice accent" role="status">
+        <strong>{run.isUndo ? 'Going back' : 'Updating'}:</strong> {updateActivity(run)}. You can leave this
+        page.
+      </p>
+    );
+  if (isBrief) return null;
+  const result = app.services.map(({ status }) => status.update?.result).find(Boolean);
+  const updates = listUpdates(
+    app.services.filter(({ status: { update } }) => update?.rejected !== update?.available?.image),
+  );
+  return (
+    <>
+      {result && <Result key={result.id} {...result} />}
+      {updates.length > 0 && (
+        <div class="notice accent row spread">
+          <p>
+            <strong>An update is available.</strong>{' '}
+            {updates.map((one) => `${one.service}: ${changeText(one)}`).join(', ')}
+          </p>
+          {may('developer') && (
+            <button class="primary" onClick={() => openUpdate(app)}>
+              Review the update
+            </button>
+          )}
+        </div>
+      )}
+    </>
+  );
+}
+
+function Result({ outcome, message, time }: UpdateResult): VNode | null {
+  const [tone, headline] = outcomes[outcome];
+  const [text = '', ...output] = message.split('\n');
+  if (store.wallMs - Date.parse(time) > shownMs[tone]) return null;
+  return (
+    <details class={`notice result ${tone}`} open={tone !== 'good'}>
+      <summary>
+        <strong>{headline}</strong> · <Ago at={time} />
+      </summary>
+      <p>{withCode(capitalized(text))}</p>
+      {output.length > 0 && <pre class="listing">{output.map(printable).join('\n')}</pre>}
+    </details>
+  );
+}

@@ -1,0 +1,184 @@
+// The files of one moment or of the live data, a page of one directory at a time. Each can be downloaded, or restored alone.
+
+import type { VNode } from 'preact';
+import type { Volume } from '../../src/model/objects.ts';
+import type { VolumeFiles } from '../../src/model/volumes/files-schema.ts';
+import type { HistoryEntry, Moment } from '../../src/model/volumes/history-schema.ts';
+import { failureText } from '../../src/views/live/failure-text.ts';
+import { valueOf } from '../../src/views/model/response.ts';
+import { formatBytes, printable } from '../../src/views/text.ts';
+import { timeText } from '../../src/views/time.ts';
+import { useOnce } from '../live/once.ts';
+import { navigate, useParam } from '../router.ts';
+import { client } from '../session/session.ts';
+import { originOf } from '../session/transport.ts';
+import { Form } from '../ui/form.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { Pending } from '../ui/notices.tsx';
+import { Empty, Panel } from '../ui/parts.tsx';
+import { toast } from '../ui/toast.tsx';
+import { filesPath, titleOf } from './places.ts';
+
+interface Place {
+  /** Undefined for the live data. */
+  readonly moment: Moment | undefined;
+  readonly volume: string;
+  readonly path: string;
+}
+
+export function Files({
+  volumes,
+  moment,
+}: {
+  readonly volumes: readonly Volume[];
+  readonly moment: Moment | undefined;
+}): VNode {
+  const [[asked], [path], [after]] = [useParam('volume'), useParam('path'), useParam('after')];
+  const names =
+    moment === undefined ? volumes.map(({ metadata }) => metadata.name) : Object.keys(moment.entries);
+  const volume = names.find((name) => name === asked || names.length === 1);
+  const parts = path.split('/').filter(Boolean);
+  return (
+    <Panel
+      title={printable(titleOf(moment)) + (moment === undefined ? '' : `, ${timeText(moment.time)}`)}
+      aside={<a href={location.pathname}>Back to the timeline</a>}
+    >
+      <nav class="crumbs" aria-label="Path">
+        {names.length > 1 && <a href={filesPath(moment)}>All volumes</a>}
+        {volume !== undefined &&
+          [volume, ...parts].map((part, depth) => (
+            <a href={filesPath(moment, { volume, path: parts.slice(0, depth).join('/') })}>
+              {printable(part)}
+            </a>
+          ))}
+      </nav>
+      {volume === undefined ? (
+        <ul class="list items">
+          {names.map((name) => (
+            <li key={name}>
+              <Icon name="disk" tone="accent" />
+              <a class="name" href={filesPath(moment, { volume: name })}>
+                {name}
+              </a>
+            </li>
+          ))}
+        </ul>
+      ) : (
+        <Directory key={location.search} moment={moment} volume={volume} path={path} after={after} />
+      )}
+    </Panel>
+  );
+}
+
+function Directory({ moment, volume, path, after }: Place & { readonly after: string }): VNode {
+  const at = moment?.entries[volume]?.id;
+  const response = useOnce(() => client.volume(volume).files({ path, at, after: after || undefined }), at);
+  const { files, next } = valueOf(response) ?? {};
+  const pageAfter = (name: string): string => filesPath(moment, { volume, path, after: name });
+  return (
+    <>
+      <Pending response={response} text="Reading the directory…" />
+      {(next !== undefined || after !== '') && (
+        <div class="row spread">
+          <input
+            type="search"
+            aria-label="Skip to a name"
+            placeholder="Skip to a name"
+            // The page begins after this text, so a whole name needs a shorter one.
+            onKeyDown={({ key, currentTarget }) =>
+              key === 'Enter' && navigate(pageAfter(currentTarget.value.slice(0, -1)))
+            }
+          />
+          {next !== undefined && (
+            <a class="button" href={pageAfter(next)}>
+              Next files
+            </a>
+          )}
+        </div>
+      )}
+      {files?.length === 0 && <Empty text="There are no files here." />}
+      <ul class="list items files">
+        {files?.map((file) => (
+          <File
+            key={file.name}
+            file={file}
+            moment={moment}
+            volume={volume}
+            path={[path, file.name].filter(Boolean).join('/')}
+          />
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function File({ file, ...place }: Place & { readonly file: VolumeFiles['files'][number] }): VNode {
+  const { name, type, sizeBytes, modified } = file;
+  const { moment, volume, path } = place;
+  const entry = moment?.entries[volume];
+  const isDirectory = type === 'directory';
+  const size = {
+    file: formatBytes(sizeBytes),
+    directory: 'Directory',
+    link: 'Symbolic link',
+    other: 'Special file',
+  }[type];
+  return (
+    <li>
+      <Icon name={isDirectory ? 'folder' : 'file'} tone={isDirectory ? 'accent' : 'dim'} />
+      <div>
+        {isDirectory ? (
+          <a class="name" href={filesPath(moment, { volume, path })}>
+            {printable(name)}
+          </a>
+        ) : (
+          <p>{printable(name)}</p>
+        )}
+        <p class="dim small">
+          {size} · {timeText(modified)}
+        </p>
+      </div>
+      <div class="row small">
+        {type === 'file' && <button onClick={() => void download(place)}>Download</button>}
+        {entry !== undefined && type !== 'other' && (
+          <button onClick={() => confirmRestore(place, entry, isDirectory)}>Restore</button>
+        )}
+      </div>
+    </li>
+  );
+}
+
+/** The browser saves the file itself, so its size does not matter. */
+async function download({ moment, volume, path }: Place): Promise<void> {
+  try {
+    const { origin, pathname, search } = new URL(
+      await client.volume(volume).fileUrl({ path, at: moment?.entries[volume]?.id }),
+    );
+    Object.assign(document.createElement('a'), {
+      href: originOf(origin) + pathname + search,
+      download: '',
+    }).click();
+  } catch (error) {
+    toast.set({ text: failureText(error, 'page'), tone: 'bad' });
+  }
+}
+
+function confirmRestore({ volume, path }: Place, { id, time }: HistoryEntry, isDirectory: boolean): void {
+  const title = `Restore this ${isDirectory ? 'directory' : 'file'}`;
+  const submit = async (): Promise<void> => {
+    await client.volume(volume).restorePath({ at: id, path });
+    closeDialog();
+    toast.set({ text: `Restored ${path}`, tone: 'good' });
+  };
+  openDialog(title, () => (
+    <Form verb={title} submit={submit}>
+      <p>
+        <strong>{printable(path)}</strong> in {volume} returns to its state of {timeText(time)}
+        {isDirectory && ', without the files that were added since then'}. What it replaces stays in the
+        timeline.
+      </p>
+      <p class="dim">The services keep running. To go back with a database, restore all instead.</p>
+    </Form>
+  ));
+}

@@ -1,0 +1,22 @@
+// The leader, and how many voters the cluster can lose.
+
+import type { VNode } from 'preact';
+import { quorumSpans } from '../../src/views/pages/pulse.ts';
+import { store } from '../live/store.ts';
+import { Tile } from '../ui/parts.tsx';
+import { spans } from '../ui/text.tsx';
+
+export function QuorumTile(): VNode {
+  const { world } = store;
+  if (world.cluster === undefined)
+    return (
+      <Tile title="Quorum" value="–">
+        not known yet
+      </Tile>
+    );
+  return (
+    <Tile title="Quorum" value={world.cluster.leader ?? 'No peer'} unit="leads">
+      {spans(quorumSpans(world).slice(0, 1))}
+    </Tile>
+  );
+}
