@@ -72,8 +72,14 @@ async function logIn(headers: Headers = bearer): Promise<{ cookie: Headers; tick
   };
 }
 
-const linkCode = async (): Promise<string> =>
-  (await post('/api/session/links', bearer)).json<LoginLink>().path.replace(`/${loginFragment}`, '');
+const linkCode = async (headers: Headers = bearer): Promise<string> =>
+  (await post('/api/session/links', headers)).json<LoginLink>().path.replace(`/${loginFragment}`, '');
+
+async function logInPhone(session: Headers): Promise<Headers> {
+  peer.view.level = 4;
+  peer.answer = () => ({ kind: 'done' });
+  return (await logIn({ authorization: `Link ${await linkCode(session)}` })).ticket;
+}
 
 describe('files', () => {
   test.each([
@@ -199,13 +205,42 @@ describe('sessions', () => {
     for (let i = 0; i < 10; i += 1) expect(await statusFor({ authorization: 'Ticket old' })).toBe(401);
   });
 
-  test('a link does nothing but log in, and a session makes no links', async () => {
+  test('a link does nothing but log in', async () => {
     const code = await linkCode();
     for (const scheme of ['Link', 'Ticket'])
       expect(await statusFor({ authorization: `${scheme} ${code}` })).toBe(401);
     peer.answer = () => ({ kind: 'done' });
     const { ticket } = await logIn({ authorization: `Link ${code}` });
-    expect((await post('/api/session/links', ticket)).statusCode).toBe(403);
+    expect(await statusFor(ticket)).toBe(200);
+  });
+
+  test('a session makes no links while a peer may be of an earlier release', async () => {
+    peer.view.level = 3;
+    const { ticket } = await logIn();
+    expect((await post('/api/session/links', ticket)).json()).toMatchObject({ code: 'LEVEL_TOO_LOW' });
+  });
+
+  test('a phone has the role of the session that logged it in, makes no links, and ends with the token', async () => {
+    const { ticket } = await logIn();
+    const { ticket: phone } = await logIn(await logInPhone(ticket)); // A renewal lifts no restriction.
+    expect((await get('/api/whoami', phone)).json()).toEqual({ name: 'ann', role: 'developer' });
+    expect((await post('/api/session/links', phone)).statusCode).toBe(403);
+    peer.view.tableOf('token').rows.clear();
+    expect([await statusFor(ticket), await statusFor(phone)]).toEqual([401, 401]);
+  });
+
+  test('neither a phone nor an unused link outlives the session that made the link', async () => {
+    let { ticket } = await logIn();
+    const stepMs = apiLimits.loginLinkMs * 0.8;
+    for (let ageMs = stepMs; ageMs < apiLimits.sessionLifeMs; ageMs += stepMs) {
+      clock.skip(stepMs);
+      ({ ticket } = await logIn(ticket));
+    }
+    const phone = await logInPhone(ticket);
+    const link = { authorization: `Link ${await linkCode(ticket)}` };
+    expect(await statusFor(phone)).toBe(200);
+    clock.skip(stepMs);
+    expect([await statusFor(phone), (await post('/api/session', link)).statusCode]).toEqual([401, 401]);
   });
 
   test('a link is refused when another request used it first, and after its time', async () => {

@@ -205,7 +205,7 @@ export const groups: readonly Stage[] = [
 
   group('interfaces', [
     needing(
-      'acme chromium',
+      'acme chromium zbar',
       tests('dashboard', [
         ...filesIn('web', 'bundle dashboard open route session volumes'),
         'test/web/units/',

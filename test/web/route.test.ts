@@ -1,20 +1,25 @@
-// A route with `dashboard: true` in a secure cluster: the API, and the page in Chromium, while peers fail.
+// A route with `dashboard: true` in a secure cluster: the API, and the page in Chromium, while peers fail and on a phone.
 
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
+import { apiLimits } from '../../src/server/api/limits.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { selfSigned } from '../proxy/http/self-signed.ts';
-import { button, hasChromium, launchBrowser, openTab, see, visit } from './browser.ts';
+import { button, hasChromium, launchBrowser, openTab, screenDefects, see, visit } from './browser.ts';
 
-const host = 'orion.localhost';
+const host = 'orion.test';
 const tunnel = '127.0.0.9';
 const { chain, privateKey: key } = selfSigned(host);
+const hasZbar = spawnSync('zbarimg', ['--version']).status === 0;
 
 let cluster: Cluster;
 let client: OrionClient;
@@ -37,6 +42,25 @@ async function statusOf(
   });
   const [response] = (await once(sent.end(), 'response')) as [IncomingMessage];
   return response.resume().statusCode;
+}
+
+/** It finds the route's host at the node's proxy. */
+async function startBrowser(): Promise<Browser> {
+  const browser = await launchBrowser(undefined, [
+    '--no-proxy-server',
+    `--host-resolver-rules=MAP ${host} 127.0.0.1:${port}`,
+  ]);
+  onTestFinished(() => browser.close());
+  return browser;
+}
+
+/** Decodes the QR code on the screen. */
+async function scan(page: Page): Promise<string> {
+  const path = join(cluster.directory, 'screen.png');
+  await page.getByRole('img', { name: 'QR code' }).waitFor();
+  await page.screenshot({ path });
+  const args = ['--quiet', '--raw', '--nodbus', '-Sdisable', '-Sqrcode.enable', path];
+  return execFileSync('zbarimg', args, { encoding: 'utf8' }).trim();
 }
 
 beforeAll(async () => {
@@ -100,8 +124,7 @@ test('`orion-proxy` is validated, and needs admin, as the certificate does', asy
 });
 
 test.skipIf(!hasChromium)('the page stays live at its URL when its peer freezes or dies', async () => {
-  const browser = await launchBrowser();
-  onTestFinished(() => browser.close());
+  const browser = await startBrowser();
   onTestFinished(() => {
     for (const peer of cluster.peers) {
       if (peer.running) peer.resume();
@@ -139,3 +162,44 @@ test.skipIf(!hasChromium)('the page stays live at its URL when its peer freezes 
   expect([...asked]).toEqual([origin]);
   expect(errors).toEqual([]);
 });
+
+test.skipIf(!hasChromium || !hasZbar)(
+  'one click shows a QR code that logs in a phone, until the logout',
+  async () => {
+    const browser = await startBrowser();
+    const { page, errors } = await openTab(browser);
+    const { page: phone } = await openTab(browser, { viewport: { width: 360, height: 740 }, isMobile: true });
+    // On loopback, as through an SSH tunnel.
+    await page.goto(cluster.peer('peer-1').api.replace('http:', 'https:') + (await client.loginLink()).path);
+    await button(page, 'Log in a phone').click();
+    const link = await scan(page);
+    expect(await page.getByLabel('Address that').locator('option').allTextContents()).toEqual([
+      `https://${host}`,
+    ]);
+    expect(await screenDefects(page, 'phone-code')).toEqual([]);
+
+    await phone.goto(link);
+    await see(phone, 'idle');
+    expect(phone.url()).toBe(`https://${host}/`);
+    await button(phone, 'Menu').click();
+    await button(phone, 'Log out').waitFor();
+    expect(await button(phone, 'Log in a phone').count()).toBe(0);
+    await button(phone, 'Log out').click();
+    await see(phone, 'Log in to orion');
+    await phone.goto(link);
+    await see(phone, 'This link was used already');
+
+    await page.clock.setFixedTime(Date.now() + apiLimits.loginLinkMs);
+    await see(page, 'This code has expired');
+    expect(await page.getByRole('img', { name: 'QR code' }).count()).toBe(0);
+    for (const one of [page, phone]) await one.emulateMedia({ colorScheme: 'dark' });
+    await button(page, 'New code').click(); // The phone's logout has not ended this session.
+    await phone.goto(await scan(page));
+    await see(phone, 'idle');
+
+    await button(page, 'Done').click();
+    await button(page, 'Log out').click();
+    await see(phone, 'Your session has ended');
+    expect(errors).toEqual([]);
+  },
+);

@@ -71,10 +71,22 @@ export async function openSocket(to: string): Promise<WebSocket> {
   return new WebSocket(originOf(peer).replace('http', 'ws') + memberPrefix(member) + to, protocols);
 }
 
-export function useSession(): { readonly name: string; readonly role: Role; readonly isLocked: boolean } {
+interface SessionFacts {
+  readonly name: string;
+  readonly role: Role;
+  readonly isLocked: boolean;
+  /** The page came through a route with `dashboard: true`. */
+  readonly isRouted: boolean;
+  /** Another session logged this one in. */
+  readonly isDelegated: boolean;
+}
+
+export function useSession(): SessionFacts {
   const now = useSignal(state);
-  if (now.kind !== 'in') return { name: '', role: 'readonly', isLocked: true };
-  return { name: now.name, role: now.role, isLocked: now.ticket !== undefined };
+  if (now.kind !== 'in')
+    return { name: '', role: 'readonly', isLocked: true, isRouted: false, isDelegated: false };
+  const { name, role, routed = false, delegated = false } = now;
+  return { name, role, isLocked: now.ticket !== undefined, isRouted: routed, isDelegated: delegated };
 }
 
 /** Whether the user has at least this role. It only hides actions: the peers enforce roles. */

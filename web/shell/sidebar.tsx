@@ -9,9 +9,15 @@ import { logOut, useSession } from '../session/session.ts';
 import { useSignal } from '../signal.ts';
 import type { IconName } from '../ui/icon-paths.ts';
 import { Icon } from '../ui/icon.tsx';
+import { lazy } from '../ui/lazy.tsx';
+import { openDialog } from '../ui/modal.tsx';
 import { theme } from '../ui/theme.ts';
 import { openHelp } from './help.tsx';
 import { sectionsIn } from './sections.ts';
+
+const PhoneLogin = lazy(async () => (await import('../session/phone.tsx')).PhoneLogin, {
+  isPreloaded: false,
+});
 
 /** The entries of the sidebar. Each groups the sections of one task, which are its tabs. */
 const areas: readonly { readonly area: Area; readonly icon: IconName }[] = [
@@ -32,7 +38,7 @@ export function Sidebar({
   readonly current: Area | undefined;
   readonly isOpen: boolean;
 }): VNode {
-  const { name, role, isLocked } = useSession();
+  const { name, role, isLocked, isDelegated } = useSession();
   return (
     <aside class={isOpen ? 'sidebar open' : 'sidebar'}>
       <p class="brand row">
@@ -69,6 +75,11 @@ export function Sidebar({
         {isLocked && (
           <button class="quiet" onClick={() => void logOut()}>
             Log out
+          </button>
+        )}
+        {isLocked && !isDelegated && (
+          <button class="quiet phone" onClick={() => openDialog('Log in a phone', () => <PhoneLogin />)}>
+            Log in a phone
           </button>
         )}
       </footer>

@@ -34,6 +34,10 @@ export const sessionResponseSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('The request came through a route with `dashboard: true`, which fails over between peers.'),
+  delegated: z
+    .literal(true)
+    .optional()
+    .describe('Another session made its login link. It ends with that session, and cannot make links.'),
 });
 
 export const loginLinkSchema = z.strictObject({

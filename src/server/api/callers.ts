@@ -6,7 +6,7 @@
 // L4. Repeated invalid tokens from one address get increasingly delayed responses. Valid tokens are never delayed.
 // L5. A connection is closed when its token becomes invalid or its machine is removed, so that no watch, session or download
 //     outlives a revocation.
-// L6. A dashboard session acts as its token until either expires or is revoked.
+// L6. A dashboard session acts as its token until either expires or is revoked. It also ends with the session that logged it in.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -14,7 +14,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Token } from '../../model/objects.ts';
 import { includes, type Access, type Role, roles, type TokenRole } from '../../model/security/roles.ts';
-import { hasEnded } from '../../model/security/sessions.ts';
+import { hasEnded, type Session } from '../../model/security/sessions.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { clientAddressOf } from './client-address.ts';
 import {
@@ -182,18 +182,21 @@ export class Callers {
   }
 
   /** Undefined for a token that has expired, was revoked or whose key was forgotten, and for a session that has ended. */
-  #roleOf({ name, uid, session, generation = Infinity }: TokenSubject): TokenRole | undefined {
+  #roleOf({ name, uid, session, parent, generation = Infinity }: TokenSubject): TokenRole | undefined {
     const { view } = this.#controlPlane;
     if (generation < (view.security.cluster?.secrets[0]?.generation ?? 0)) return undefined;
-    if (session !== undefined) {
-      const isOver = session.endsMs <= this.#clock.wallMs();
-      if (isOver || hasEnded(session, view.security.endedSessions(name))) return undefined;
-    }
+    if (this.#isOver(name, session) || this.#isOver(name, parent)) return undefined;
     const object = view.table('token').get(name);
     if (object?.metadata.uid !== uid) return undefined;
     const { role, expiresAt } = object.spec;
     const isExpired = expiresAt !== undefined && Date.parse(expiresAt) <= this.#clock.wallMs();
     return isExpired ? undefined : role;
+  }
+
+  #isOver(token: string, session: Session | undefined): boolean {
+    if (session === undefined) return false;
+    const ended = this.#controlPlane.view.security.endedSessions(token);
+    return session.endsMs <= this.#clock.wallMs() || hasEnded(session, ended);
   }
 
   /** Delays the refusal if the address has sent invalid tokens before (L4). */
@@ -254,7 +257,7 @@ export const invalidSession = (form: CredentialForm): OrionError =>
   new OrionError(
     'UNAUTHENTICATED',
     form === 'link'
-      ? 'This link was used already, or has expired. Run `orion ui` for a new one.'
+      ? 'This link was used already, or has expired. Scan a new QR code, or run `orion ui`.'
       : 'This session has ended: log in again.',
   );
 

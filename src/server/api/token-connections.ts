@@ -13,6 +13,8 @@ export interface TokenSubject {
   readonly generation?: number;
   /** The session of the dashboard that acts for the token. */
   readonly session?: Session;
+  /** The session that made the login link of `session`, which ends with it. */
+  readonly parent?: Session;
 }
 
 interface Socket {

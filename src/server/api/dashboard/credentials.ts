@@ -2,7 +2,7 @@
 //
 // cookie  Outlives the page. Accepted only from pages of this peer: SameSite alone would admit other ports of its host.
 // ticket  In the memory of the page. Other peers need it, since a browser sends the cookie to one host only.
-// link    From `orion ui`. It can only be exchanged for a session, once.
+// link    From `orion ui`, or in a QR code. It can only be exchanged for a session, once.
 
 import type { IncomingMessage } from 'node:http';
 import { present } from '../../../lib/assert.ts';

@@ -1,4 +1,4 @@
-// `/api/session`: login, renewal, logout, and the login links of `orion ui`.
+// `/api/session`: login, renewal, logout, and login links.
 
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../../../lib/clock.ts';
@@ -44,8 +44,9 @@ export const sessionSpec = {
     method: 'post',
     path: '/api/session/links',
     summary: 'Make a single-use login link for the token of the caller',
+    description: 'The link of a session starts one that ends with it, and that cannot make links.',
     responses: { 200: jsonResponse('LoginLink', 'the link') },
-    errors: [],
+    errors: ['LEVEL_TOO_LOW'],
   },
 } as const satisfies Spec;
 
@@ -71,6 +72,7 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
         role,
         ticket: credentials.issue('ticket', subject),
         ...(isForwarded(request.raw.socket) && { routed: true }),
+        ...(token.parent !== undefined && { delegated: true }),
       });
     }),
 
@@ -84,16 +86,27 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
       return reply.code(204).send();
     }),
 
-    handle(sessionSpec.createLink, async ({ request, reply }) => {
+    handle(sessionSpec.createLink, async ({ request, reply, view }) => {
       const token = tokenOf(request);
       if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
-      if (token.session !== undefined) {
+      const { session: parent } = token;
+      if (token.parent !== undefined) {
         throw new OrionError(
           'FORBIDDEN',
-          'A session cannot make login links: use a token, as `orion ui` does.',
+          'Another session logged this one in. Make the link there, or with `orion ui`.',
         );
       }
-      const code = credentials.issue('link', { ...token, session: start(apiLimits.loginLinkMs) });
+      // Earlier releases would let the new session outlive its parent.
+      if (parent !== undefined && view.level < 4)
+        throw new OrionError(
+          'LEVEL_TOO_LOW',
+          'Logging in another device needs feature level 4: upgrade all peers.',
+        );
+      const code = credentials.issue('link', {
+        ...token,
+        ...(parent && { parent }),
+        session: start(apiLimits.loginLinkMs),
+      });
       const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
       return sendJson(reply, 200, link);
     }),
