@@ -35,6 +35,7 @@ import { benchVolumes } from './volumes/volumes.ts';
 import { benchWake } from './wake.ts';
 import { benchWatch } from './watch.ts';
 import { benchWear } from './wear.ts';
+import { benchWebLink } from './web-link.ts';
 import { benchWeb } from './web.ts';
 import { benchWrites } from './writes/writes.ts';
 
@@ -106,6 +107,10 @@ const benches: Readonly<
   watch: { usage: 'watch', run: benchWatch },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
   web: { usage: 'web [SECONDS]', run: () => benchWeb(count(20)) },
+  'web-link': {
+    usage: 'web-link [LOADS] [MAIN.JS...]',
+    run: () => benchWebLink(count(5), process.argv.slice(4)),
+  },
   writes: { usage: 'writes [ROUNDS] [MAIN.JS...]', run: () => benchWrites(count(3), process.argv.slice(4)) },
 };
 

@@ -126,7 +126,7 @@ export class SimulatedPeer {
       return;
     }
     const kind = kindsByRoute[route];
-    const items = [...this.#objects.values()].filter((object) => object.kind === kind);
+    const items = [...this.#objects.values()].filter((object) => route === 'objects' || object.kind === kind);
     const stats = this.#stats();
     const body =
       route === 'cluster' && stats.event === 'stats'

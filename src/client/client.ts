@@ -78,9 +78,16 @@ import type {
 import { QueueClient } from './queue.ts';
 import { RepositoryClient } from './repository.ts';
 import { appPath, conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
+import { readSnapshot } from './snapshot.ts';
 import { AppUpdatesClient, updateCheckMs } from './updates.ts';
 import { VolumeClient } from './volume.ts';
-import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from './watch.ts';
+import {
+  type Snapshot,
+  type SnapshotRequest,
+  type WatchUpdate,
+  watchObjects,
+  type WatchOptions,
+} from './watch.ts';
 
 /** Items of one page of {@link OrionClient.listAll}. */
 const pageItems = 500;
@@ -507,19 +514,24 @@ export class OrionClient {
     return watchObjects(
       {
         open: (request) => this.#connection.stream(request),
-        snapshot: (isFirst, onTry) => this.#snapshot(options, isFirst, onTry),
+        snapshot: (request) => this.#snapshot(options, request),
         clusterId: () => this.#connection.clusterId,
       },
       options,
     );
   }
 
-  async #snapshot(options: WatchOptions, isFirst: boolean, onTry: (peer: string) => void): Promise<Snapshot> {
+  async #snapshot(options: WatchOptions, request: SnapshotRequest): Promise<Snapshot> {
     const { kinds = firstKinds, labelSelector, fieldSelector } = options;
+    const { consistency, onTry } = request;
+    // A few kinds are listed one by one, which peers of every release support.
+    if (kinds.length > firstKinds.length && labelSelector === undefined && fieldSelector === undefined) {
+      const snapshot = await readSnapshot(this.#connection, kinds, request);
+      if (snapshot !== undefined) return snapshot;
+    }
     const items: OrionObject[] = [];
     const versions = new Map<string, string>();
     for (const kind of kinds) {
-      const consistency = isFirst ? ('stale' as const) : undefined;
       const selection = { labelSelector, fieldSelector, consistency };
       const list = await this.#pages(collectionOf(kind), selection, onTry);
       items.push(...list.items);

@@ -11,6 +11,7 @@
 // T6. Requests for a member go only to the hub's peers. Addresses that the member reports never get the hub's token.
 // T7. Concurrent requests wait for one probe, also after it has failed. A probe for each would slow the peer down until they all time out.
 // T8. One slow attempt does not use up the deadline. The time that it may take beyond the usual timeout is not counted, once.
+// T9. Timeouts grow with the time that probes take (latency.ts), so a slow peer is reached. The caller's own limits are never extended.
 
 import type { ApiEndpoint, Security } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -20,6 +21,7 @@ import type { ClusterView } from '../protocol/api/api.ts';
 import { parsedProblem, problemError } from '../protocol/api/problem.ts';
 import { isFinal, isPassing, lastWord, unreachable } from './failures.ts';
 import { guarded } from './guarded.ts';
+import { Latency } from './latency.ts';
 import { memberPrefix, notMember, withPrefix } from './member.ts';
 import { pause } from './pause.ts';
 import { PeerList } from './peer-list.ts';
@@ -39,7 +41,7 @@ export interface ConnectionOptions {
   readonly token?: string | undefined;
   /** The member of a federation that gets all requests. `peers`, `ca` and `token` are then those of its hub. */
   readonly cluster?: string | undefined;
-  /** Timeout for one response, in milliseconds. Keep it above the 2 s within which a peer responds. Default 3,000. */
+  /** Timeout for one response, in milliseconds. Keep it above the 2 s within which a peer responds. Default: 3,000, and up to 10,000 on a slow link. */
   readonly timeoutMs?: number | undefined;
   /** No further peer is tried after this many milliseconds. Default: 2,000 more than `timeoutMs`, and at least 5,000. */
   readonly deadlineMs?: number | undefined;
@@ -87,7 +89,7 @@ export interface StreamRequest {
   readonly onTry?: ((peer: string) => void) | undefined;
 }
 
-/** Timeout of a probe. A peer responds to it without contacting others. */
+/** Timeout of a probe on a fast link. A peer responds to it without contacting others. */
 const probeMs = 1_000;
 /** How long the result of a probe stays valid. */
 const freshMs = 1_000;
@@ -132,8 +134,8 @@ export class Connection {
   readonly #member: string | undefined;
   readonly #peers: PeerList;
   readonly #access: Omit<ApiEndpoint, 'target'>;
-  readonly #timeoutMs: number;
-  readonly #deadlineMs: number;
+  readonly #limits: Pick<ConnectionOptions, 'timeoutMs' | 'deadlineMs'>;
+  readonly #latency: Latency;
   readonly #userAgent: string | undefined;
   readonly #startedMs: number | undefined;
   /** The peer of the last successful probe, unless it has failed since. */
@@ -142,14 +144,15 @@ export class Connection {
   #sharedUrl: string | undefined;
   #clusterId: string | null = null;
 
-  constructor(options: ConnectionOptions, http: Http) {
+  /** Connections share the `latency` of their transport, if it has one. */
+  constructor(options: ConnectionOptions, http: Http & { readonly latency?: Latency }) {
     this.#member = options.cluster;
     this.#direct = http;
     this.http = withPrefix(http, memberPrefix(this.#member));
     this.#peers = new PeerList(options.peers);
     this.#access = { security: securityOf(options.ca), token: options.token };
-    this.#timeoutMs = options.timeoutMs ?? 3_000;
-    this.#deadlineMs = options.deadlineMs ?? Math.max(5_000, this.#timeoutMs + 2_000);
+    this.#limits = options;
+    this.#latency = http.latency ?? new Latency();
     this.#userAgent = options.userAgent;
     this.#startedMs = options.startedMs;
   }
@@ -215,7 +218,7 @@ export class Connection {
 
   /** The streaming body of a successful read. Only its start has a timeout. */
   async stream({ path, headers = {}, stop, guard, onTry }: StreamRequest): Promise<Stream> {
-    return this.#somewhere({ canRepeat: true, stop, onTry }, async ({ peer, view }) => {
+    return this.#somewhere({ canRepeat: true, sharesProbe: true, stop, onTry }, async ({ peer, view }) => {
       const ended = new AbortController();
       const abort = (): void => ended.abort();
       const timer = setTimeout(abort, this.#timeoutMs);
@@ -305,6 +308,14 @@ export class Connection {
     }
   }
 
+  get #timeoutMs(): number {
+    return this.#limits.timeoutMs ?? 3_000 + this.#latency.slackMs; // T9
+  }
+
+  get #deadlineMs(): number {
+    return this.#limits.deadlineMs ?? Math.max(5_000, this.#timeoutMs + 2_000);
+  }
+
   get #freshContact(): Contact | undefined {
     const known = this.#contact;
     return known !== undefined && performance.now() - known.atMs < freshMs ? known : undefined;
@@ -328,8 +339,13 @@ export class Connection {
       onTry?.(peer);
       return this.#probe(peer, loser);
     };
+    const startMs = performance.now();
     const first = await firstResponse(order, probe, onFailure);
-    if (first === undefined) return undefined;
+    if (first === undefined) {
+      // One silent peer is probably down. If all are silent, the timeout may be too short (T9).
+      if (order.length === this.#peers.urls.length) this.#latency.record(startMs);
+      return undefined;
+    }
     const { peer } = first;
     const { own, view } = first.value;
     this.#peers.answered(peer);
@@ -344,7 +360,10 @@ export class Connection {
   }
 
   async #probe(peer: string, loser: AbortSignal): Promise<Probed> {
-    const own = await this.#readView(this.#direct, peer, Math.min(probeMs, this.#timeoutMs), loser);
+    const startMs = performance.now();
+    const timeoutMs = Math.min(probeMs + this.#latency.slackMs, this.#timeoutMs);
+    const own = await this.#readView(this.#direct, peer, timeoutMs, loser);
+    this.#latency.record(startMs);
     if (this.#member === undefined) return { own, view: own };
     try {
       return { own, view: await this.#readView(this.http, peer, this.#timeoutMs, loser) };

@@ -12,12 +12,13 @@ export interface Winner<T> {
 
 /**
  * Tries `peers` in order, 250 ms apart or as soon as one fails. Resolves with the first response and aborts the others, or with
- * undefined if all fail. Reports each failure to `onFailure`.
+ * undefined if all fail. Reports each failure to `onFailure`. `slackMs` extends the head start of each peer.
  */
 export function firstResponse<T>(
   peers: readonly string[],
   ask: (peer: string, signal: AbortSignal) => Promise<T>,
   onFailure: (peer: string, error: unknown) => void,
+  slackMs = 0,
 ): Promise<Winner<T> | undefined> {
   return new Promise((resolve) => {
     const losers = new AbortController();
@@ -40,7 +41,7 @@ export function firstResponse<T>(
       }
       next += 1;
       open += 1;
-      timer = setTimeout(askNext, apartMs);
+      timer = setTimeout(askNext, apartMs + slackMs);
       ask(peer, losers.signal).then(
         (value) => {
           if (!isOver) settle({ peer, value });

@@ -64,10 +64,14 @@ export interface Snapshot {
   readonly versions: ReadonlyMap<string, string>;
 }
 
+export interface SnapshotRequest extends Pick<StreamRequest, 'stop' | 'onTry'> {
+  readonly consistency: 'stale' | undefined;
+}
+
 export interface WatchSource {
   open(request: StreamRequest): Promise<Stream>;
-  /** All objects of the watched kinds. With `isFirst`, stale data is better than none. */
-  snapshot(isFirst: boolean, onTry: (peer: string) => void): Promise<Snapshot>;
+  /** All objects of the watched kinds. */
+  snapshot(request: SnapshotRequest): Promise<Snapshot>;
   clusterId(): string | null;
 }
 
@@ -136,7 +140,11 @@ class Watch {
   }
 
   async #reset(isFirst: boolean): Promise<WatchUpdate> {
-    const { items, versions } = await this.#source.snapshot(isFirst, this.#onTry);
+    const { items, versions } = await this.#source.snapshot({
+      consistency: isFirst ? 'stale' : undefined, // At first, stale data is better than none.
+      stop: this.#stop,
+      onTry: this.#onTry,
+    });
     const oldest = [...versions.values()].reduce((a, b) => (Number(b) < Number(a) ? b : a));
     this.#floors = versions;
     this.#from = oldest;
@@ -148,7 +156,6 @@ class Watch {
     const { stats = false, onPeer, silenceMs = stats ? 4_000 : 20_000 } = this.#options;
     const silence = new AbortController();
     const timer = new SilenceTimer(silenceMs, () => silence.abort());
-    timer.start();
     try {
       const { peer, body } = await this.#source.open({
         path: this.#path(),
@@ -156,6 +163,7 @@ class Watch {
         stop: AbortSignal.any([this.#stop, silence.signal]),
         onTry: this.#onTry,
       });
+      timer.start(); // Opening has timeouts of its own, which fit the link.
       onPeer?.({ kind: 'open', peer });
       this.#clusterId ??= this.#source.clusterId();
       for await (const event of serverEvents(heard(body, () => timer.heard()))) {

@@ -9,7 +9,7 @@ import { documentSpec, healthSpec, memberSpec } from './api/spec/cluster.ts';
 import { jobSpec } from './api/spec/jobs.ts';
 import { objectSpecs } from './api/spec/objects.ts';
 import type { Route, Spec } from './api/spec/route.ts';
-import { watchRoute } from './api/spec/watch.ts';
+import { snapshotRoute, watchRoute } from './api/spec/watch.ts';
 import type { Feature } from './feature.ts';
 import * as features from './features.ts';
 
@@ -21,7 +21,7 @@ const specs: readonly Spec[] = [
   tokenSpec,
   ...Object.values<Feature>(features).map(({ spec = {} }) => spec),
   sessionSpec,
-  { watchRoute },
+  { snapshotRoute, watchRoute },
   memberSpec,
   healthSpec,
   documentSpec,

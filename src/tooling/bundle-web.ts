@@ -39,7 +39,8 @@ async function bundle(): Promise<readonly string[]> {
     build: {
       outDir,
       emptyOutDir: true,
-      assetsInlineLimit: 0, // the Content-Security-Policy forbids `data:` URLs
+      // Each file costs a round trip, but the Content-Security-Policy permits `data:` URLs only for images.
+      assetsInlineLimit: (file) => file.endsWith('.svg'),
       modulePreload: { polyfill: false },
       reportCompressedSize: false,
       license: { fileName: 'licenses.txt' },

@@ -357,3 +357,12 @@ test('a peer answers by any name to those who have a token', async () => {
   ];
   expect(answers.map(({ statusCode }) => statusCode)).toEqual([200, 401]);
 });
+
+test.each([
+  ['readonly', [{ spec: { data: '(hidden)' } }]],
+  ['developer', [{ spec: { data: 'private' } }]],
+  ['admin', [{ spec: { data: 'private' } }, { kind: 'Token' }]],
+] as const)('the list of all kinds has only what %s may see', async (role, items) => {
+  peer.view.tableOf('setting').rows.set('a', setting('a', 'private'));
+  expect((await read('/api/objects?kind=*', await bearer(role))).json()).toMatchObject({ items });
+});

@@ -1,6 +1,7 @@
 // Lists: pages of one version, selectors, the past, and large ones in pieces.
 
 import * as fc from 'fast-check';
+import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import type { OrionObject, Setting } from '../../src/model/objects.ts';
 import type { List } from '../../src/protocol/api/api.ts';
@@ -187,4 +188,24 @@ test('a large list is written in pieces, and everything else has a turn between 
     expect(turns).toBeGreaterThan(pieces);
   }
   isOver = true;
+});
+
+describe('the list of several kinds', () => {
+  test('has each object of those kinds once, compressed or not', async () => {
+    for (const name of ['a', 'b', 'c']) put(name, 'x'.repeat(servingLimits.listPieceBytes));
+    const url = '/api/objects?kind=Setting,Node,Setting';
+    const plain = await app.inject(url);
+    expect(plain.json()).toEqual(await list(''));
+    const { rawPayload } = await app.inject({ url, headers: { 'accept-encoding': 'gzip' } });
+    expect(gunzipSync(rawPayload).toString()).toBe(plain.body);
+    expect(namesOf((await app.inject('/api/objects?kind=Node')).json())).toEqual([]);
+  });
+
+  test('refuses an unknown kind, and needs a quorum unless it may be stale', async () => {
+    peer.barrierFailure = 'NO_QUORUM';
+    const responses = await Promise.all(
+      ['kind=Pod', 'kind=*', 'consistency=stale'].map((query) => app.inject(`/api/objects?${query}`)),
+    );
+    expect(responses.map(({ statusCode }) => statusCode)).toEqual([400, 503, 200]);
+  });
 });

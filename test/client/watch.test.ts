@@ -4,6 +4,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { WatchPeer, WatchUpdate } from '../../src/client/watch.ts';
+import { objectKinds } from '../../src/model/kinds.ts';
 import {
   answers,
   type Behaviour,
@@ -270,4 +271,29 @@ test('without `kinds`, a peer of the first release is asked for nothing that it 
   await updates([peer], 1, { kinds: undefined });
   const lists = peer.seen.map(({ url }) => url.replace(/\?.*$/, '')).filter((url) => url !== '/api/cluster');
   expect(lists).toEqual(['/api/services', '/api/nodes', '/api/assignments', '/api/settings', '/api/events']);
+});
+
+test('a watch of many kinds gets them in one request', async () => {
+  const peer = await fakePeer(watched(7, [node('a', 5)], [(_, response) => change(response, 8)]));
+  expect(versions(await updates([peer], 2, { kinds: objectKinds }))).toEqual(['RESET 7', 'CHANGE 8']);
+  expect(peer.seen.map(({ url }) => url.split('?')[0])).toEqual(['/api/objects', '/api/watch']);
+});
+
+test.each([
+  ['peer', problem(404, 'NOT_FOUND')],
+  ['hub', problem(403, 'FORBIDDEN')],
+])('a %s of an earlier release is asked for each kind', async (_, refuse) => {
+  const lists = watched(7, [], []);
+  const peer = await fakePeer((seen, response) =>
+    (seen.url.startsWith('/api/objects') ? refuse : lists)(seen, response),
+  );
+  expect(versions(await updates([peer], 1, { kinds: objectKinds }))).toEqual(['RESET 7']);
+  expect(peer.seen).toHaveLength(1 + objectKinds.length);
+});
+
+test('a watch uses the probe that is already in flight', async () => {
+  const peer = await fakePeer(watched(7, [], []));
+  const client = new OrionClient({ peers: [peer.url] });
+  await Promise.all([client.cluster(), client.watch({ kinds: objectKinds }).next()]);
+  expect(peer.probes).toBe(1);
 });

@@ -27,7 +27,7 @@ const telling =
   (seen, response) => {
     const { pathname } = new URL(seen.url, 'http://peer');
     if (pathname !== '/api/watch') {
-      const items = pathname === '/api/nodes' ? [node('pi-1')] : [];
+      const items = pathname === '/api/objects' ? [node('pi-1')] : [];
       return answers(200, { items, resourceVersion: '7' })(seen, response);
     }
     response.writeHead(200, { 'content-type': 'text/event-stream' });

@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { extname } from 'node:path';
 import { expect, test } from 'vitest';
 import { firstView } from './first-view.ts';
 
-test('the first view takes at most 100 KB gzipped', () => {
+test('the first view is one script and one style sheet, of at most 100 KB gzipped', () => {
   const { files, bytes } = firstView();
-  expect(files).toContainEqual(expect.stringMatching(/\.js$/));
+  expect(files.map((file) => extname(file))).toEqual(['.html', '.js', '.css']);
   expect(bytes).toBeLessThanOrEqual(100_000);
 });
 

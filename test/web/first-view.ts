@@ -12,7 +12,7 @@ export function firstView(): { readonly files: readonly string[]; readonly bytes
     'index.html',
     ...(read('index.html')
       .toString()
-      .match(/(?<=(?:src|href)=")[^"]+/g) ?? []),
+      .match(/(?<=(?:src|href)=")\/[^"]+/g) ?? []),
   ];
   return { files, bytes: files.reduce((sum, file) => sum + gzipSync(read(file)).length, 0) };
 }

@@ -57,7 +57,7 @@ journey(
     });
 
     step('the page needs no login, and leaves no data in the cache of the browser', async () => {
-      const list = page.waitForRequest((request) => request.url().includes('/api/settings'));
+      const list = page.waitForRequest((request) => request.url().includes('/api/objects'));
       await page.goto(`${home}/settings/motd`);
       await see(page, 'hello');
       const isCached = (url: string): Promise<boolean> =>

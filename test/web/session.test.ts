@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -14,7 +14,9 @@ import { orion } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
 import { button, hasChromium, launchBrowser, openTab, screenDefects, see, type Tab } from './browser.ts';
+import { firstView } from './first-view.ts';
 import { readsFrom, startSite } from './other-site.ts';
+import { startSlowLink } from './slow-link.ts';
 
 const { WEB_LOG_LINES = '4000', WEB_FIGURES } = process.env;
 const logLines = Number(WEB_LOG_LINES);
@@ -47,8 +49,8 @@ function figure(text: string): void {
   if (WEB_FIGURES !== undefined) process.stdout.write(`${text}\n`);
 }
 
-async function newPage(): Promise<Page> {
-  const tab = await openTab(browser);
+async function newPage(options?: BrowserContextOptions): Promise<Page> {
+  const tab = await openTab(browser, options);
   tabs.push(tab);
   return tab.page;
 }
@@ -134,6 +136,37 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     expect(page.url()).toBe(`${link.origin}/`);
     await page.goto(`${home}/${link.hash}`);
     await see(page, 'This link was used already');
+  });
+
+  test('a cluster on loopback explains why it has no code for a phone', async () => {
+    await cluster.atHighestLevel();
+    const page = await open('/');
+    await button(page, 'Log in a phone').click();
+    await see(page, 'only loopback addresses');
+    expect(await page.getByRole('img', { name: 'QR code' }).count()).toBe(0);
+  });
+
+  test('the overview needs only the files of index.html, a session, a probe and one list', async () => {
+    const page = await newPage();
+    const needed = new Set(['/', ...firstView().files, '/api/session', '/api/cluster', '/api/objects']);
+    await page.route(
+      ({ pathname }) => !needed.has(pathname),
+      () => {},
+    ); // All other requests hang.
+    await page.goto(home + (await client.loginLink()).path, { waitUntil: 'commit' });
+    await see(page.getByRole('main'), 'talk');
+  });
+
+  test('the page becomes live on a link whose round trip takes more than a second', async () => {
+    const { proxy, close } = await startSlowLink(cluster.peerUrls(), {
+      roundTripMs: 1_100,
+      megabitsPerSecond: 10,
+    });
+    onTestFinished(close);
+    const page = await newPage({ proxy });
+    await page.goto(home + (await client.loginLink()).path);
+    await see(page.getByRole('main'), 'talk');
+    await see(page, /^from peer-\d$/);
   });
 
   test('a read-only session cannot write, and ends when its token is revoked', async () => {

@@ -91,7 +91,8 @@ class Store {
   #resume(): void {
     this.feed = new Feed({
       peers: hub.peers,
-      openClient: (peers) => clientOf(member, peers),
+      // Starting with the page's own client saves a probe.
+      openClient: (peers) => (member === undefined && peers === hub.peers ? hub : clientOf(member, peers)),
       kinds: objectKinds.filter(mayRead),
       onInput: (input) => {
         if (input.kind === 'changes') this.#changes += input.changes.length;

@@ -137,10 +137,12 @@ async function tellCluster(method: 'POST' | 'DELETE'): Promise<string | undefine
 async function start(login: Readonly<Record<string, string>>): Promise<void> {
   const headers = { ...login, ...cookieKey() };
   const sent = { method: 'POST', path, headers, signal: AbortSignal.timeout(answerMs) };
+  const startMs = performance.now();
   const { status, body } = await fetchHttp.text({ target: location.origin }, sent).catch((cause: unknown) => {
     throw new Error(`${location.host} does not answer. Open the dashboard on another peer.`, { cause });
   });
   if (status !== 200) throw problemError(status, body);
+  transport.latency.record(startMs); // The first probe then has a timeout that fits the link.
   if (member !== undefined) allowed = await allowedBy(member, body);
   enter(body);
   // Learns of the other peers, as every later request does.

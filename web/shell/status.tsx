@@ -35,12 +35,13 @@ export function Liveness(): VNode {
 }
 
 /** The first lists may take this long before the page calls itself disconnected. */
-const loadingMs = 3_000;
+const loadingMs = { firstAttempt: 30_000, later: 3_000 };
 
 export function Banners(): VNode {
   const { freshness, world } = store;
   const nowMs = performance.now();
-  const isLoading = world.stats === undefined && freshness.ageMs(nowMs) < loadingMs;
+  const patienceMs = freshness.isFirstAttempt ? loadingMs.firstAttempt : loadingMs.later;
+  const isLoading = world.stats === undefined && freshness.ageMs(nowMs) < patienceMs;
   const banner = isLoading ? undefined : freshness.banner(nowMs, peerName);
   const { note } = world.rebalance;
   return (

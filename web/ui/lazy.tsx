@@ -7,8 +7,8 @@ const preloadAfterMs = 10_000;
 const loaders: (() => Promise<unknown>)[] = [];
 
 async function preload(): Promise<void> {
-  // A loaded module may add loaders.
-  while (loaders.length > 0) await Promise.allSettled(loaders.splice(0).map((load) => load()));
+  // One at a time, which leaves the browser's connections free for the API. A loaded module may add loaders.
+  for (let load = loaders.shift(); load !== undefined; load = loaders.shift()) await load().catch(() => {});
 }
 
 /**

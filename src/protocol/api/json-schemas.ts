@@ -48,6 +48,7 @@ function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
 const responseSchemas = {
   ...objectSchemas,
   ...listSchemas(),
+  ObjectList: listSchema(z.union(Object.values(objectSchemas))),
   ...mergeParts(features, 'responses'),
   RepositoryPlan: repositoryPlanSchema,
   ApplyAnswer: applyResponseSchema,

@@ -44,7 +44,7 @@ import { countRequests, metricRoutes } from './resources/metrics.ts';
 import { nodeRoutes } from './resources/nodes.ts';
 import { operationRoutes } from './resources/operations.ts';
 import { pauseRoutes } from './resources/pause.ts';
-import { readRoutes } from './resources/reading.ts';
+import { readRoutes, snapshotHandler } from './resources/reading.ts';
 import { redactedView } from './resources/redacted-view.ts';
 import { secretRoutes } from './resources/secrets.ts';
 import { securityRoutes } from './resources/security.ts';
@@ -197,6 +197,7 @@ function trackForwarding({ server }: FastifyInstance, clients: Clients, { contro
 
 const createCoreRoutes = (): readonly Handler[] => [
   ...readRoutes,
+  snapshotHandler,
   ...deleteRoutes,
   ...serviceRoutes,
   ...jobRoutes,

@@ -41,6 +41,11 @@ export class Freshness {
     return this.#event?.kind === 'open' ? this.#event.peer : undefined;
   }
 
+  /** True until the first attempt to connect has succeeded or failed. */
+  get isFirstAttempt(): boolean {
+    return this.#event?.kind !== 'open' && this.#event?.reason === undefined;
+  }
+
   onPeer(event: PeerEvent, nowMs: number): void {
     if (this.#event?.kind !== event.kind) this.#sinceMs = nowMs;
     this.#event = event;

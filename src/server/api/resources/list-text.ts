@@ -1,7 +1,9 @@
 // Serialises a list in chunks and yields to the event loop between them, so that a long list does not block the peer.
 
 import type { FastifyReply } from 'fastify';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
+import { createGzip } from 'node:zlib';
+import { acceptsGzip } from '../../../lib/accept-encoding.ts';
 import { present } from '../../../lib/assert.ts';
 import { firstWhere } from '../../../lib/first-where.ts';
 import { hash128 } from '../../../lib/hash.ts';
@@ -16,13 +18,19 @@ import { redact, type Viewer, viewerOf } from './visible.ts';
 
 const listed = new ListItems(servingLimits);
 
-/** `rows`: in the order of their names, all of one version, which is `index`. It redacts them for the caller. */
+interface Rows {
+  readonly rows: readonly OrionObject[];
+  /** The version of all rows. */
+  readonly index: number;
+  readonly turns: Turns;
+}
+
+/** `rows`: in the order of their names. It redacts them for the caller. */
 export async function sendList(
   reply: FastifyReply,
   request: ListRequest,
-  list: { readonly rows: readonly OrionObject[]; readonly index: number; readonly turns: Turns },
+  { rows, index, turns }: Rows,
 ): Promise<FastifyReply> {
-  const { rows, index, turns } = list;
   const page = await turns.run(selectPage(request, viewerOf(reply.request.raw), rows, index));
   if (isKnown(reply, page.tag)) return sendNotModified(reply);
   const rest = `"resourceVersion":"${index}"${page.end}}`;
@@ -31,6 +39,26 @@ export async function sendList(
     listPieces(page.objects, (object) => listed.encode(object), rest),
     turns,
   );
+}
+
+/** Sends all `rows`, redacted for the caller. A dashboard shows nothing until it has them, so they are compressed. */
+export async function sendSnapshot(reply: FastifyReply, { rows, index, turns }: Rows): Promise<FastifyReply> {
+  const { raw: request } = reply.request;
+  const objects = await turns.run(redactAll(viewerOf(request), rows));
+  const pieces = listPieces(objects, (object) => listed.encode(object), `"resourceVersion":"${index}"}`);
+  if (!acceptsGzip(request.headers['accept-encoding'])) return sendPieces(reply, pieces, turns);
+  reply.type('application/json; charset=utf-8').header('content-encoding', 'gzip');
+  return reply.send(pipeline(inTurns([], pieces, turns), createGzip(), () => {})); // The reply handles errors.
+}
+
+function* redactAll(viewer: Viewer, rows: readonly OrionObject[]): Generator<void, readonly OrionObject[]> {
+  const objects: OrionObject[] = [];
+  for (const [at, row] of rows.entries()) {
+    const object = redact(viewer, row);
+    if (object !== undefined) objects.push(object);
+    if ((at + 1) % servingLimits.listPieceObjects === 0) yield;
+  }
+  return objects;
 }
 
 /** A list of few that may be large: `{items, ...rest}`. */

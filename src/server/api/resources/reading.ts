@@ -1,4 +1,4 @@
-// Lists the objects of a kind, and reads one by its name.
+// Lists the objects of one or several kinds, and reads one by its name.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { type Collection, kinds, type ObjectKind, type RowOf } from '../../../model/kinds.ts';
@@ -7,8 +7,10 @@ import { etagOf, sendObject } from '../context.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
 import { handle, type Handler } from '../handle.ts';
 import { readSpecs } from '../spec/objects.ts';
+import { snapshotRoute } from '../spec/watch.ts';
+import { parseKinds } from '../watch/request.ts';
 import { assertKnown, listRequestOf, versionOf } from './list-request.ts';
-import { sendList } from './list-text.ts';
+import { sendList, sendSnapshot } from './list-text.ts';
 import { needsLeader, withLive } from './live-status.ts';
 
 /** Every kind has `GET /api/COLLECTION` and `GET /api/COLLECTION/{name}`. */
@@ -43,6 +45,19 @@ export const readRoutes: readonly Handler[] = readSpecs.flatMap(({ kind, list: l
     }),
   ];
 });
+
+export const snapshotHandler = handle(
+  snapshotRoute,
+  async ({ context, request, reply, readView, readQuery }) => {
+    const wanted = parseKinds(readQuery().kind);
+    await readView();
+    const view = context.unredactedView; // `sendSnapshot` redacts in steps.
+    const rows = wanted
+      .flatMap((kind) => Array.from(view.table(kinds[kind].table).values()))
+      .map((row) => withLive(context, request, row));
+    return sendSnapshot(reply, { rows, index: view.appliedIndex, turns: context.turns });
+  },
+);
 
 export function absent(collection: Collection, name: string): OrionError {
   return new OrionError('NOT_FOUND', `There is no "${name}" among the ${collection}.`);

@@ -1,14 +1,33 @@
-// The route of watches.
+// The routes of watches, and of the list from which a watch starts.
 
 import { firstKinds } from '../../../model/kinds.ts';
 import {
+  consistency,
   fieldSelector,
+  fresh,
+  jsonResponse,
   labelSelector,
   type Route,
   textParameter,
   unavailable,
   versionParameter,
 } from './route.ts';
+
+const kind = textParameter('kind', `comma-separated kinds; *: all; default: ${firstKinds.join(', ')}`);
+
+export const snapshotRoute = {
+  method: 'get',
+  path: '/api/objects',
+  access: 'readonly',
+  linked: true,
+  tag: 'watch',
+  summary: 'List the objects of several kinds',
+  description:
+    'Like a watch, it omits the objects that the caller may not read. It supports Accept-Encoding: gzip.',
+  query: [kind, consistency],
+  responses: { 200: fresh(jsonResponse('ObjectList', 'the objects, at one log index')) },
+  errors: unavailable,
+} as const satisfies Route;
 
 export const watchRoute = {
   method: 'get',
@@ -24,7 +43,7 @@ export const watchRoute = {
     "stats, each second: the leader's view of the cluster, disks and nodes. error, the last message: a problem document.",
   ].join(' '),
   query: [
-    textParameter('kind', `comma-separated kinds; *: all; default: ${firstKinds.join(', ')}`),
+    kind,
     versionParameter('from', 'send changes after this resourceVersion; default: changes from now on'),
     textParameter('cluster', 'id of the cluster that "from" refers to; any other cluster returns 410'),
     labelSelector,

@@ -1,7 +1,7 @@
 // Parses the kinds, selectors and start version of a watch, for both server-sent events and WebSockets.
 
 import { OrionError } from '../../../lib/errors.ts';
-import { firstKinds, isKind, objectKinds } from '../../../model/kinds.ts';
+import { firstKinds, isKind, type ObjectKind, objectKinds } from '../../../model/kinds.ts';
 import type { View } from '../../state/view.ts';
 import { flag, type Query } from '../request.ts';
 import { fieldSelector, labelSelector, type Selector } from '../resources/selectors.ts';
@@ -49,8 +49,9 @@ function foreign(cluster: string, { clusterId }: View): OrionError {
 
 function selectionOf(query: Query<(typeof watchKeys)[number]>, viewer: Viewer): Selection {
   const { kind, labelSelector: labels, fieldSelector: fields } = query;
+  const wanted = parseKinds(kind);
   const tests: Selector[] = [];
-  if (kind !== '*') tests.push(kindSelector(kind));
+  if (kind !== '*') tests.push((object) => wanted.includes(object.kind));
   if (labels !== undefined) tests.push(labelSelector(labels));
   if (fields !== undefined) tests.push(fieldSelector(fields));
   return {
@@ -60,11 +61,12 @@ function selectionOf(query: Query<(typeof watchKeys)[number]>, viewer: Viewer): 
   };
 }
 
-function kindSelector(text: string | undefined): Selector {
-  const wanted: readonly string[] = text?.split(',') ?? firstKinds;
-  for (const kind of wanted) {
-    if (isKind(kind)) continue;
+/** Parses the parameter `kind` into distinct kinds. Throws MALFORMED. */
+export function parseKinds(text: string | undefined): readonly ObjectKind[] {
+  if (text === undefined) return firstKinds;
+  if (text === '*') return objectKinds;
+  return [...new Set(text.split(','))].map((kind) => {
+    if (isKind(kind)) return kind;
     throw new OrionError('MALFORMED', `"${kind}" is no kind: ${objectKinds.join(', ')}, or * for all.`);
-  }
-  return ({ kind }) => wanted.includes(kind);
+  });
 }
