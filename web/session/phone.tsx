@@ -107,7 +107,7 @@ function Instructions({ offer }: { readonly offer: Offer }): VNode {
       </label>
       <p class="dim small">
         {offer.routed.includes(origin)
-          ? 'The phone warns only if it does not know the CA of this host, as with a local name.'
+          ? 'The phone warns about the certificate only if it does not know its CA, as with a local name.'
           : 'The phone will warn about the certificate, because it does not know the CA of your cluster. Continue only on a network that you trust.'}
       </p>
     </>
