@@ -196,6 +196,7 @@ const spawners = new Set([
   'agent/runtimes/process/sandbox.ts',
   'agent/volume-backups/restic-main.ts',
   'agent/volume-backups/restic.ts',
+  'agent/volumes/files/helper.ts',
   'agent/volumes/pausing/guard.ts',
   'src/features/certificates/order.ts',
   'src/platform/process/watchdog.ts',

@@ -42,7 +42,7 @@ const withTag = 'with:';
 const successorTag = 'successor';
 
 /** A backup that has read nothing for this long is given up. */
-const stalledMs = 30 * 60_000;
+export const stalledMs = 30 * 60_000;
 
 const listSchema = z
   .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
@@ -227,13 +227,24 @@ export async function writeSnapshot(
 export async function restoreSnapshot(
   repository: OpenRepository,
   { snapshot, data }: { readonly snapshot: string; readonly data: string },
-  { signal, onProgress }: Work,
+  work: Work,
 ): Promise<void> {
   const { restic } = repository;
+  const { signal } = work;
   if ((await listSnapshots(repository, signal))?.some((one) => one.snapshot === snapshot) !== true)
     throw new Error(`the backup ${snapshot} is not in its repository`);
   const stats = await jsonOf(restic, ['stats', snapshot], signal);
   const { total_size: totalBytes } = z.object({ total_size: z.number() }).parse(stats);
+  await unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
+}
+
+/** Creates `data` with the files that match restic's pattern `include`, by default all. */
+export async function unpackSnapshot(
+  { restic }: OpenRepository,
+  part: Readonly<{ snapshot: string; data: string; totalBytes: number; include?: string }>,
+  { signal, onProgress }: Work,
+): Promise<void> {
+  const { snapshot, data, totalBytes, include } = part;
   const options = new Set<string>();
   await restic(['restore', '--help'], {
     signal,
@@ -258,7 +269,8 @@ export async function restoreSnapshot(
   };
   try {
     const sparse = options.has('--sparse') ? ['--sparse'] : [];
-    await restic(['restore', '--quiet', '--no-lock', ...sparse, '--target', target, snapshot], {
+    const filter = include === undefined ? [] : ['--include', include];
+    await restic(['restore', '--quiet', '--no-lock', ...sparse, ...filter, '--target', target, snapshot], {
       signal: deadline.signal,
       onWritten,
     });

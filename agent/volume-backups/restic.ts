@@ -4,6 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { present, unreachable } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
@@ -35,6 +37,8 @@ interface ResticCall {
   readonly signal: AbortSignal;
   readonly cwd?: string;
   readonly onLine?: (line: string) => void;
+  /** Gets the output in place of `onLine`, and stays open. */
+  readonly output?: Writable;
   /** Called every second with all that restic has written. */
   readonly onWritten?: (bytes: number) => void;
 }
@@ -64,7 +68,7 @@ const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 /** `directory`: the agent's. */
 export const resticFor =
   (directory: string, repository: Place): Restic =>
-  async (args, { signal, cwd = '/', onLine, onWritten }) => {
+  async (args, { signal, cwd = '/', onLine, output, onWritten }) => {
     signal.throwIfAborted();
     const helper = spawn(
       '/bin/sh',
@@ -92,13 +96,19 @@ export const resticFor =
       if (report.failure.cause === 'missing' && args[0] !== 'init') stop();
     });
     helper.once('exit', () => signalGroup(helper, 'SIGKILL')); // A helper that was killed must not leave restic behind.
-    const lines = createInterface(present(helper.stdout ?? undefined, 'its output is a pipe'));
-    lines.on('line', (line) => onLine?.(line));
+    const stdout = present(helper.stdout ?? undefined, 'its output is a pipe');
+    const read =
+      output === undefined
+        ? once(
+            createInterface(stdout).on('line', (line) => onLine?.(line)),
+            'close',
+          )
+        : pipeline(stdout, output, { signal, end: false }).finally(() => stdout.destroy());
     signal.addEventListener('abort', stop);
     const request: ResticRequest = { keyFile: join(directory, fileNameOfCredentials), repository, args };
     helper.send(request, () => {}); // Its exit reports the failure.
     try {
-      await Promise.all([once(helper, 'exit'), once(helper, 'disconnect'), once(lines, 'close')]);
+      await Promise.all([once(helper, 'exit'), once(helper, 'disconnect'), read]);
     } finally {
       signal.removeEventListener('abort', stop);
     }

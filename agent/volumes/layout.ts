@@ -7,7 +7,7 @@
 //   .filling/UID/          the unfinished copy of a conversion (copier/mirror.ts)
 //   .devices/UID/          the image of a synchronous volume (devices/record.ts)
 //   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside.
-//                          Large data is thin, and has no data/ (thin.ts)
+//                          Large data is thin, and has no data/ (thin.ts). The restore of a path keeps only part/ (files/restore.ts)
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
 //
 // Y1. Staged and kept data appears and disappears with one rename, so what is there is whole.
@@ -22,7 +22,7 @@ import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
 import { entriesIn, removeAll } from './directories.ts';
-import { changedName, dataName, markerName, sealName } from './paths.ts';
+import { changedName, dataName, markerName, partName, sealName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
 
@@ -34,7 +34,7 @@ const extentSchema = z.object({ bytes: z.number(), files: z.number() });
 
 const keptRecordSchema = z.object({
   ...volumeIdSchema.shape,
-  ...keptSchema.pick({ reason: true, cause: true, time: true }).shape,
+  ...keptSchema.pick({ reason: true, cause: true, time: true, only: true }).shape,
   /** With the reason `rollout`: when that began. */
   rollout: z.iso.datetime().optional(),
   /** With the reason `replaced`, of a volume's own directory: its epoch. */
@@ -215,7 +215,7 @@ function entryIn(directory: string): KeptEntry[] {
     if (record === undefined) return [];
     const has = (name: string): boolean => fs.existsSync(join(directory, name));
     const isThin = !has(dataName) && has('saved');
-    const path = join(directory, isThin ? changedName : dataName);
+    const path = join(directory, isThin ? changedName : record.only === undefined ? dataName : partName);
     return [
       {
         ...record,

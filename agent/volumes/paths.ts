@@ -50,6 +50,9 @@ export const sealName = 'seal.json';
 /** The part of thin kept data that users see (thin.ts). */
 export const changedName = 'changed';
 
+/** Takes the place of `data` in kept data that has only some files, so that nothing can take them for a volume. */
+export const partName = 'part';
+
 const sourceOf = (agentDirectory: string, { volume, subPath = '' }: VolumeMount): string =>
   join(volumesDirectoryOf(agentDirectory), volume, dataName, subPath);
 

@@ -230,6 +230,11 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/volumes/recover.ts')).VolumeRecoverCommand,
   },
   {
+    path: 'volume ls',
+    load: async () => (await import('./commands/volumes/ls.ts')).VolumeLsCommand,
+    words: ['volume'],
+  },
+  {
     path: 'volume forget',
     load: async () => (await import('./commands/volumes/history.ts')).VolumeForgetCommand,
     words: ['volume', 'other'],

@@ -75,7 +75,7 @@ export interface Stream {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-export interface StreamRequest {
+export interface StreamRequest extends Pick<Request, 'answerMs'> {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   /** Aborts the attempts, and later the stream. */
@@ -217,11 +217,11 @@ export class Connection {
   }
 
   /** The streaming body of a successful read. Only its start has a timeout. */
-  async stream({ path, headers = {}, stop, guard, onTry }: StreamRequest): Promise<Stream> {
+  async stream({ path, headers = {}, stop, guard, onTry, answerMs }: StreamRequest): Promise<Stream> {
     return this.#somewhere({ canRepeat: true, sharesProbe: true, stop, onTry }, async ({ peer, view }) => {
       const ended = new AbortController();
       const abort = (): void => ended.abort();
-      const timer = setTimeout(abort, this.#timeoutMs);
+      const timer = setTimeout(abort, answerMs ?? this.#timeoutMs);
       try {
         const signal = AbortSignal.any([ended.signal, stop]);
         const { status, body } = await this.http.stream(this.#endpoint(peer), { path, headers, signal });

@@ -1,11 +1,11 @@
 // The requests of one volume. The cluster runs tasks and operations on its own, and the client polls the volume for their result.
 //
-// V1. A wait outlasts a change of leader, because tasks, operations and results are in the log.
+// V1. A wait outlasts a change of leader, because tasks, operations and results are in the log. Only the restore of a path is not.
 // V2. The end of a wait, by its signal or by an outage, does not cancel the work.
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import type { Volume } from '../model/objects.ts';
-import type { VolumeFiles } from '../model/volumes/files-schema.ts';
+import type { PathRestore, PathRestored, VolumeFiles } from '../model/volumes/files-schema.ts';
 import type {
   HistoryEntry,
   ImportBody,
@@ -50,6 +50,11 @@ interface FileOptions {
   readonly path: string;
   /** The id or time of an entry of the history. Default: the live data. */
   readonly at?: string | undefined;
+}
+
+interface RestorePathOptions extends FileOptions, Omit<RestoreOptions, 'as' | 'at' | 'onProgress'> {
+  readonly at: string;
+  readonly onProgress?: ((restore: PathRestore) => void) | undefined;
 }
 
 type ListOptions = Readonly<Partial<Record<keyof FileOptions | 'after', string | undefined>>>;
@@ -143,16 +148,59 @@ export class VolumeClient {
     return `${this.#path}/file${queryText({ path, at })}`;
   }
 
-  /** A URL from which a browser can download a file. It expires, so ask for it on a click. */
+  /** A URL from which a browser can download a file. It is valid for a minute, so ask for it on a click. */
   async fileUrl(file: FileOptions): Promise<string> {
-    const request = this.#post('file-link', { path: file.path, at: file.at }, {});
-    const { path } = await this.#connection.json<{ path: string }>(request);
+    const body = jsonBody({ path: this.filePath(file) });
+    const { path } = await this.#connection.json<{ path: string }>({
+      method: 'POST',
+      path: '/api/session/downloads',
+      ...body,
+    });
     return `${this.#connection.peers[0]}${path}`;
   }
 
+  /** The content of a file. Throws unless all of it has arrived. */
+  async *download(file: FileOptions & Pick<WaitOptions, 'signal'>): AsyncGenerator<Uint8Array> {
+    const { signal: stop = new AbortController().signal } = file;
+    const { body } = await this.#connection.stream({
+      path: this.filePath(file),
+      stop,
+      guard: 'leader',
+      answerMs: historyMs,
+    });
+    try {
+      yield* body;
+    } catch (cause) {
+      stop.throwIfAborted();
+      const message = `The download of "${file.path}" is incomplete: the file has changed or is damaged, or a connection was lost. Try again, or choose another entry of the history.`;
+      throw new OrionError('CONFLICT', message, { cause });
+    }
+  }
+
   /** Restores one file or directory while its services run. What it replaces becomes an entry of the history with `only`. */
-  async restorePath({ at, path, signal }: Record<'at' | 'path', string> & WaitOptions): Promise<void> {
-    await this.#connection.text({ ...this.#post('restore-path', { at, path }, {}), stop: signal });
+  async restorePath({ at, path, ...options }: RestorePathOptions): Promise<PathRestored> {
+    const request = {
+      ...this.#post('path-restores', { at, path }, options),
+      answerMs: historyMs,
+      stop: options.signal,
+    };
+    const { id, entry } = await this.#connection.json<PathRestore>(request);
+    options.onStart?.(entry);
+    const work = `The restore of "${path}"`;
+    for (;;) {
+      const state = await pollThroughOutages<PathRestore>(
+        this.#connection,
+        `${request.path}/${encodeURIComponent(id)}`,
+        work,
+        options,
+      ).catch((error: unknown) => {
+        throw isOrionError(error, 'NOT_FOUND') ? new OrionError('OUTCOME_UNKNOWN', error.message) : error;
+      });
+      if (state.error !== undefined) throw new OrionError('CONFLICT', `${work} failed: ${state.error}`);
+      if (state.result !== undefined) return state.result;
+      options.onProgress?.(state);
+      await pause(pollMs);
+    }
   }
 
   async #perform(kind: Work['kind'], body: object, options: WaitOptions): Promise<Volume> {

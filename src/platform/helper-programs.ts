@@ -34,6 +34,7 @@ export const helperPrograms = {
   terminal: 'agent/tunnels/terminal-main.js',
   typescriptLoader: 'agent/runtimes/typescript/loader.js',
   userFiles: 'agent/users/user-files-main.js',
+  volumeFiles: 'agent/volumes/files/main.js',
   wasm: 'agent/runtimes/wasm/main.js',
   wasmServer: 'agent/runtimes/wasm/http/main.js',
   wasmShimExtension: 'agent/runtimes/wasm/http/shim-extension.js',

@@ -21,6 +21,7 @@ const list = async ({ metadata: { name, uid } }: Volume) =>
     target: 'nas',
     uid,
     isSuccessor: false,
+    reader: 'n1',
   })) ?? [];
 
 async function started(together = true, more: readonly string[] = []) {

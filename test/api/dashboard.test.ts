@@ -243,6 +243,23 @@ describe('sessions', () => {
     expect([await statusFor(phone), (await post('/api/session', link)).statusCode]).toEqual([401, 401]);
   });
 
+  test('a grant admits only its own download, and only for a minute', async () => {
+    const payload = { path: "/api/volumes/db/file?path=it's" };
+    const { ticket: headers } = await logIn();
+    const granted = await app.inject({ method: 'POST', url: '/api/session/downloads', headers, payload });
+    const { path } = granted.json<typeof payload>();
+    expect((await get(path)).body).toContain('NOT_FOUND');
+    for (const other of [
+      path.replace('=it', '=at'),
+      path.replace('/db/', '/other/'),
+      path.replace('file?', 'files?'),
+    ])
+      expect((await get(other)).statusCode).toBe(401);
+    expect(await statusFor({ authorization: `Ticket ${path.split('grant=')[1]}` })).toBe(401);
+    clock.skip(60_000);
+    expect((await get(path)).statusCode).toBe(401);
+  });
+
   test('a link is refused when another request used it first, and after its time', async () => {
     const link = { authorization: `Link ${await linkCode()}` };
     peer.answer = () => ({ kind: 'refused', code: 'CONFLICT', message: '', issues: [] });

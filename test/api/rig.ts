@@ -25,6 +25,7 @@ import { upgradeRoutes } from '../../src/features/upgrades/routes.ts';
 import { backupRoutes } from '../../src/features/volume-backups/routes.ts';
 import { VolumeStates } from '../../src/features/volumes/control/states.ts';
 import { volumePorts } from '../../src/features/volumes/feature.ts';
+import type { FileParts } from '../../src/features/volumes/file-streams.ts';
 import type { HistoryParts } from '../../src/features/volumes/history-routes.ts';
 import { volumeRoutes } from '../../src/features/volumes/routes.ts';
 import { webhookRoutes } from '../../src/features/webhooks/routes.ts';
@@ -43,6 +44,7 @@ import { noLocking, openRegistrar } from './open-registrar.ts';
 export interface TestApiOptions extends Partial<ApiOptions>, Partial<Omit<HistoryParts, 'clock'>> {
   readonly controlPlane: ApiOptions['controlPlane'];
   readonly archives?: Archives;
+  readonly streams?: FileParts['tunnels'];
   readonly federation?: Omit<FederationParts, 'clock'>;
 }
 
@@ -74,7 +76,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     spareBytesOf: () => undefined,
   };
   const ports = { archives, lastPoll: () => undefined, ...volumePorts(appParts), ...appPorts(appParts) };
-  const tunnels = { find: unused, open: unused, assertReachable: unused, attach: unused };
+  const tunnels = { find: unused, open: unused, assertReachable: unused, attach: unused, openStream: unused };
   return buildApi({
     routeTable,
     access: everyone,
@@ -116,10 +118,10 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...upgradeRoutes(noAgents),
       ...volumeRoutes({
         states,
-        backups,
+        backups: { repositoryFor: unused, ...backups },
         agents: agents as typeof noAgents,
-        tunnels,
-        onEvent: unused,
+        tunnels: { ...tunnels, ...options.streams },
+        onEvent: () => {},
         clock,
         spareBytesOf: () => undefined,
       }),

@@ -31,6 +31,7 @@ async function started(parts: Partial<TestApiOptions> = {}) {
       snapshot: `${n}`.repeat(64),
       time: day(n),
       target: 'nas',
+      reader: 'n1',
       uid,
       isSuccessor: false,
     }));
@@ -132,6 +133,7 @@ test('only admin restores a backup of an earlier volume of the same name', async
     snapshot: '1'.repeat(64),
     time: day(1),
     target: 'nas',
+    reader: 'n1',
     uid: 'earlier',
     isSuccessor: false,
   };

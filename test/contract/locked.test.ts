@@ -70,6 +70,7 @@ test('every operation of a locked cluster answers what the document says', async
   await ask('get /api/whoami');
   await ask('post /api/session');
   await ask('post /api/session/links');
+  await ask('post /api/session/downloads', { path: '/api/volumes/db/file?path=a' });
   await ask('delete /api/session');
   await ask('post /api/tokens', { name: 'one', role: 'readonly' });
   await ask('put /api/secrets/{name}', { data: 'first' });

@@ -152,7 +152,7 @@ export class HintWorld {
       },
     }) as unknown as ControlPlane;
     const list = async ({ metadata: { uid }, status: { backup } }: Volume) =>
-      backup === undefined ? [] : [{ ...backup, uid, isSuccessor: false }];
+      backup === undefined ? [] : [{ ...backup, uid, isSuccessor: false, reader: 'n1' }];
     const { app } = buildTestApi({
       controlPlane,
       states: world.states,

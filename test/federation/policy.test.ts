@@ -19,6 +19,8 @@ const local = new Set([
   'get /api/docs',
   'get /api/discovery/prometheus',
   'get /api/volumes/{name}/export',
+  'get /api/volumes/{name}/file',
+  'post /api/session/downloads',
   'put /api/certificates/{name}',
   'post /api/session',
   'post /api/session/links',
@@ -89,7 +91,7 @@ const pathsByMethod = {
     audit cluster cluster/stats objects openapi.json operations/* rebalance security usage watch whoami
     archives/*/content assignments/*/metrics files/*/upload jobs/*/logs runs/*/logs volumes/*/history
     apps/*/logs apps/*/undo-with-data apps/*/volumes/history nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
-    services/*/logs services/*/revisions services/*/tunnel services/*/usage`,
+    services/*/logs services/*/revisions services/*/tunnel services/*/usage volumes/*/files volumes/*/path-restores/*`,
   POST: `apply deploy images silences archives/*/copies jobs/*/run jobs/*/unbind
     apps/*/volumes/backup apps/*/volumes/restore apps/*/volumes/test apps/*/undo-with-data apps/*/update updates/check
     apps/*/protect apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
@@ -98,7 +100,7 @@ const pathsByMethod = {
     services/*/move services/*/restart services/*/rollout services/*/scale
     services/*/start services/*/stop services/*/unbind services/*/undo
     volumes/*/accept volumes/*/backup volumes/*/copy volumes/*/failover volumes/*/move volumes/*/restore volumes/*/test
-    volumes/*/verify`,
+    volumes/*/verify volumes/*/path-restores`,
   PUT: 'archives/*/content repositories/* secrets/* settings/*',
   DELETE: `alerts/* certificates/* images/* jobs/* repositories/* routes/* runs/* secrets/* services/* settings/* silences/*
     apps/* queues/* queues/*/dead queues/*/messages/* volumes/* volumes/*/history/*`,

@@ -129,6 +129,43 @@ journey(
       },
     );
 
+    step(
+      'a developer gets one file back from the backup, and undoes that, while the service runs',
+      async () => {
+        const token = (
+          await rig.cli('token', 'create', '--name', 'dev', '--role', 'developer')
+        ).stdout.trim();
+        const volume = async (...args: readonly string[]): Promise<string> => {
+          const { stdout, stderr } = await orion(['volume', ...args], { ...rig.env, ORION_TOKEN: token });
+          return stdout + stderr;
+        };
+        const idOf = async (kind: string): Promise<string> =>
+          (await rig.client.volume('notes').history()).entries.find((one) => one.kind === kind)?.id ?? '';
+        const pids = async (): Promise<unknown> =>
+          (await rig.cluster.running('notes')).map(({ status }) => status.pid);
+        const [notes, running, at] = [
+          await rig.addNote('notes', 'later'),
+          await pids(),
+          await idOf('backup'),
+        ];
+        expect(await volume('ls', 'notes', '--at', at)).toMatch(/\nfile +4 +\S+ +notes\n$/);
+        expect(await volume('export', 'notes', '--at', at, '--path', 'notes')).toBe('one\n');
+        expect(await volume('export', 'notes', '--path', 'notes')).toContain('later\n');
+        expect(await volume('restore', 'notes', '--at', at, '--path', 'absent')).toContain('has no "absent"');
+        expect(await volume('restore', 'notes', '--at', at, '--path', 'notes')).toContain('1 file restored');
+        expect(await rig.notes('notes')).toEqual(['one']);
+
+        await rig.succeeds('volume', 'copy', 'notes');
+        expect(await volume('export', 'notes', '--at', await idOf('copy'), '--path', 'notes')).toBe('one\n');
+        const kept = await idOf('kept');
+        expect(await volume('restore', 'notes', '--at', kept)).toContain('has only "notes"');
+        expect(await volume('restore', 'notes', '--at', kept, '--path', 'notes')).toContain(
+          '1 file restored',
+        );
+        expect([await rig.notes('notes'), await pids()]).toEqual([notes, running]);
+      },
+    );
+
     /** More than restic reads ahead of its uploads. */
     const filmMiB = 192;
     const newDirectory = (): string => mkdtempSync(join(rig.cluster.directory, 'files-'));
@@ -176,6 +213,10 @@ journey(
       const [latest, { node }] = [await sums(), (await rig.volume('album')).status];
       await rig.pullPlug(node);
       await rig.untilDown(node);
+      const at = (await rig.volume('album')).status.backup?.snapshot ?? '';
+      expect(await rig.cli('volume', 'export', 'album', '--at', at, '--path', 'notes')).toMatchObject({
+        stdout: 'one\n',
+      });
       await rig.succeeds('volume', 'failover', 'album', '--yes');
       expect(await rig.notes('album')).toEqual(['one', 'two', 'three']);
       expect(await sums()).toEqual(latest);

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { diskProblem, mountProblem } from '../../agent/mounts/guard.ts';
 import { resolveUsers } from '../../agent/users/users.ts';
@@ -152,24 +153,46 @@ describe.skipIf(!isRoot)('in a cluster', () => {
       expect(keptOn((await roles()).owner)).toMatchObject([{ name: 'photos', isThin: false }]);
     });
 
-    step('a rollout keeps a library as thin data, and a restore turns the copy back', async () => {
+    step('a rollout keeps a library as thin data', async () => {
       const { owner, holder } = await roles();
       fs.writeFileSync(join(rig.dataOf('photos', owner), 'library'), randomBytes(70 * MiB));
       await deploy('3');
       await rig.addNote('photos', 'undone');
       await succeeds('volume', 'copy', 'photos');
       expect(keptOn(holder)).toMatchObject([{ name: 'photos', isThin: true }]);
+    });
+
+    step('single files come out of thin data, whether it has saved or shares them', async () => {
+      const { owner, holder } = await roles();
+      const [photos, at] = [rig.client.volume('photos'), keptOn(holder)[0]?.id ?? ''];
+      expect((await photos.files({ at })).files).toMatchObject([
+        { name: 'library' },
+        { name: 'notes', sizeBytes: 4 },
+      ]);
+      const library = await buffer(photos.download({ at, path: 'library' }));
+      expect(library.equals(fs.readFileSync(join(rig.dataOf('photos', owner), 'library')))).toBe(true);
+      expect(await photos.restorePath({ at, path: 'library' })).toEqual({ files: 0 });
+      const { kept = '' } = await photos.restorePath({ at, path: 'notes' });
+      expect(await rig.addNote('photos', 'undone')).toEqual(['one', 'undone']);
+      await photos.forget(kept);
+    });
+
+    step('a restore of thin data turns the copy back', async () => {
+      const { holder } = await roles();
       const inode = inodeOf(await copyOn(holder));
       await succeeds('volume', 'restore', 'app/photos', '--at', keptOn(holder)[0]?.id ?? '', '--yes');
       expect(await rig.notes('photos')).toEqual(['one']);
       expect(inodeOf(rootOf(holder), 'photos')).toBe(inode);
     });
 
-    step('a move turns the directory into the copy', async () => {
+    step('a move turns the directory into the copy, and ends a download', async () => {
       const { owner, holder } = await roles();
       const inode = inodeOf(rootOf(owner), 'photos');
       await rig.addNote('photos', 'two');
+      const download = rig.client.volume('photos').download({ path: 'library' });
+      await download.next();
       await rig.client.volume('photos').move(holder);
+      await expect(buffer(download)).rejects.toThrow('is incomplete');
       expect(await rig.notes('photos')).toEqual(['one', 'two']);
       expect(await roles()).toEqual({ owner: holder, holder: owner });
       expect(inodeOf(await copyOn(owner))).toBe(inode);

@@ -4,9 +4,11 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
 import { failureIn } from '../../agent/volume-backups/failures.ts';
+import { BackupFiles } from '../../agent/volume-backups/files.ts';
 import { sightTarget } from '../../agent/volume-backups/identity.ts';
 import { checkRepository } from '../../agent/volume-backups/queries.ts';
 import { applyRetention } from '../../agent/volume-backups/removal.ts';
@@ -129,6 +131,29 @@ describe.for([
   ['the restic of this machine', systemRestic],
   ['a current restic', currentRestic],
 ] as const)('%s', ([, program]) => {
+  test.skipIf(program === undefined)(
+    'lists, reads and unpacks one path that looks like a pattern',
+    async () => {
+      const bench = new Bench(program);
+      const name = '[a]*, "ü"\\ ';
+      const directory = join(bench.data('n1', {}), 'd');
+      fs.mkdirSync(directory, 0o710);
+      for (const one of [name, 'a, "ü" ']) fs.writeFileSync(join(directory, one), 'text');
+      const { snapshot } = await bench.backUp(dirname(directory), 1);
+      const repository = await bench.open();
+      const at = (path: string): BackupFiles => new BackupFiles(repository, { snapshot, path, ...work });
+      expect((await at('').list()).files).toMatchObject([{ name: 'd', type: 'directory' }]);
+      expect((await at('d').list('1')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4 }]);
+      await expect(at('e').list()).rejects.toMatchObject({ code: 'NOT_FOUND' });
+      const output = new PassThrough();
+      await at(`d/${name}`).download(output);
+      expect(String(output.read())).toBe('4\ntext');
+      const unpacked = join(bench.directory, 'data/d');
+      await at(`d/${name}`).unpack(dirname(unpacked));
+      expect([fs.readdirSync(unpacked), fs.statSync(unpacked).mode & 0o777]).toEqual([[name], 0o710]);
+    },
+  );
+
   test.skipIf(program === undefined)('keeps one series for all nodes, and restores it', async () => {
     const bench = new Bench(program);
     const first = await bench.backUp(bench.data('n1', { rows: 'old' }), 1);

@@ -203,14 +203,16 @@ class Applier {
       );
     }
     if (entry.kind !== 'symlink') fs.chmodSync(name, entry.mode);
-    // Half a microsecond survives the rounding. Node takes a negative number for "now", but not a string.
-    const seconds = String((entry.mtimeUs + (entry.mtimeUs < 0 ? -0.5 : 0.5)) / 1e6);
+    const seconds = secondsOf(entry);
     fs.lutimesSync(name, seconds, seconds);
     this.#withoutAttributes.push(entry);
     const isSyncable = entry.kind === 'file' || entry.kind === 'directory';
     if (isSyncable && this.#unsynced.length <= copierLimits.fileSyncsMax) this.#unsynced.push(entry.path);
   }
 }
+
+/** Half a microsecond survives the rounding. Node takes a negative number for "now", but not a string. */
+export const secondsOf = ({ mtimeUs }: Entry): string => String((mtimeUs + (mtimeUs < 0 ? -0.5 : 0.5)) / 1e6);
 
 const fifoName = '.orion-fifo-5c1e7a90';
 

@@ -31,7 +31,11 @@ export function readAttributes(tree: Tree, entries: readonly Entry[], work: Work
 }
 
 /** Also removes those that a file had before, or has inherited from a default ACL. */
-export function writeAttributes(tree: Tree, entries: readonly Entry[], work: Work): Promise<void> {
+export function writeAttributes(
+  tree: Pick<Tree, 'handleOf'>,
+  entries: readonly Entry[],
+  work: Work,
+): Promise<void> {
   const open = ({ path }: Entry): number | undefined => tree.handleOf(path);
   return inspect(entries, open, work, async (files) => {
     const wrong = files.filter(({ entry, lines }) => entry.attributes !== lines.join('\n'));

@@ -22,7 +22,7 @@ import { copierLimits } from './limits.ts';
 import { inputOf, runPass } from './pass.ts';
 import { entriesOf } from './rebuild.ts';
 import type { Sealed } from './records.ts';
-import { type Base, pathName, Remains, savedIn } from './remains.ts';
+import { type Base, pathName, Remains, type RemainsOptions, savedIn } from './remains.ts';
 import { anyBusy } from './salvage.ts';
 import type { Outset } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
@@ -47,6 +47,11 @@ export async function withThin<T>(
   work: Work,
   use: (remains: Remains) => Promise<T>,
 ): Promise<T> {
+  const remains = new Remains(thinOptionsOf(entry, bases, work));
+  return use(remains).finally(() => remains.close());
+}
+
+export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work): RemainsOptions {
   const generation = readSeal(entry);
   if (generation === undefined)
     throw new OrionError('NOT_FOUND', 'the kept data was removed, or has lost its checksums');
@@ -55,13 +60,7 @@ export async function withThin<T>(
     inherited === undefined
       ? bases
       : [{ data: join(inherited, dataName), index: join(inherited, 'index') }, ...bases];
-  const remains = new Remains({
-    generation,
-    eras: [entry],
-    bases: all.filter(({ data }) => isDirectory(data)),
-    work,
-  });
-  return use(remains).finally(() => remains.close());
+  return { generation, eras: [entry], bases: all.filter(({ data }) => isDirectory(data)), work };
 }
 
 /** The directory of a volume, whether it exists or not, and the index of its last copy. */

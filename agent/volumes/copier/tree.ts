@@ -113,6 +113,12 @@ export class Tree {
     }
   }
 
+  /** Without attributes and hashes. Sockets and device files count as FIFOs, and each name of a file as a file. */
+  entryAt(path: string): Entry | undefined {
+    const found = this.#inspect(path);
+    return found && entryOf(path, kindsByType.get(typeOf(found.stats)) ?? 'fifo', found.stats, found.target);
+  }
+
   /** In descending order. */
   namesIn(path: string): string[] {
     const names = this.#unlessGone(path, () => fs.readdirSync(handlePath(this.#enter(path)), 'latin1'));

@@ -1,7 +1,8 @@
-// Adds kept data, imports and exports to the volumes of this node.
+// Adds kept data, imports, exports and access to single files to the volumes of this node.
 
 import type { AgentModule } from '../../module.ts';
 import type { Tunnels } from '../../tunnels/tunnels.ts';
+import type { FileRequests } from '../files/requests.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { exportVolume } from './export.ts';
 import { KeptRemoval } from './removal.ts';
@@ -26,6 +27,15 @@ export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { r
   on('volumes.forget', (message) => removal.onForget(message));
   on('volumes.export', ({ id, volume }) =>
     tunnels.onTransfer(id, (frames, signal) => exportVolume(reconciler, volume, frames, signal)),
+  );
+  let files: Promise<FileRequests> | undefined;
+  const loadFiles = async (): Promise<FileRequests> => {
+    const requests = new (await import('../files/requests.ts')).FileRequests(reconciler, host);
+    reconciler.extend(requests);
+    return requests;
+  };
+  on('volumes.files', ({ id, request }) =>
+    tunnels.onTransfer(id, async (...tunnel) => (await (files ??= loadFiles())).serve(request, ...tunnel)),
   );
   return keeper;
 };

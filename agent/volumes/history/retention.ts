@@ -5,7 +5,10 @@
 
 import type { Kept } from '../../../src/model/volumes/status-schema.ts';
 
-type Entry = Pick<Kept, 'reason' | 'cause'> & { readonly uid: string; readonly rollout?: string | undefined };
+type Entry = Pick<Kept, 'reason' | 'cause' | 'only'> & {
+  readonly uid: string;
+  readonly rollout?: string | undefined;
+};
 
 /** `hours`: the full hours of an agent's monotonic clock that have ended since it was kept. The first may have just begun. */
 type Aged = Entry & { readonly hours: number };
@@ -39,7 +42,7 @@ export function expiredOf<One extends Aged>(
     .toSorted((a, b) => a.hours - b.hours)
     .filter((one) => {
       const isOld = canExpire(one) && one.hours > keptHours && !endangered.includes(one.uid);
-      if (one.reason !== 'replaced') return isOld;
+      if (one.reason !== 'replaced' || one.only !== undefined) return isOld;
       const count = (counts.get(one.uid) ?? 0) + 1;
       counts.set(one.uid, count);
       return isOld && count > replacedMin;

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import { assertWhole } from '../../../src/model/volumes/history.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Staging, VolumeExtension, VolumeHost } from '../orders/extension.ts';
@@ -67,6 +68,7 @@ async function stageKept(
   staging: Staging,
 ): Promise<string | undefined> {
   const kept = host.layout.kept().find((one) => one.id === id && one.name === volume);
+  if (kept !== undefined) assertWhole(volume, kept);
   if (kept?.isThin === true) {
     const { name, uid, path } = kept;
     const { sites } = host.layout;

@@ -6,6 +6,7 @@
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
+import { isWhole } from '../../../src/model/volumes/history.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
@@ -42,7 +43,9 @@ export function buildNodeState(
   const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
   const listed = directories.list().filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
-  const kept = layout.kept();
+  const all = layout.kept();
+  // An older leader would take a part for a whole entry. Parts are last, since a long list is cut.
+  const kept = [...all.filter(isWhole), ...all.filter((one) => isKnown && !isWhole(one))];
   const devices = work.flatMap((one) => one.devices ?? []);
   states.push({ warnings: exposureWarnings(kept.filter(({ uid }) => ownership.groupOf(uid) !== undefined)) });
   const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
@@ -60,13 +63,14 @@ export function buildNodeState(
       if (!copyEntries.includes(copy.uid) || disks.isFaulty({ disk })) return [];
       return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
     }),
-    kept: kept.map(({ name, uid, id, reason, cause, time, path, isReusable, rollout }) => ({
+    kept: kept.map(({ name, uid, id, reason, cause, time, path, only, isReusable, rollout }) => ({
       name,
       uid,
       id,
       reason,
       time,
       path,
+      only,
       cause: isKnown ? cause : undefined,
       rollout: isKnown ? rollout : undefined,
       disk: isKnown ? sites.around(path).disk : undefined,

@@ -87,21 +87,25 @@ export function mappedInodesOf(pids: Iterable<number>, mapping = sharedMapping):
   return inodes;
 }
 
-/** The inodes of files that are open for writing, or mapped. */
-export function openInodesOf(pids: readonly number[]): ReadonlySet<bigint> {
-  const inodes = new Set<bigint>();
+/** The descriptors that are open for writing, with their links in /proc. */
+export function* writableFilesOf(pids: readonly number[]): Generator<{ inode: bigint; link: string }> {
   for (const pid of pids) {
     for (const descriptor of entriesIn(`/proc/${pid}/fd`)) {
       // Unlike stat, this does not wait for the file system. Kernels before 5.14 lack the inode there.
       const info =
         unlessUnreadable(() => fs.readFileSync(`/proc/${pid}/fdinfo/${descriptor}`, 'latin1')) ?? '';
       if (!/^flags:\s*\d*[12]$/m.test(info)) continue;
+      const link = `/proc/${pid}/fd/${descriptor}`;
       const inode =
-        /^ino:\s*(\d+)/m.exec(info)?.[1] ??
-        unlessUnreadable(() => fs.statSync(`/proc/${pid}/fd/${descriptor}`, { bigint: true }).ino);
-      if (inode !== undefined && BigInt(inode) > 0n) inodes.add(BigInt(inode));
+        /^ino:\s*(\d+)/m.exec(info)?.[1] ?? unlessUnreadable(() => fs.statSync(link, { bigint: true }).ino);
+      if (inode !== undefined && BigInt(inode) > 0n) yield { inode: BigInt(inode), link };
     }
   }
+}
+
+/** The inodes of files that are open for writing, or mapped. */
+export function openInodesOf(pids: readonly number[]): ReadonlySet<bigint> {
+  const inodes = Array.from(writableFilesOf(pids), ({ inode }) => inode);
   // In this order, since a program maps a file before it closes it. It may also have made a written mapping read-only.
   return new Set([...inodes, ...mappedInodesOf(pids, anySharedMapping)]);
 }

@@ -5,13 +5,14 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isPath } from '../../model/volumes/targets.ts';
-import { listBackups, type Snapshot } from '../../protocol/agent/backup-orders.ts';
+import { listBackups, type Repository, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import { sharedPart } from '../../server/feature.ts';
 import { identityOf, sealedRepository } from './repositories.ts';
 import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
 
-export type Backup = Snapshot & { readonly target: string };
+/** `reader`: the node that has listed it. */
+export type Backup = Snapshot & { readonly target: string; readonly reader: string };
 
 /** Nodes that are asked about a path without an identity. */
 const nodesMax = 8;
@@ -57,6 +58,13 @@ export class BackupLists {
     return list;
   }
 
+  /** With secrets that only the agent of `node` can open. Throws CONFLICT. */
+  repositoryFor(node: string, target: string, volume: string): Repository {
+    const repository = sealedRepository(this.#options, { node, target, volume });
+    if (repository === undefined) throw new OrionError('CONFLICT', `its secrets cannot be sent to ${node}`);
+    return repository;
+  }
+
   async #list({ metadata: { name }, status }: Volume, target: string): Promise<readonly Backup[]> {
     const { view } = this.#options;
     const connected = this.targets.connected();
@@ -80,11 +88,10 @@ export class BackupLists {
   }
 
   async #listOn(node: string, target: string, volume: string): Promise<readonly Backup[]> {
-    const repository = sealedRepository(this.#options, { node, target, volume });
-    if (repository === undefined) throw new Error(`its secrets cannot be sent to ${node}`);
+    const repository = this.repositoryFor(node, target, volume);
     const listed = await this.#options.agents.call(node, listBackups, { repository });
     if (listed === undefined || listed.error !== undefined)
       throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
-    return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target }));
+    return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target, reader: node }));
   }
 }

@@ -7,7 +7,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { groupNameOf } from '../../model/volumes/app-volumes.ts';
-import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
+import { assertWhole, chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -86,6 +86,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     assertUnprotected(context.unredactedView, request.raw, volume);
     const entry = await entryAt(parts, volume, at);
     assertOwnEntry(request.raw, volume, entry);
+    assertWhole(params.name, entry);
     renewDeadline(request); // The list of backups may have used it up.
     if (as !== undefined) assertFree(view, request, as);
     else assertWithGroup(volume, entry, { view, states: parts.states });
@@ -124,7 +125,11 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
 ];
 
 /** An id on a node needs no list of backups, which is slow and may fail. Anything else might get the wrong entry without it. */
-async function entryAt(parts: HistoryParts, volume: Volume, at: string | undefined): Promise<Restorable> {
+export async function entryAt(
+  parts: HistoryParts,
+  volume: Volume,
+  at: string | undefined,
+): Promise<Restorable> {
   const named = entriesOnNodes(parts.states, volume).find(({ id }) => id === at);
   if (named !== undefined) return named;
   const { entries, error, doubt } = await listBackups(parts.backups, volume);

@@ -11,7 +11,12 @@ import type { BackupLists } from '../volume-backups/lists.ts';
 import { copyIn, type VolumeStates } from './control/states.ts';
 
 /** An entry, with how a node stages it, and the uid of the volume that had this data. */
-export type Restorable = HistoryEntry & { readonly source: DataSource; readonly uid: string };
+export type Restorable = HistoryEntry & {
+  readonly source: DataSource;
+  readonly uid: string;
+  /** Of a backup: the node that has listed it. */
+  readonly reader?: string;
+};
 
 export interface Backups {
   readonly entries: readonly Restorable[];
@@ -30,7 +35,7 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
     // By name: after a restore of the cluster, kept data may have an earlier uid.
     const kept = state.kept
       .filter(({ name, uid }) => name === volume && !states.isDeleted(uid))
-      .map(({ id, uid, reason, cause, time, path }): Restorable => {
+      .map(({ id, uid, reason, cause, time, path, only }): Restorable => {
         const source = { kind: 'kept', volume, id } as const;
         return {
           kind: 'kept',
@@ -40,6 +45,7 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
           cause,
           time,
           path,
+          only,
           node,
           source,
         };
@@ -56,9 +62,9 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
 export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Volume): Promise<Backups> {
   try {
     const listed = await backups.list(volume);
-    const entries = listed.map(({ snapshot, uid, time, target }): Restorable => {
+    const entries = listed.map(({ snapshot, uid, time, target, reader }): Restorable => {
       const source = { kind: 'backup', volume: volume.metadata.name, target, snapshot } as const;
-      return { kind: 'backup', id: snapshot.slice(0, 8), uid, time, target, source };
+      return { kind: 'backup', id: snapshot.slice(0, 8), uid, time, target, source, reader };
     });
     return { entries, doubt: doubtAboutNewest(listed) };
   } catch (error) {
@@ -66,7 +72,12 @@ export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Vo
   }
 }
 
-export const withoutSource = ({ source: _source, uid: _uid, ...entry }: Restorable): HistoryEntry => entry;
+export const withoutSource = ({
+  source: _source,
+  uid: _uid,
+  reader: _reader,
+  ...entry
+}: Restorable): HistoryEntry => entry;
 
 /** A warning for each node whose entries may be missing. */
 export const silentNodeWarnings = (states: VolumeStates, view: View): readonly string[] =>

@@ -20,6 +20,12 @@ export const volumeLimits = {
   ownExportBytesMax: 64 * 1024 ** 2,
   /** How often an export looks for the result of its copy. */
   exportPollMs: 250,
+  /** One page of a directory, as JSON. */
+  filePageBytesMax: 1024 ** 2,
+  /** How long the files of a backup are read without listing the backups again. */
+  knownBackupMs: 60_000,
+  /** The restores of paths that the leader runs or remembers. */
+  pathRestoresMax: 256,
 } as const;
 
 /** The bounds of the leader's decisions about copies. */

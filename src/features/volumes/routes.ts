@@ -21,6 +21,9 @@ import { appVolumeSpec } from './app-spec.ts';
 import { type ConversionParts, conversionRoutes, conversionSpec } from './conversion-routes.ts';
 import { holderForExport } from './export-source.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
+import { fileRoutes } from './file-routes.ts';
+import { fileSpec } from './file-spec.ts';
+import type { FileParts } from './file-streams.ts';
 import { type HistoryParts, historyRoutes } from './history-routes.ts';
 import { historySpec } from './history-spec.ts';
 import { volumeLimits } from './limits.ts';
@@ -43,6 +46,7 @@ export const volumeSpec = {
     responses: { 202: operationBegun },
   }),
   ...historySpec,
+  ...fileSpec,
   ...failoverSpec,
   ...conversionSpec,
   ...appVolumeSpec,
@@ -54,9 +58,9 @@ export const volumeSpec = {
   }),
 } as const satisfies Spec;
 
-interface VolumeParts extends HistoryParts, ConversionParts, Pick<FeatureHost, 'onEvent'> {
+interface VolumeParts extends FileParts, ConversionParts, Pick<FeatureHost, 'onEvent'> {
   readonly agents: HistoryParts['agents'] & ConversionParts['agents'];
-  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'attach'>;
+  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'attach' | 'openStream'>;
 }
 
 export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): readonly Handler[] => [
@@ -113,6 +117,7 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
   }),
 
   ...historyRoutes(parts),
+  ...fileRoutes({ ...parts, tunnels }, onEvent),
   ...conversionRoutes(parts),
   ...appVolumeRoutes(parts),
   ...failoverRoutes(parts.states),

@@ -30,6 +30,12 @@ import {
   failoverBodySchema,
 } from '../../model/volumes/copy-commands.ts';
 import {
+  downloadLinkSchema,
+  pathRestoreSchema,
+  restorePathBodySchema,
+  volumeFilesSchema,
+} from '../../model/volumes/files-schema.ts';
+import {
   appHistorySchema,
   appRestoreBodySchema,
   appRestoreStartedSchema,
@@ -108,6 +114,8 @@ export const volumeModel = {
   bodies: {
     MoveVolumeBody: moveBodySchema,
     FailoverVolumeBody: failoverBodySchema,
+    DownloadLinkBody: downloadLinkSchema,
+    RestorePathBody: restorePathBodySchema,
     RestoreVolumeBody: restoreBodySchema,
     RestoreAppBody: appRestoreBodySchema,
     ImportVolumeBody: importBodySchema,
@@ -116,6 +124,9 @@ export const volumeModel = {
   },
   responses: {
     Survey: surveySchema,
+    DownloadLink: downloadLinkSchema.describe('With its grant.'),
+    VolumeFiles: volumeFilesSchema,
+    PathRestore: pathRestoreSchema,
     VolumeHistory: volumeHistorySchema,
     RestoreStarted: restoreStartedSchema,
     AppHistory: appHistorySchema,

@@ -11,7 +11,7 @@ const entryShape = {
 
 const node = z.string().describe('The node that has it.');
 
-const historyEntrySchema = z.discriminatedUnion('kind', [
+export const historyEntrySchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('copy').describe('A copy. The next one replaces it.'),
     ...entryShape,

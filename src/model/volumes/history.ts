@@ -18,8 +18,21 @@ export function inHistoryOrder<Entry extends Pick<HistoryEntry, 'kind' | 'time'>
     .map((entry) => (entry.kind === 'backup' ? (backups.shift() ?? entry) : entry));
 }
 
+/** False for the files that the restore of a path has replaced. */
+export const isWhole = (entry: { readonly id: string; readonly only?: string | undefined }): boolean =>
+  entry.only === undefined;
+
+/** Throws CONFLICT. */
+export function assertWhole(name: string, entry: Parameters<typeof isWhole>[0]): void {
+  if (!isWhole(entry))
+    throw new OrionError(
+      'CONFLICT',
+      `The entry ${entry.id} has only "${entry.only}", and not all of the volume "${name}": restore it with --path.`,
+    );
+}
+
 /**
- * The entry with the id `at`, the newest one at or before the time `at`, or without `at` the newest backup. `entries`: newest first.
+ * The entry with the id `at`, the newest whole one at or before the time `at`, or without `at` the newest backup. `entries`: newest first.
  * Throws NOT_FOUND.
  */
 export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'time'>>(
@@ -44,7 +57,7 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
       `no entry with the id "${at}"`,
     );
   return found(
-    entries.find(({ time }) => Date.parse(time) <= lastMs),
+    entries.find((entry) => isWhole(entry) && Date.parse(entry.time) <= lastMs),
     `no data from ${at} or earlier`,
   );
 }

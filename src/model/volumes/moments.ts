@@ -10,7 +10,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
-import { lastMsOf, newestFirst } from './history.ts';
+import { assertWhole, isWhole, lastMsOf, newestFirst } from './history.ts';
 import { isCache } from './policy.ts';
 
 /** M3. Longer than the usual grace periods of a stop. */
@@ -30,6 +30,7 @@ export const leadOf = ({ entries }: Pick<Moment, 'entries'>): HistoryEntry =>
 function keyOf({ status }: Volume, entry: HistoryEntry): string {
   if (entry.kind === 'backup') return `backup ${entry.time}`; // M1
   if (entry.kind === 'copy') return `copy ${entry.node} ${status.node}`; // M2
+  if (!isWhole(entry)) return entry.id;
   const why = entry.cause ?? entry.reason;
   return `${why} ${entry.node} ${why === 'failover' ? '' : entry.time}`; // M1, M3
 }
@@ -72,7 +73,7 @@ export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
     const lacking = used
       .map(({ volume }) => volume)
       .filter(({ metadata }) => !Object.hasOwn(entries, metadata.name));
-    const isComplete = lacking.every(isCache);
+    const isComplete = lacking.every(isCache) && isWhole(leadOf({ entries }));
     const isBackup = leadOf({ entries }).kind === 'backup';
     return {
       id: idOf(entries),
@@ -135,6 +136,7 @@ export function chooseMoments(
       throw new OrionError('NOT_FOUND', `The app "${app}" has ${missing}: ${listed}.`);
     const found = candidates.find(isRestorable);
     if (found !== undefined) return found;
+    for (const [name, entry] of Object.entries(newest.entries)) assertWhole(name, entry);
     throw incomplete(app, newest, ofGroup([...Object.keys(newest.entries), ...newest.lacks]));
   };
   if (at !== undefined && lastMs === undefined) {

@@ -28,6 +28,7 @@ import { tunnelOrder } from './tunnel.ts';
 import { checkRegistry, keepForUpdate, tryUpdate } from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
+import { volumeFilesOrder } from './volume-files.ts';
 import { volumeOrders, volumeReports } from './volume-orders.ts';
 
 /** It rises when a message changes its meaning. Both sides send theirs, and the leader refuses any other than its own. */
@@ -76,6 +77,7 @@ const orders = [
   ...replicaOrders,
   ...networkOrders,
   ...volumeOrders,
+  volumeFilesOrder,
   ...fileOrders,
   ...logOrders,
   buildProgress,

@@ -8,7 +8,7 @@ import { agentCall } from './declare.ts';
 const namedSecretSchema = deliveredSecretSchema.extend({ name: z.string() });
 
 /** The repository of one volume name. */
-const repositorySchema = z.strictObject({
+export const repositorySchema = z.strictObject({
   target: z.string(),
   location: z.string(),
   password: namedSecretSchema,

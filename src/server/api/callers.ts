@@ -258,7 +258,9 @@ export const invalidSession = (form: CredentialForm): OrionError =>
     'UNAUTHENTICATED',
     form === 'link'
       ? 'This link was used already, or has expired. Scan a new QR code, or run `orion ui`.'
-      : 'This session has ended: log in again.',
+      : form === 'grant'
+        ? 'This link has expired: start the download again.'
+        : 'This session has ended: log in again.',
   );
 
 function forbidden(caller: Caller, access: Access): OrionError {

@@ -52,7 +52,10 @@ export async function passOn(
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, context.clients);
   const response = await leaderResponse(leader, request, gone, timeoutMs);
-  stream.start(response.status, pickHeaders(response.headers, responseHeaders), () => gone.abort());
+  const ofFile = 'content-disposition' in response.headers ? ['content-disposition', 'content-length'] : [];
+  stream.start(response.status, pickHeaders(response.headers, [...responseHeaders, ...ofFile]), () =>
+    gone.abort(),
+  );
   copyBody(response, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
     context.log({ error: messageOf(error) }, 'stream from the leader failed');

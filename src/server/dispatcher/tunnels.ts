@@ -55,8 +55,8 @@ export class Tunnels {
   readonly #options: TunnelsOptions;
   readonly #server = new WebSocketServer(socketOptions);
   readonly #open = new Set<Tunnel>();
-  /** The node of each connection to a model gateway. */
-  readonly #gateways = new Map<Duplex, string>();
+  /** The node of each connection that ends at this peer. */
+  readonly #streams = new Map<Duplex, string>();
   /** By id. */
   readonly #awaited = new Map<string, { readonly node: string; readonly join: (agent: WebSocket) => void }>();
 
@@ -144,6 +144,11 @@ export class Tunnels {
   /** Like {@link openPort}, for the model gateway in the proxy of `node`. */
   async openGateway(node: string, signal: AbortSignal): Promise<Duplex> {
     this.assertReachable(node, 'level3');
+    return this.openStream(node, (id) => ({ type: 'models.connect', id }), signal);
+  }
+
+  /** The connection that the agent of `node` opens for an order, until `signal` aborts. It ends as in J2. */
+  openStream(node: string, orderFor: (id: string) => AgentDown, signal: AbortSignal): Promise<Duplex> {
     const id = newId();
     return new Promise((resolve, reject) => {
       const cancel = this.#options.clock.after(limits.tunnelOpenMs, () => {
@@ -153,11 +158,11 @@ export class Tunnels {
       const onAgent = (agent: WebSocket): void => {
         cancel();
         const stream = portStream(agent, signal);
-        this.#gateways.set(stream, node);
-        resolve(stream.once('close', () => this.#gateways.delete(stream)));
+        this.#streams.set(stream, node);
+        resolve(stream.once('close', () => this.#streams.delete(stream)));
       };
       this.#awaited.set(id, { node, join: onAgent });
-      this.#options.agents.send(node, { type: 'models.connect', id });
+      this.#options.agents.send(node, orderFor(id));
     });
   }
 
@@ -177,11 +182,11 @@ export class Tunnels {
   endNode(node: string): void {
     const reason = `Node ${node} is not connected any more.`;
     for (const tunnel of this.#open) if (tunnel.node === node) fail(tunnel, reason);
-    for (const [stream, at] of this.#gateways) if (at === node) stream.destroy(new Error(reason));
+    for (const [stream, at] of this.#streams) if (at === node) stream.destroy(new Error(reason));
   }
 
   endAll(reason: string): void {
-    for (const stream of this.#gateways.keys()) stream.destroy(new Error(reason));
+    for (const stream of this.#streams.keys()) stream.destroy(new Error(reason));
     for (const tunnel of this.#open) fail(tunnel, reason);
   }
 

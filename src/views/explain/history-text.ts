@@ -25,6 +25,7 @@ export function whatOf(entry: HistoryEntry): string {
     case 'backup':
       return entry.kind;
     case 'kept':
+      if (entry.only !== undefined) return `only ${entry.only}, replaced by a restore`;
       return reasons[entry.cause ?? entry.reason];
     default:
       return unreachable(entry);

@@ -1,6 +1,7 @@
-// `orion volume export NAME`: writes a volume to standard output as a tar file.
+// `orion volume export NAME`: writes a volume to standard output as a tar file, or one of its files.
 
 import { Option } from 'clipanion';
+import { pipeline } from 'node:stream/promises';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Progress } from '../../../model/volumes/status-schema.ts';
 import { progressText } from '../../../views/explain/volume-text.ts';
@@ -10,6 +11,7 @@ import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { findData } from './entries.ts';
 import { volumeName } from './volume-command.ts';
 
 export class VolumeExportCommand extends ClientCommand {
@@ -18,13 +20,32 @@ export class VolumeExportCommand extends ClientCommand {
     category: 'Volumes',
     description: 'Write the files of a volume to standard output as a tar file.',
     details:
-      'The file shows one moment, like a copy, and has no excluded paths. A volume above 64 MiB is read from a fresh copy on a holder. Without one, its node needs free space for one copy of the volume. If the export is interrupted, the command fails, and tar rejects the part that was written.',
-    examples: [['Save a volume on this machine', '$0 volume export db > db.tar']] as [string, string][],
+      'The file shows one moment, like a copy, and has no excluded paths. A volume above 64 MiB is read from a fresh copy on a holder. Without one, its node needs free space for one copy of the volume. If the export is interrupted, the command fails, and tar rejects the part that was written. With --path, it writes the content of one file instead, which may be from the history.',
+    examples: [
+      ['Save a volume on this machine', '$0 volume export db > db.tar'],
+      ['Save one file as it was yesterday', '$0 volume export photos --at 1d --path 2026/cat.jpg > cat.jpg'],
+    ] as [string, string][],
   };
 
   word = Option.String({ name: 'NAME' });
+  only = Option.String('--path', { description: 'Write only this file, without tar' });
+  at = Option.String('--at', { description: 'With --path: an ID from the history, an age or a time' });
 
   protected override async run(): Promise<void> {
+    if (this.only !== undefined) return this.#download(this.only);
+    if (this.at !== undefined)
+      throw new OrionError('USAGE', '--at needs --path: to export a whole entry, first restore it with --as');
+    return this.#export();
+  }
+
+  async #download(path: string): Promise<void> {
+    const { stdout } = this.context;
+    if (isTerminal(stdout)) throw new OrionError('USAGE', 'redirect the content: add > FILE, or | less');
+    const { name, at } = await findData(this.client(), this.word, this.at);
+    await pipeline(this.client().volume(name).download({ path, at }), stdout, { end: false });
+  }
+
+  async #export(): Promise<void> {
     const name = volumeName(this.word);
     const { stdout, stderr } = this.context;
     if (isTerminal(stdout))

@@ -3,10 +3,10 @@
 import { Option } from 'clipanion';
 import type { WaitOptions } from '../../../client/volume.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { parseMoment, withZone } from '../../../lib/moment.ts';
 import type { Volume } from '../../../model/objects.ts';
+import type { PathRestore } from '../../../model/volumes/files-schema.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
-import { chooseEntry } from '../../../model/volumes/history.ts';
+import { assertWhole, chooseEntry } from '../../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import {
@@ -17,9 +17,13 @@ import {
   keptText,
   namesIn,
 } from '../../../views/explain/history-text.ts';
+import { progressText } from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
 import { isTerminal } from '../../is-terminal.ts';
+import { objectName } from '../../kinds.ts';
+import { LiveLines, progressSteps } from '../../output/live-lines.ts';
 import type { AppVolumes } from './app-volumes.ts';
+import { findData, timeOrId } from './entries.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
 
 export class VolumeRestoreCommand extends VolumeOrAppCommand {
@@ -28,17 +32,61 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Replace the data of a volume or an app with earlier data.',
     details:
-      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. On a terminal it asks for confirmation, except with --as.',
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. On a terminal it asks for confirmation, except with --as or --path. With --path, the services keep running, files that were added since stay, and only the replaced files are kept.',
     examples: [
       ['Restore the newest backup', '$0 volume restore db'],
       ['Restore all volumes of an app', '$0 volume restore app/photos'],
       ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
+      ['Get one directory back', '$0 volume restore photos --at 1d --path 2026/rome'],
     ] as [string, string][],
   };
 
   at = Option.String('--at', { description: 'An ID from the history, an age or a time' });
   as = Option.String('--as', { description: 'Restore into a new volume with this name' });
+  only = Option.String('--path', { description: 'Restore only this file or directory; needs --at' });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override run(): Promise<void> {
+    return this.only === undefined ? super.run() : this.#restorePath(this.only);
+  }
+
+  async #restorePath(path: string): Promise<void> {
+    if (this.as !== undefined)
+      throw new OrionError(
+        'USAGE',
+        '--path cannot be combined with --as: `orion volume export --path` saves a file elsewhere',
+      );
+    const { name, at } = await findData(this.client(), this.word, this.at);
+    if (at === undefined)
+      throw new OrionError('USAGE', `--path needs --at: \`orion volume history ${name}\` lists the entries`);
+    const { stderr } = this.context;
+    const volume = objectName('volume', name);
+    const lines = new LiveLines(stderr);
+    const onStart = (entry: HistoryEntry): void => this.say(`restoring ${path} from ${describeEntry(entry)}`);
+    const onProgress = ({ doneBytes }: PathRestore): void => {
+      const text = progressText({ activity: 'restoring', doneBytes }, progressSteps(stderr));
+      lines.show([{ key: name, text: `${volume}: ${text}` }]);
+    };
+    const result = await this.watch(
+      ({ signal, onOutage }) =>
+        this.client()
+          .volume(name)
+          .restorePath({ at, path, signal, onOutage, onStart, onProgress })
+          .finally(() => lines.show([])),
+      name,
+    );
+    if (result === undefined) return;
+    const { files, kept } = result;
+    const outcome = files === 0 ? 'no file differs' : `${files} ${files === 1 ? 'file' : 'files'} restored`;
+    await this.show(
+      { volume: name, path, ...result },
+      { table: () => `${volume}: ${outcome}\n`, names: () => [volume] },
+    );
+    if (kept !== undefined)
+      this.say(
+        `The replaced files are kept for at least 7 days. The same command with --at ${kept} brings them back.`,
+      );
+  }
 
   protected override async runOnVolume(): Promise<void> {
     const { name, as } = this;
@@ -62,6 +110,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const { entries, warnings } = await this.client().volume(name).history();
     for (const warning of warnings) this.say(`warning: ${warning}`);
     const entry = chooseEntry(name, entries, at);
+    assertWhole(name, entry);
     const caches = failover?.emptied.filter((one) => one !== name) ?? [];
     const effects = [
       `this replaces the volume ${name} with ${describeEntry(entry)}`,
@@ -142,16 +191,5 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       at: asks && at !== undefined ? id : at,
       group: Object.keys(entries)[0],
     }));
-  }
-}
-
-/** Converts an age or a local time to RFC 3339. Any other text is an id. */
-function timeOrId(text: string): string {
-  const now = new Date();
-  try {
-    const time = new Date(parseMoment(withZone(text, now), '--at', now.getTime())).toISOString();
-    return text.includes('.') ? time : time.replace('.000Z', 'Z'); // It then includes its whole second.
-  } catch {
-    return text;
   }
 }

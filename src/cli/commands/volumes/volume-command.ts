@@ -38,7 +38,7 @@ export abstract class VolumeCommand extends OutputCommand {
   }
 
   /** Shows the progress of `work`. Ctrl-C ends only the wait, and the result is then undefined. */
-  protected async watch<Result>(work: Work<Result>): Promise<Result | undefined> {
+  protected async watch<Result>(work: Work<Result>, name?: string): Promise<Result | undefined> {
     const { stderr } = this.context;
     const lines = new LiveLines(stderr);
     const shown = new Map<string, LiveLine>();
@@ -61,7 +61,7 @@ export abstract class VolumeCommand extends OutputCommand {
     );
     if (result !== undefined) return result;
     this.exitCode = exitInterrupted;
-    const [followed] = [...shown.keys()].slice(-1);
+    const [followed = name] = [...shown.keys()].slice(-1);
     const check = followed === undefined ? 'orion get volumes' : `orion describe volume ${followed}`;
     this.say(`detached; the work continues. Check it: ${check}`);
     return undefined;

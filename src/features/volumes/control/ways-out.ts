@@ -124,7 +124,7 @@ export function restoreHint(volume: Volume, site: RestoreSite | undefined, facts
   const { spec, status } = volume;
   const { name, uid } = volume.metadata;
   const keeper = usableNodes(facts).find((node) =>
-    states.current.get(node)?.kept.some((one) => one.uid === uid),
+    states.current.get(node)?.kept.some((one) => one.uid === uid && one.only === undefined),
   );
   if (keeper !== undefined && status.backup === undefined)
     return `${keeper} has kept earlier data of ${name}: \`orion volume history ${name}\` lists what can be restored`;

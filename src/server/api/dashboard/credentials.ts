@@ -1,8 +1,9 @@
-// The three forms in which a browser presents a session (src/model/security/sessions.ts). None is accepted in place of another.
+// The four forms in which a browser presents a session (src/model/security/sessions.ts). None is accepted in place of another.
 //
 // cookie  Outlives the page. Accepted only from pages of this peer: SameSite alone would admit other ports of its host.
 // ticket  In the memory of the page. Other peers need it, since a browser sends the cookie to one host only.
 // link    From `orion ui`, or in a QR code. It can only be exchanged for a session, once.
+// grant   In the URL of one download, since a link sends no headers. It is valid only for that URL, and only briefly.
 
 import type { IncomingMessage } from 'node:http';
 import { present } from '../../../lib/assert.ts';
@@ -13,12 +14,12 @@ import type { View } from '../../state/view.ts';
 import type { TokenSubject } from '../token-connections.ts';
 import { isCrossOrigin } from './origins.ts';
 
-export type CredentialForm = 'cookie' | 'ticket' | 'link';
+export type CredentialForm = 'cookie' | 'ticket' | 'link' | 'grant';
 
 export interface Credential {
   readonly form: CredentialForm;
   readonly text: string;
-  /** Of a cookie: see `cookieKeyHeader`. */
+  /** Of a cookie: see `cookieKeyHeader`. Of a grant: the rest of its URL. */
   readonly key?: string | undefined;
 }
 
@@ -31,9 +32,12 @@ export interface Seal {
 type SessionSubject = TokenSubject & Required<Pick<TokenSubject, 'session'>>;
 
 interface Content {
-  readonly subject: SessionSubject;
+  readonly subject: TokenSubject;
   readonly expiresMs: number;
 }
+
+const grantedUrl = /^(\/api\/volumes\/[^/?]+\/file\?.*)&grant=([^&]+)$/;
+const grantMs = 60_000;
 
 export const isLogin = ({ method, url }: IncomingMessage): boolean =>
   method === 'POST' && url === '/api/session';
@@ -60,6 +64,8 @@ export class SessionCredentials {
       const link = isLogin(request) ? listed('link', authorization, 'Link ') : undefined;
       return link ?? listed('ticket', authorization, 'Ticket ');
     }
+    const [, key, grant] = grantedUrl.exec(request.url ?? '') ?? [];
+    if (grant !== undefined) return { form: 'grant', text: grant, key };
     const ticket = listed('ticket', protocols, ticketProtocol);
     // On the default ports, only the scheme distinguishes a plain HTTP page from this peer's own.
     const isOwnPage = !isCrossOrigin(request) && origin?.startsWith('http:') !== true;
@@ -75,8 +81,9 @@ export class SessionCredentials {
     return expiresMs > this.#clock.wallMs() ? subject : undefined;
   }
 
-  issue(form: CredentialForm, subject: SessionSubject, key?: string): string {
-    const content: Content = { subject, expiresMs: this.#clock.wallMs() + limits.sessionIdleMs };
+  issue(form: CredentialForm, subject: TokenSubject, key?: string): string {
+    const lifeMs = form === 'grant' ? grantMs : limits.sessionIdleMs;
+    const content: Content = { subject, expiresMs: this.#clock.wallMs() + lifeMs };
     const seal = present(this.#seal, 'a locked cluster seals sessions');
     return seal.seal(JSON.stringify(content), purposeOf(form, key));
   }

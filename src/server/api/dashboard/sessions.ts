@@ -48,6 +48,17 @@ export const sessionSpec = {
     responses: { 200: jsonResponse('LoginLink', 'the link') },
     errors: ['LEVEL_TOO_LOW'],
   },
+  grantDownload: {
+    ...common,
+    access: 'developer',
+    method: 'post',
+    path: '/api/session/downloads',
+    summary: 'Make a link that downloads one file of a volume as the caller',
+    description: 'Each peer accepts it for a minute, without other credentials.',
+    body: { schema: 'DownloadLinkBody', required: true },
+    responses: { 200: jsonResponse('DownloadLink', 'the link') },
+    errors: ['INVALID'],
+  },
 } as const satisfies Spec;
 
 export function sessionRoutes(credentials: SessionCredentials, clock: Clock): readonly Handler[] {
@@ -109,6 +120,14 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
       });
       const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
       return sendJson(reply, 200, link);
+    }),
+
+    handle(sessionSpec.grantDownload, async ({ request, reply, readBody }) => {
+      const { pathname, search } = new URL((await readBody()).path, 'https://peer'); // As a browser will send it.
+      const path = pathname + search;
+      const token = tokenOf(request);
+      const grant = token === undefined ? '' : `&grant=${credentials.issue('grant', token, path)}`;
+      return sendJson(reply, 200, { path: path + grant });
     }),
   ];
 }

@@ -1,0 +1,101 @@
+// Puts one file, link or directory into a volume whose services run.
+//
+// I1. It appears with one rename, complete and with its owner. A crash can leave the temporary name, which the next restore reuses.
+// I2. A service can swap any name at any moment. So owners, modes and attributes are set through handles, and no link is followed.
+
+import * as fs from 'node:fs';
+import { isErrno } from '../../../src/lib/errors.ts';
+import { isRoot, secondsOf } from '../copier/applier.ts';
+import { writeAttributes } from '../copier/attributes.ts';
+import { type Entry, hasSameStamp, parentOf, separator } from '../copier/entry.ts';
+import { syncFile, writeAll } from '../copier/frames.ts';
+import { handlePath, type Tree } from '../copier/tree.ts';
+import type { Work } from '../copier/work.ts';
+import { isHole } from './parcel.ts';
+import { changedMeanwhile, readBlocks } from './sources.ts';
+
+const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
+
+export const temporaryName = '.orion-restore-5c1e7a90';
+
+export interface Step {
+  readonly entry: Entry;
+  /** What the volume has at its path. */
+  readonly former: Entry | undefined;
+  /** The staged content of a file. */
+  readonly content: string;
+}
+
+/** Throws CONFLICT if the volume no longer has `former`, since only that was kept. */
+export async function install(tree: Tree, { entry, former, content }: Step, work: Work): Promise<void> {
+  const temporary = parentOf(entry.path) + separator + temporaryName;
+  remove(tree.at(temporary));
+  const handle = create(tree, temporary, entry);
+  try {
+    if (entry.kind === 'file') await fill(handle, content, entry, work);
+    await setMetadata(handle, entry, work);
+    await work.yield();
+    work.throwIfEnded();
+    if (!isUnchanged(tree.entryAt(entry.path), former)) throw changedMeanwhile(entry.path);
+    fs.renameSync(tree.at(temporary), tree.at(entry.path));
+  } finally {
+    fs.closeSync(handle);
+    remove(tree.at(temporary));
+  }
+}
+
+/** The ctime does not count: it also changes when another name of the file is replaced. */
+const isUnchanged = (now: Entry | undefined, former: Entry | undefined): boolean =>
+  now === undefined || (former !== undefined && hasSameStamp(now, { ...former, ctimeNs: now.ctimeNs }));
+
+function create(tree: Tree, temporary: string, { kind, path, target }: Entry): number {
+  const name = tree.at(temporary);
+  if (kind === 'file') return fs.openSync(name, O_WRONLY | O_CREAT | O_EXCL, 0o600);
+  if (kind === 'directory') {
+    fs.mkdirSync(name, 0o700);
+    return fs.openSync(name, O_DIRECTORY | O_NOFOLLOW);
+  }
+  fs.symlinkSync(Buffer.from(target, 'latin1'), name);
+  const handle = tree.handleOf(temporary);
+  if (handle === undefined || !fs.fstatSync(handle).isSymbolicLink()) throw changedMeanwhile(path);
+  return handle;
+}
+
+/** Copies, since a subvolume, a device or a mount in the volume allows no rename. */
+async function fill(file: number, content: string, entry: Entry, work: Work): Promise<void> {
+  const staged = fs.openSync(content, 'r');
+  try {
+    fs.rmSync(content);
+    fs.ftruncateSync(file, entry.size);
+    let position = 0;
+    for (const data of readBlocks(staged, entry)) {
+      if (!isHole(data)) writeAll(file, data, position);
+      position += data.length;
+      if (work.isDue) await work.yield();
+    }
+  } finally {
+    fs.closeSync(staged);
+  }
+}
+
+/** In this order, since a change of the owner clears setuid bits and capabilities. */
+async function setMetadata(handle: number, entry: Entry, work: Work): Promise<void> {
+  const own = handlePath(handle);
+  if (isRoot()) fs.chownSync(own, entry.uid, entry.gid);
+  fs.utimesSync(own, secondsOf(entry), secondsOf(entry));
+  if (entry.kind === 'symlink') return;
+  // A setuid bit must not pass to another owner.
+  fs.fchmodSync(handle, fs.fstatSync(handle).uid === entry.uid ? entry.mode : entry.mode & 0o777);
+  if (entry.attributes !== '')
+    await writeAttributes({ handleOf: () => fs.openSync(own, 'r') }, [entry], work);
+  await syncFile(own);
+}
+
+function remove(name: Buffer): void {
+  try {
+    fs.unlinkSync(name);
+  } catch (error) {
+    if (isErrno(error, 'EISDIR')) fs.rmdirSync(name);
+    else if (!isErrno(error, 'ENOENT')) throw error;
+  }
+}

@@ -1,0 +1,26 @@
+// Finds the files that a process of this machine can still write to. It would not notice that one was replaced, and lose those writes.
+
+import * as fs from 'node:fs';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { type Entry, shown } from '../copier/entry.ts';
+import type { Tree } from '../copier/tree.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { allMappedInodes, writableFilesOf } from '../pausing/processes.ts';
+
+/** Throws CONFLICT. */
+export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
+  const descriptors = new Map<bigint, string[]>();
+  for (const { inode, link } of writableFilesOf(entriesIn('/proc').map(Number).filter(Number.isInteger)))
+    descriptors.set(inode, [...(descriptors.get(inode) ?? []), link]);
+  const mapped = allMappedInodes();
+  for (const { kind, path, inode } of entries) {
+    // Other file systems have the same inode numbers.
+    const isSame = (link: string): boolean =>
+      unlessUnreadable(() => fs.statSync(link).dev === fs.lstatSync(tree.at(path)).dev) === true;
+    if (kind === 'file' && (mapped.has(inode) || descriptors.get(inode)?.some(isSame) === true))
+      throw new OrionError(
+        'CONFLICT',
+        `A program has ${shown(path)} open for writing, as a database does: stop its service first, or restore the whole volume.`,
+      );
+  }
+}

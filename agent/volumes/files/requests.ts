@@ -1,0 +1,193 @@
+// Serves the leader's requests for single files: finds the data, and keeps it valid while a helper process works on it.
+//
+// Q1. Work on live data ends with the first orders that begin to move or replace it. A restore would miss the last copy, and an open
+//     file would keep a device mounted.
+// Q2. The restores of one volume take turns.
+
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Readable, Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import type { FrameSocket } from '../../../src/platform/tunnels/frame-socket.ts';
+import type { FilesRequest } from '../../../src/protocol/agent/volume-files.ts';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import type { ModuleHost } from '../../module.ts';
+import { BackupFiles } from '../../volume-backups/files.ts';
+import { openRepository } from '../../volume-backups/repository.ts';
+import type { VolumeDirectories } from '../directories.ts';
+import { keptRecordOf } from '../layout.ts';
+import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import { dataName } from '../paths.ts';
+import { runJob, type Transfer } from './helper.ts';
+import type { ReadJob } from './jobs.ts';
+import { parcelEnd } from './parcel.ts';
+
+/** Each has a process. */
+const requestsMax = 8;
+
+type Data<Kind> = Extract<FilesRequest['data'], { kind: Kind }>;
+type Reading = Omit<ReadJob, 'from'> & { readonly volume: VolumeId };
+type Host = VolumeHost & { readonly directories: VolumeDirectories };
+type Node = Pick<ModuleHost, 'nodeId' | 'directory' | 'assigned'>;
+
+export class FileRequests implements VolumeExtension {
+  readonly #host: Host;
+  readonly #node: Node;
+  readonly #running = new Map<FilesRequest, AbortController>();
+  /** By uid: the last restore in line. */
+  readonly #restores = new Map<string, Promise<void>>();
+
+  constructor(host: Host, node: Node) {
+    this.#host = host;
+    this.#node = node;
+  }
+
+  /** Q1. */
+  onOrders(): void {
+    for (const [{ action, volume, data }, controller] of this.#running) {
+      if (data.kind !== 'live') continue;
+      const { epoch, operation } = this.#groupOf(volume)?.volumes.find(({ uid }) => uid === volume.uid) ?? {};
+      const isInTheWay = operation !== undefined && (action === 'restore' || operation.step !== 'preparing');
+      if (epoch !== data.epoch || isInTheWay) controller.abort(notHere(volume));
+    }
+  }
+
+  async serve(
+    request: FilesRequest,
+    frames: FrameSocket,
+    closed: AbortSignal,
+    input: Readable,
+  ): Promise<void> {
+    const output = new Writable({
+      write: (chunk: Buffer, _encoding, done) => void frames.send('output', chunk).then(() => done()),
+      final: (done) => void frames.send('output').then(() => done()),
+    });
+    const controller = new AbortController();
+    try {
+      this.#admit();
+      this.#running.set(request, controller);
+      this.onOrders();
+      await this.#run(request, { input, output, signal: AbortSignal.any([closed, controller.signal]) });
+    } catch (cause) {
+      throw isOrionError(cause) ? new Error(`${cause.code}: ${cause.message}`, { cause }) : cause;
+    } finally {
+      this.#running.delete(request);
+    }
+    if (request.action === 'send') output.write(parcelEnd);
+    await finished(output.end());
+  }
+
+  #admit(): void {
+    if (this.#running.size >= requestsMax)
+      throw new OrionError(
+        'BUSY',
+        `The node ${this.#node.nodeId} serves ${requestsMax} requests for files: try again later.`,
+      );
+  }
+
+  #run({ action, data, ...rest }: FilesRequest, transfer: Transfer): Promise<void> {
+    if (action === 'restore')
+      return this.#inTurn(rest.volume, () => this.#restore(rest.volume, rest.path, transfer));
+    const reading = { ...rest, action };
+    if (data.kind === 'kept') return this.#readKept(reading, data, transfer);
+    if (data.kind === 'copy') return this.#readCopy(reading, data, transfer);
+    if (data.kind === 'backup') return this.#readBackup(reading, data, transfer);
+    return runJob({ ...reading, from: { data: this.#liveOf(rest.volume).data } }, transfer);
+  }
+
+  /** Q2. */
+  #inTurn({ uid }: VolumeId, restore: () => Promise<void>): Promise<void> {
+    const own = this.#restores.get(uid)?.then(restore, restore) ?? restore();
+    this.#restores.set(uid, own);
+    return own.finally(() => this.#restores.get(uid) === own && this.#restores.delete(uid));
+  }
+
+  async #restore(volume: VolumeId, path: string, transfer: Transfer): Promise<void> {
+    const { layout } = this.#host;
+    const { data, isUsed } = this.#liveOf(volume);
+    const mounted = (isUsed ? this.#node.assigned() : [])
+      .flatMap(({ workload }) => workload.volumes ?? [])
+      .flatMap((mount) => (mount.volume === volume.name ? (mount.subPath ?? []) : []));
+    const time = new Date(layout.clock.nowMs()).toISOString();
+    const record = { ...keptRecordOf(volume, 'replaced', time), only: path };
+    await layout.withScratch((scratch) => {
+      const to = { data, scratch, kept: layout.keptNextTo(scratch), mounted, record };
+      return runJob({ action: 'restore', path, to }, transfer).finally(() => this.#host.onChange());
+    }, layout.sites.ofName(volume.name));
+  }
+
+  async #readKept(reading: Reading, { id }: Data<'kept'>, transfer: Transfer): Promise<void> {
+    const { layout, directories } = this.#host;
+    const removed = new OrionError(
+      'NOT_FOUND',
+      `The kept data ${id} was removed or rearranged: see the history.`,
+    );
+    const kept = layout.kept().find((one) => one.id === id && one.name === reading.volume.name);
+    if (kept === undefined) throw removed;
+    const { name, uid, path, isThin } = kept;
+    const from = isThin
+      ? {
+          thin: dirname(path),
+          copy: layout.pathOf('copies', uid),
+          live: directories.dataOf(name),
+          sending: layout.pathOf('sending', uid),
+        }
+      : { data: path, seal: dirname(path) };
+    await runJob({ ...reading, from }, transfer);
+    // Kept data is renamed before its first file is removed, so all was read if the path still exists.
+    if (!existsSync(path)) throw removed;
+  }
+
+  async #readCopy(reading: Reading, { generation }: Data<'copy'>, transfer: Transfer): Promise<void> {
+    const replaced = new OrionError('NOT_FOUND', 'A newer copy has replaced that one: see the history.');
+    // An owner would copy the whole volume.
+    if (this.#groupOf(reading.volume)?.owner === this.#node.nodeId) throw replaced;
+    const work = { signal: transfer.signal, onProgress: () => {} };
+    await this.#host.withGenerations([reading.volume], work, async ([held], signal) => {
+      if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
+      await runJob(
+        { ...reading, from: { data: held.data, seal: dirname(held.data) } },
+        { ...transfer, signal },
+      );
+    });
+  }
+
+  async #readBackup(
+    reading: Reading,
+    { repository, snapshot }: Data<'backup'>,
+    transfer: Transfer,
+  ): Promise<void> {
+    const { layout } = this.#host;
+    const { output, signal } = transfer;
+    const open = await openRepository(
+      { directory: this.#node.directory, clock: layout.clock },
+      repository,
+      signal,
+    );
+    const files = new BackupFiles(open, { snapshot, path: reading.path, signal });
+    if (reading.action === 'list') return void output.write(JSON.stringify(await files.list(reading.after)));
+    if (reading.action === 'download') return files.download(output);
+    return layout.withScratch(async (scratch) => {
+      const data = join(scratch, dataName);
+      await files.unpack(data);
+      await runJob({ ...reading, from: { data } }, transfer);
+    }, layout.sites.ofName(reading.volume.name));
+  }
+
+  /** Throws for a volume with a fault, too. */
+  #liveOf(volume: VolumeId): NonNullable<ReturnType<Host['liveOf']>> {
+    const live = this.#host.liveOf(volume);
+    if (live === undefined) throw notHere(volume);
+    return live;
+  }
+
+  #groupOf({ uid }: VolumeId): GroupOrder | undefined {
+    return this.#host.orders().groups.find(({ volumes }) => volumes.some((one) => one.uid === uid));
+  }
+}
+
+const notHere = ({ name }: VolumeId): OrionError =>
+  new OrionError('CONFLICT', `The volume "${name}" is being moved or replaced: try again afterwards.`);

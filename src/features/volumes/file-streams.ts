@@ -1,0 +1,115 @@
+// Finds the node that has some data of a volume, and opens streams for its files (src/protocol/agent/volume-files.ts).
+
+import type { Duplex } from 'node:stream';
+import type { z } from 'zod';
+import { assert, present } from '../../lib/assert.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import type { Volume } from '../../model/objects.ts';
+import type { FilesRequest } from '../../protocol/agent/volume-files.ts';
+import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
+import type { View } from '../../server/state/view.ts';
+import type { BackupLists } from '../volume-backups/lists.ts';
+import { isServed } from './control/copies.ts';
+import { groupIn } from './control/groups.ts';
+import { entryAt, type HistoryParts } from './history-routes.ts';
+import type { Restorable } from './history.ts';
+import { volumeLimits } from './limits.ts';
+
+export interface FileParts extends HistoryParts {
+  readonly backups: Pick<BackupLists, 'list' | 'repositoryFor'>;
+  readonly tunnels: Pick<Tunnels, 'assertReachable' | 'openStream'>;
+}
+
+export type Site = Pick<FilesRequest, 'volume' | 'data'> & { readonly node: string };
+
+export class FileStreams {
+  readonly #parts: FileParts;
+  /** A user opens many directories of one backup, and a list of the backups takes seconds. */
+  #last: { readonly uid: string; readonly entry: Restorable; readonly untilMs: number } | undefined;
+
+  constructor(parts: FileParts) {
+    this.#parts = parts;
+  }
+
+  async entryAt(volume: Volume, at: string): Promise<Restorable> {
+    const { clock, states } = this.#parts;
+    const { uid } = volume.metadata;
+    const last = this.#last;
+    const isKnown = last?.uid === uid && last.entry.id === at && clock.monotonicMs() < last.untilMs;
+    if (isKnown && states.current.has(last.entry.reader ?? '')) return last.entry;
+    const entry = await entryAt(this.#parts, volume, at);
+    if (entry.kind === 'backup')
+      this.#last = { uid, entry, untilMs: clock.monotonicMs() + volumeLimits.knownBackupMs };
+    return entry;
+  }
+
+  /** Throws CONFLICT unless its node serves the volume. */
+  liveSite(volume: Volume, view: View): Site {
+    const { name } = volume.metadata;
+    const { phase, node = '', epoch } = volume.status;
+    if (phase !== 'ready') throw new OrionError('CONFLICT', `The volume "${name}" has no data yet.`);
+    if (!isServed(groupIn(view, volume), this.#parts.states))
+      throw new OrionError(
+        'CONFLICT',
+        `The volume "${name}" is not available on ${node}: see \`orion describe volume ${name}\`. Files of its history can still be listed and downloaded.`,
+      );
+    return this.#site(volume, node, { kind: 'live', epoch });
+  }
+
+  siteOf(volume: Volume, entry: Restorable): Site {
+    const { source } = entry;
+    const node = entry.kind === 'backup' ? present(entry.reader, 'a node has listed it') : entry.node;
+    if (source.kind === 'kept') return this.#site(volume, node, { kind: 'kept', id: source.id });
+    if (source.kind === 'copy')
+      return this.#site(volume, node, { kind: 'copy', generation: source.generation });
+    assert(source.kind === 'backup', 'the history has no imports');
+    const repository = this.#parts.backups.repositoryFor(node, source.target, source.volume);
+    return this.#site(volume, node, { kind: 'backup', repository, snapshot: source.snapshot });
+  }
+
+  async open(
+    { node, ...site }: Site,
+    rest: Omit<FilesRequest, keyof Site>,
+    signal: AbortSignal,
+  ): Promise<Duplex> {
+    const request = { ...site, ...rest };
+    return this.#parts.tunnels
+      .openStream(node, (id) => ({ type: 'volumes.files', id, request }), signal)
+      .catch((error: unknown) => Promise.reject(failureOf(error)));
+  }
+
+  #site({ metadata: { name, uid } }: Volume, node: string, data: Site['data']): Site {
+    if (!this.#parts.states.current.has(node))
+      throw new OrionError(
+        'CONFLICT',
+        `The node ${node} has this data, and is not connected: choose another entry of the history.`,
+      );
+    this.#parts.tunnels.assertReachable(node, 'level4');
+    return { node, volume: { name, uid }, data };
+  }
+}
+
+/** Throws the error of the node, unless all has arrived. */
+export async function* outputOf(stream: Duplex): AsyncGenerator<Buffer> {
+  try {
+    yield* stream;
+  } catch (error) {
+    throw failureOf(error);
+  }
+}
+
+export async function resultOf<Result>(stream: Duplex, schema: z.ZodType<Result>): Promise<Result> {
+  let json = Buffer.alloc(0);
+  for await (const chunk of outputOf(stream)) {
+    json = Buffer.concat([json, chunk]);
+    if (json.length > volumeLimits.filePageBytesMax)
+      throw new OrionError('CONFLICT', 'The response of the node is too long.');
+  }
+  return schema.parse(JSON.parse(json.toString()));
+}
+
+function failureOf(error: unknown): OrionError {
+  const [, named, message = ''] = /^(?:([A-Z_]+): )?(.*)/s.exec(messageOf(error)) ?? [];
+  const code = (['NOT_FOUND', 'INVALID', 'BUSY'] as const).find((one) => one === named) ?? 'CONFLICT';
+  return new OrionError(code, message.slice(0, volumeLimits.errorCharsMax));
+}

@@ -1,0 +1,177 @@
+// The jobs that list, read and restore single files, on real directories.
+
+import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { expect, onTestFinished, test } from 'vitest';
+import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
+import { temporaryName } from '../../agent/volumes/files/install.ts';
+import { type FileJob, outputOf, type ReadJob } from '../../agent/volumes/files/jobs.ts';
+import { parcelEnd } from '../../agent/volumes/files/parcel.ts';
+import { expiredOf } from '../../agent/volumes/history/retention.ts';
+import { keptIn, keptRecordOf } from '../../agent/volumes/layout.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
+import type { PathRestored, VolumeFiles } from '../../src/model/volumes/files-schema.ts';
+import { temporaryDirectory } from '../agent/rig.ts';
+import { canMountTmpfs, mountTmpfs } from '../e2e/mounts.ts';
+
+const { signal } = new AbortController();
+
+async function run(job: FileJob, input: readonly Buffer[] = []): Promise<Buffer> {
+  const parts: Buffer[] = [];
+  for await (const part of outputOf(job, Readable.from(input), signal)) parts.push(Buffer.from(part));
+  return Buffer.concat(parts);
+}
+
+/** The earlier data `old`, the volume `live`, and a directory `outside` of both. */
+class Bench {
+  readonly root = temporaryDirectory();
+  from: ReadJob['from'] = { data: join(this.root, 'old') };
+
+  constructor(script: string) {
+    this.sh(`mkdir old live outside; echo outside > outside/a; ${script}`);
+  }
+
+  sh(script: string): string {
+    return execFileSync('sh', ['-ec', script], { cwd: this.root, encoding: 'utf8' });
+  }
+
+  /** From now on, it reads a copy of `old` with checksums. */
+  async seal(): Promise<void> {
+    const [data, to] = [join(this.root, 'old'), join(this.root, 'data')];
+    const none = async (): Promise<Set<bigint>> => new Set();
+    const pause = async () => ({ resume: async () => ({ isWhole: true, milliseconds: 0 }) });
+    const writers = { mappedInodes: none, openInodes: none, pause };
+    await copyGeneration([{ data, to, isSealed: true }], { writers, pauseMs: 60_000 });
+    this.from = { data: to, seal: this.root };
+  }
+
+  read(action: ReadJob['action'], path: string, after?: string): Promise<Buffer> {
+    return run({ action, path, after, from: this.from });
+  }
+
+  async restore(path: string, { end = [parcelEnd], mounted = [] as string[] } = {}): Promise<PathRestored> {
+    const record = {
+      ...keptRecordOf({ name: 'v', uid: 'u' }, 'replaced', new Date().toISOString()),
+      only: path,
+    };
+    const scratch = fs.mkdtempSync(join(this.root, 'scratch'));
+    const to = { data: join(this.root, 'live'), scratch, kept: join(this.root, 'kept'), mounted, record };
+    const result = await run({ action: 'restore', path, to }, [await this.read('send', path), ...end]);
+    return JSON.parse(result.toString()) as PathRestored;
+  }
+}
+
+test('any name has a text without control characters, and no path leaves the volume', () => {
+  const random = Array.from({ length: 5_000 }, () => randomBytes(6).toString('latin1'));
+  const isLost = (name: string): boolean =>
+    decodeName(encodeName(name)) !== name || /\p{Cc}/u.test(encodeName(name));
+  expect(['\\x41', '\\\xff', '\xed\xa0\x80', ...random].filter(isLost)).toEqual([]);
+  expect(encodeName(decodeName('Grüße \\ 🐈'))).toBe('Grüße \\ 🐈');
+  for (const path of ['..', 'a/../..', '\\x2e\\x2e', 'a\\x2fb', 'a\\x00', 'n'.repeat(256)])
+    expect(() => namesInPath(path)).toThrow(/path/);
+});
+
+test('a large directory comes in pages, with each name once', async () => {
+  const bench = new Bench(`cd old; seq 1000 2000 | xargs touch; mkfifo "$(printf 'z\\n\\377')"`);
+  const pages: VolumeFiles[] = [];
+  do pages.push(JSON.parse(String(await bench.read('list', '', pages.at(-1)?.next))) as VolumeFiles);
+  while (pages.at(-1)?.next !== undefined);
+  expect(pages.map(({ files }) => [files[0]?.name, files.length])).toEqual([
+    ['1000', 500],
+    ['1500', 500],
+    ['2000', 2],
+  ]);
+  expect(pages[2]?.files[1]).toMatchObject({ name: 'z\\x0a\\xff', type: 'other' });
+  await expect(bench.read('download', 'z\\x0a\\xff')).rejects.toThrow('not a regular file');
+});
+
+test.for([false, true])(
+  'a directory gets its files back, and keeps newer ones; checksums: %s',
+  async (isSealed) => {
+    const bench =
+      new Bench(`mkdir -p old/d/sub; cd old; echo first > a; ln a d/second; cd d; echo same > same; echo old > changed
+    echo odd > "sub/$(printf 'a\\n\\377')"; ln -s ../../outside/a link; truncate -s 8M sparse; setfattr -n user.tag -v 1 changed
+    if [ "$(id -u)" = 0 ]; then chown -hR 999:998 sub link changed; fi; chmod 4750 changed; chmod 710 sub
+    cd ../..; mkdir live/d; cp -p old/d/same live/d; echo new | tee live/d/changed live/d/added live/d/${temporaryName}
+    ln live/d/changed live/d/second`);
+    if (isSealed) await bench.seal();
+    const untouched = (): string => bench.sh('stat -c "%i %u %y" live/d/same outside/a');
+    const before = untouched();
+    const { files, kept } = await bench.restore('d');
+    expect([files, untouched()]).toEqual([5, before]);
+    expect(bench.sh('rsync -aOXni --checksum --delete old/d/ live/d; ls live')).toMatch(
+      /^\*deleting +added\nd\n$/,
+    );
+    expect(bench.sh('stat -c %b live/d/sparse')).toBe('0\n');
+    expect(keptIn(join(bench.root, 'kept'))).toMatchObject([{ id: kept, only: 'd', isReusable: false }]);
+    expect(bench.sh('cd kept/*/part; grep -r . | sort')).toBe('d/changed:new\nd/second:new\n');
+    expect(await bench.restore('d')).toEqual({ files: 0 });
+  },
+);
+
+test('links are neither read nor written through', async () => {
+  const bench = new Bench(`mkdir old/d; echo old | tee old/d/a old/a; ln -s ../outside old/out
+    ln -s ../outside live/d; ln -s ../outside/a live/a; ln -s ../outside/a live/${temporaryName}`);
+  await expect(bench.read('list', 'out')).rejects.toThrow('not a directory');
+  await expect(bench.read('download', 'out/a')).rejects.toThrow('has no "out/a"');
+  await expect(bench.restore('d/a')).rejects.toThrow('"d" is no longer a directory');
+  await bench.restore('a');
+  expect(bench.sh('cat live/a outside/*; readlink kept/*/part/a')).toBe('old\noutside\n../outside/a\n');
+});
+
+test('a service that keeps swapping a directory for a link gets nothing written outside', async () => {
+  const bench = new Bench('mkdir old/d live/d; echo old > old/d/a; ln -s ../outside live/link');
+  const swap = 'while :; do mv -T d x; mv -T link d; mv -T d link; mv -T x d; rm -rf x; done';
+  const service = spawn('sh', ['-c', swap], { cwd: join(bench.root, 'live'), stdio: 'ignore' });
+  try {
+    for (let round = 0; round < 20; round++) {
+      fs.appendFileSync(join(bench.root, 'old/d/a'), '.');
+      await bench.restore('d/a').catch(messageOf);
+    }
+  } finally {
+    service.kill();
+    await once(service, 'exit');
+  }
+  expect(bench.sh('ls -A outside; cat outside/a')).toBe('a\noutside\n');
+});
+
+test('nothing changes if a file is in use, the transfer is cut, or the entry is damaged', async () => {
+  const bench = new Bench('mkdir old/d live/d; echo old > old/d/a; echo new > live/d/a');
+  const log = fs.openSync(join(bench.root, 'live/d/wal'), 'a');
+  await expect(bench.restore('d')).rejects.toThrow('"d/wal" open for writing');
+  fs.closeSync(log);
+  await expect(bench.restore('d', { mounted: ['d', 'd/a'] })).rejects.toThrow('"d/a" is mounted');
+  await expect(bench.restore('d', { end: [] })).rejects.toThrow('interrupted');
+  await bench.seal();
+  bench.sh('echo rot > data/d/a');
+  await expect(bench.restore('d')).rejects.toThrow('"d/a" is damaged');
+  expect([bench.sh('cat live/d/a'), keptIn(join(bench.root, 'kept'))]).toEqual(['new\n', []]);
+});
+
+test('a download fails if the file changes meanwhile', async () => {
+  const bench = new Bench('echo old > old/a');
+  const parts = outputOf({ action: 'download', path: 'a', from: bench.from }, Readable.from([]), signal);
+  await parts.next();
+  bench.sh('echo longer > old/a');
+  await expect(Readable.from(parts).toArray()).rejects.toThrow('has changed meanwhile');
+});
+
+test.skipIf(!canMountTmpfs)('a volume with its own file system gets the files only if all fit', async () => {
+  const bench = new Bench('mkdir old/d; for name in a b; do head -c 3M /dev/urandom > old/d/$name; done');
+  onTestFinished(mountTmpfs(join(bench.root, 'live'), 4));
+  await expect(bench.restore('d')).rejects.toThrow('not enough space');
+  expect(bench.sh('ls -A live')).toBe('');
+  await bench.restore('d/a');
+  expect(bench.sh('cmp old/d/a live/d/a; ls -A live/d')).toBe('a\n');
+});
+
+test('replaced files expire after a week, and push out no whole entry', () => {
+  const whole = { uid: 'u', reason: 'replaced', hours: 300 } as const;
+  const parts = [1, 2, 3, 200].map((hours) => Object.assign({}, whole, { hours, only: 'a' }));
+  expect(expiredOf([...parts, whole])).toEqual([parts[3]]);
+});
