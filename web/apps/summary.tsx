@@ -12,9 +12,11 @@ import { stateIn } from '../../src/views/model/service-state.ts';
 import { stateSpan } from '../../src/views/model/states.ts';
 import { objectOf } from '../../src/views/model/world.ts';
 import { printable } from '../../src/views/text.ts';
+import { editProgram } from '../actions/forms.tsx';
 import { VolumeList, volumesNamed } from '../data/volumes.tsx';
 import { store } from '../live/store.ts';
 import { appPath } from '../paths.ts';
+import { may } from '../session/session.ts';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, Link } from '../ui/text.tsx';
 import { LatestEvents } from '../views/latest-events.tsx';
@@ -57,7 +59,11 @@ export function Summary({
           <VolumeList volumes={volumes} />
         </Panel>
       )}
-      <LatestEvents isShown={isOwn} />
+      <LatestEvents
+        isShown={(event) =>
+          isOwn(event) && (event.spec.type === 'Warning' || event.spec.regarding.kind !== 'Assignment')
+        }
+      />
     </>
   );
 }
@@ -85,6 +91,11 @@ function Member({ member }: { readonly member: AppMember }): VNode {
       <Badge
         {...stateSpan(kind === 'Job' ? (status.lastRun?.state ?? 'never ran') : stateIn(world, member).word)}
       />
+      {may('developer') && (
+        <button class="quiet" onClick={() => editProgram(member)}>
+          Edit
+        </button>
+      )}
     </li>
   );
 }

@@ -49,7 +49,9 @@ export function Survival({
       <p class={`strong ${tone}`}>
         <Icon name={tone === 'good' ? 'check' : 'alert'} /> {text}
       </p>
-      {obstacles.length === 0 && <p class="dim">{withCode(survivalLine(view))}</p>}
+      {obstacles.length === 0 && (
+        <p class="dim">{withCode(`It${survivalLine(view).slice(app.name.length)}`)}</p>
+      )}
       {obstacles.map((one) => (
         <div key={one.message}>
           <p>{withCode(one.message.replace(/^(the|no|it) /, capitalized))}.</p>

@@ -16,7 +16,7 @@ const shownMs = { good: 3_600_000, warn: 86_400_000, bad: 7 * 86_400_000 };
 const outcomes = {
   updated: ['good', 'The app was updated'],
   undone: ['good', 'The app is back at its earlier version and data'],
-  rejected: ['warn', 'The new version failed its trial, so nothing was changed'],
+  rejected: ['warn', 'The app keeps its version'],
   unchanged: ['warn', 'The change could not be made'],
   reverted: ['warn', 'The new version failed, so the app went back with its data'],
   failed: ['bad', 'The update has failed'],
@@ -72,7 +72,7 @@ function Result({ outcome, message, time }: UpdateResult): VNode | null {
       <summary>
         <strong>{headline}</strong> · <Ago at={time} />
       </summary>
-      <p>{withCode(capitalized(text))}</p>
+      <p>{withCode(text.replace(/^[a-z]+ /, capitalized))}</p>
       {output.length > 0 && <pre class="listing">{output.map(printable).join('\n')}</pre>}
     </details>
   );

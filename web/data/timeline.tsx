@@ -58,7 +58,7 @@ export function Timeline(props: TimelineProps): VNode {
                 <p>
                   <span class="strong">{printable(titleOf(moment))}</span>{' '}
                   <span class="dim">
-                    <Ago at={moment.time} />
+                    · <Ago at={moment.time} />
                   </span>
                 </p>
                 <p class="dim small">

@@ -8,7 +8,7 @@ import { latestFirst, regardingText } from '../../src/views/pages/events.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Empty, Panel } from '../ui/parts.tsx';
-import { Link, Time } from '../ui/text.tsx';
+import { Ago, Link } from '../ui/text.tsx';
 
 const eventsMax = 6;
 
@@ -42,7 +42,9 @@ export function LatestEvents({
                   {printable(event.spec.reason)}
                 </span>
               </span>
-              <Time at={event.status.lastSeen} />
+              <span class="dim">
+                <Ago at={event.status.lastSeen} />
+              </span>
             </p>
             <p class="dim">{printable(event.spec.message.split('\n')[0] ?? '')}</p>
           </li>

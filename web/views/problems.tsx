@@ -48,7 +48,8 @@ function Problem({ cause }: { readonly cause: Cause }): VNode {
   const { ref, tone, why, effects } = cause;
   const all = [cause, ...effects];
   const failovers = failoversOf(all.map((one) => one.ref));
-  const isExplained = ref.kind !== 'Alert' && (ref.kind !== 'Node' || tone === 'warn') && why !== '';
+  const isLost = ref.kind === 'Node' && store.world.nodes.get(ref.name)?.status.state !== 'ready';
+  const isExplained = ref.kind !== 'Alert' && !isLost && why !== '';
   return (
     <li data-row>
       <Icon name="alert" tone={tone} />

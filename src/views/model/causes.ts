@@ -10,6 +10,7 @@ import type { Service, Volume } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import { placeNamesOf, placeProblem } from '../../model/volumes/places.ts';
 import { currentIncidents } from '../explain/alert-text.ts';
 import { type Problem, problemsOf } from './problems.ts';
 import { type KindName, type Ref, refText } from './refs.ts';
@@ -172,5 +173,8 @@ function suspectsOfVolume({ spec, status }: Volume, why: string, world: World): 
   const words = why.split(/[^\w-]+/);
   const named = words.filter((word) => world.nodes.has(word));
   const target = words.find((word) => word === spec.backup?.to);
+  const owner = world.nodes.get(status.node ?? '');
+  const lacksDisk = owner !== undefined && placeNamesOf(owner).some((place) => placeProblem(owner, place));
+  if (lacksDisk && status.outage !== undefined) return refs('Node', [status.node]);
   return [...lostNodes(world, [status.node, ...named]), ...refs('BackupTarget', [target])];
 }
