@@ -211,7 +211,7 @@ export const groups: readonly Stage[] = [
         'test/web/units/',
       ]),
     ),
-    needing('chromium podman restic', tests('dashboard-tasks', ['test/web/tasks/'])),
+    needing('chromium podman registry restic', tests('dashboard-tasks', ['test/web/tasks/'])),
     tests(
       'cli',
       filesIn(

@@ -96,7 +96,7 @@ journeyOnSite('delivery', { hasPodman: true, skip: !hasChromium }, (step, site) 
     await Promise.all([opened, apps.locator(`a[href="${url}"]`).click()]);
     await see(await opened, 'page-49');
 
-    await page.goto(new URL('/services/web/logs', link).href);
+    await page.goto(new URL('/apps/blog/logs', link).href);
     await see(page, 'serving page-49');
     expect(errors).toEqual([]);
   });

@@ -175,6 +175,7 @@ journey(
       await see(page.getByRole('row', { name: 'cabin' }), '1/1');
       expect(await screenDefects(page)).toEqual([]);
       await page.getByRole('link', { name: 'Apps' }).click();
+      await page.getByRole('link', { name: 'Services' }).click();
       await page.getByLabel('Current cluster').selectOption('cabin');
       await page.waitForURL(/services\?cluster=cabin/);
       const service = page.getByRole('link', { name: 'till', exact: true });

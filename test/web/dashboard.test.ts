@@ -24,6 +24,10 @@ import { deploy, logIn, type Shop, startShop } from './shop.ts';
 /** Each URL with a text that it shows once its data has arrived. */
 const views: readonly (readonly [string, string | RegExp])[] = [
   ['/', '3/3 voters, can lose 1'],
+  ['/apps', 'shop.localhost'],
+  ['/apps/shop', 'The service transcoder fits on no machine.'],
+  ['/apps/shop/logs', 'mailer/0'],
+  ['/apps/shop/data', 'This app has no volumes'],
   ['/map', 'shop.localhost'],
   ['/services/web/events', 'Timeline'],
   ['/services/web/top', 'web/0'],
@@ -189,7 +193,7 @@ journey(
       await page.getByRole('link', { name: 'Apps', exact: true }).click();
       await button(page, 'Log out').waitFor({ state: 'hidden' });
       await page.reload();
-      await expectText('transcoder');
+      await expectText('shop.localhost');
       expect(await page.evaluate('getComputedStyle(document.body).colorScheme')).toBe('dark');
       expect(await violations(page)).toEqual([]);
       await page.setViewportSize({ width: 1280, height: 800 }); // the remaining tests run in the dark theme
@@ -470,6 +474,11 @@ journey(
       await expectText('after-the-kill');
       await command('scale transcoder 2');
       await visit(page, '/');
+      await page
+        .getByRole('listitem')
+        .filter({ hasText: 'The service transcoder' })
+        .locator('summary')
+        .click();
       await expectText('0/2');
       await expectText('2/3 voters, can lose 0');
     });
@@ -485,7 +494,7 @@ journey(
       await expectText(/STALE (1[2-9]|[2-9]\d|\d{3,}) s/);
       await expectText('Revision 3');
       await visit(page, '/');
-      await expectText('service/transcoder');
+      await expectText('The service transcoder');
       expect(await violations(page)).toEqual([]);
       for (const peer of shop.cluster.peers) peer.start();
       await expectText('3/3 voters, can lose 1');

@@ -44,6 +44,12 @@ async function takeScreenshots(page: Page): Promise<void> {
   await visit(page, '/services/photos');
   await page.getByRole('img', { name: 'Memory' }).waitFor();
   await save(page, 'service', { height: 636 });
+  await visit(page, '/apps/photos');
+  await see(page, 'Survives its machine');
+  await save(page, 'app', { height: 588 });
+  await visit(page, '/apps/photos/data');
+  await see(page, /^Backup$/);
+  await save(page, 'data', { height: 588 });
   await visit(page, '/map');
   await save(page, 'map');
   await visit(page, '/');

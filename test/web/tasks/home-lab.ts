@@ -16,8 +16,8 @@ export interface Laptop extends Tab {
   close(): Promise<void>;
 }
 
-/** Secures the cluster, and logs in as a developer. Names below home.arpa lead to the node. */
-export async function openLaptop(lab: AppLab): Promise<Laptop> {
+/** Secures the cluster, and logs in. Names below home.arpa lead to the node. */
+export async function openLaptop(lab: AppLab, role = 'developer'): Promise<Laptop> {
   const { stranger, node } = lab;
   const run = async (...args: readonly string[]): Promise<string> => {
     const { exitCode, stdout, stderr } = await lab.orion(...args);
@@ -25,11 +25,12 @@ export async function openLaptop(lab: AppLab): Promise<Laptop> {
     return stdout;
   };
   const context = /^Context (\S+)/m.exec(await run('cluster', 'lock'))?.[1] ?? '';
-  const orion: Laptop['orion'] = (...args) => run(...args, '--context', context);
+  const orion: Laptop['orion'] = (...args) =>
+    run(...args.toSpliced([...args, '--'].indexOf('--'), 0, '--context', context));
   // With --yes, it would disconnect an agent that is late.
   await lab.cluster.until('the agent has its certificate', () => orion('cluster', 'lock', '--finish'));
   const { token } = JSON.parse(
-    await orion('token', 'create', '--name', 'ada', '--role', 'developer', '-o', 'json'),
+    await orion('token', 'create', '--name', 'ada', '--role', role, '-o', 'json'),
   ) as { token: string };
   const browser = await launchBrowser(stranger, [
     `--host-resolver-rules=MAP *.home.arpa ${node.box.address}`,

@@ -69,7 +69,7 @@ journey(
         expect(tabs.length).toBeLessThanOrEqual(5);
         for (const tab of tabs) paths.push((await tab.getAttribute('href')) ?? '');
       }
-      const lists = `services replicas top jobs runs queues nodes cluster events alerts silences channels routes certificates
+      const lists = `apps services replicas top jobs runs queues nodes cluster events alerts silences channels routes certificates
       releases upgrades repositories addresses models backups images volumes backuptargets settings secrets tokens plugins audit`;
       expect(paths).toEqual(expect.arrayContaining(lists.split(/\s+/).map((name) => `/${name}`)));
     });
