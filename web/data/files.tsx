@@ -2,19 +2,20 @@
 
 import type { VNode } from 'preact';
 import type { Volume } from '../../src/model/objects.ts';
-import type { VolumeFiles } from '../../src/model/volumes/files-schema.ts';
+import type { PathRestore, VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import type { HistoryEntry, Moment } from '../../src/model/volumes/history-schema.ts';
 import { failureText } from '../../src/views/live/failure-text.ts';
+import { ask, line, write } from '../../src/views/model/questions.ts';
 import { valueOf } from '../../src/views/model/response.ts';
+import { plural } from '../../src/views/model/wording.ts';
 import { formatBytes, printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
+import { settle } from '../actions/settle.tsx';
 import { useOnce } from '../live/once.ts';
 import { navigate, useParam } from '../router.ts';
 import { client } from '../session/session.ts';
 import { originOf } from '../session/transport.ts';
-import { Form } from '../ui/form.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { Pending } from '../ui/notices.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
 import { toast } from '../ui/toast.tsx';
@@ -165,20 +166,19 @@ async function download({ moment, volume, path }: Place): Promise<void> {
 }
 
 function confirmRestore({ volume, path }: Place, { id, time }: HistoryEntry, isDirectory: boolean): void {
-  const title = `Restore this ${isDirectory ? 'directory' : 'file'}`;
-  const submit = async (): Promise<void> => {
-    await client.volume(volume).restorePath({ at: id, path });
-    closeDialog();
-    toast.set({ text: `Restored ${path}`, tone: 'good' });
-  };
-  openDialog(title, () => (
-    <Form verb={title} submit={submit}>
-      <p>
-        <strong>{printable(path)}</strong> in {volume} returns to its state of {timeText(time)}
-        {isDirectory && ', without the files that were added since then'}. What it replaces stays in the
-        timeline.
-      </p>
-      <p class="dim">The services keep running. To go back with a database, restore all instead.</p>
-    </Form>
-  ));
+  const onProgress = ({ doneBytes }: PathRestore): void =>
+    toast.set({ text: `Restoring ${path}: ${formatBytes(doneBytes)}`, tone: 'dim' });
+  const restore = write(
+    `restore ${path}`,
+    (own) => own.volume(volume).restorePath({ at: id, path, onProgress }),
+    ({ files }) => (files === 0 ? 'no file differs' : `${plural(files, 'file')} restored`),
+  );
+  const lines = [
+    line(
+      `${path} returns to its state of ${timeText(time)}.${isDirectory ? ' Files that were added since then stay.' : ''}`,
+    ),
+    line('The services keep running, and replaced files stay in the timeline for 7 days.', 'dim'),
+    line('The files of a database only work together: restore all of its data instead.', 'dim'),
+  ];
+  settle(ask(`Restore this ${isDirectory ? 'directory' : 'file'}`, lines, [restore]));
 }

@@ -50,7 +50,7 @@ export function Timeline(props: TimelineProps): VNode {
         </li>
         {rows.map((moment) => {
           const lead = leadOf(moment);
-          const isWhole = (moment.isComplete || moment.isPartial) && !('only' in lead);
+          const isWhole = moment.isComplete || moment.isPartial;
           return (
             <li key={keyOf(moment)}>
               <Icon name={icons[lead.kind]} tone={lead.kind === 'backup' ? 'accent' : 'dim'} />

@@ -216,7 +216,7 @@ journey(
           await looksRight('app-files');
           await button(row(photo), 'Restore').click();
           await button(page, 'Restore this file').click();
-          await see(page, `Restored summer/${photo}`);
+          await see(page, `summer/${photo}: 1 file restored`);
         });
         expect([clicks, await shell('cat summer/*; ls /tmp')]).toEqual([
           7,
