@@ -23,10 +23,9 @@ async function delay(ms: number, signal: AbortSignal): Promise<void> {
 /** `byteMs` returns how long the next byte of a snapshot takes. */
 function link(roundTripMs: number, byteMs = (): number => 0): Http {
   async function* bodyOf(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    if (path.startsWith('/api/watch')) return yield Buffer.from(bookmark);
-    for (const character of snapshot) {
+    for (const piece of path.startsWith('/api/watch') ? [bookmark] : snapshot) {
       await delay(byteMs(), signal);
-      yield Buffer.from(character);
+      yield Buffer.from(piece);
     }
   }
   return {

@@ -155,6 +155,7 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     ); // All other requests hang.
     await page.goto(home + (await client.loginLink()).path, { waitUntil: 'commit' });
     await see(page.getByRole('main'), 'talk');
+    expect(await page.getByRole('heading', { level: 1 }).innerText()).toBe('Overview');
   });
 
   test('the page becomes live on a link whose round trip takes more than a second', async () => {
@@ -165,8 +166,8 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     onTestFinished(close);
     const page = await newPage({ proxy });
     await page.goto(home + (await client.loginLink()).path);
-    await see(page.getByRole('main'), 'talk');
     await see(page, /^from peer-\d$/);
+    expect(await page.getByRole('main').innerText()).toContain('talk');
   });
 
   test('a read-only session cannot write, and ends when its token is revoked', async () => {

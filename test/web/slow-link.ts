@@ -25,7 +25,10 @@ export async function startSlowLink(peers: readonly string[], shape: LinkShape):
   const server = createServer((_request, response) => response.writeHead(405).end());
   server.on('connect', ({ url }, browser: Duplex) => {
     const target = peers.map((peer) => new URL(peer)).find(({ host }) => host === url);
-    if (target === undefined) return void browser.destroy();
+    if (target === undefined) {
+      browser.destroy();
+      return;
+    }
     const peer = connect({ host: target.hostname, port: Number(target.port), noDelay: true });
     up(browser, peer);
     down(peer, browser);
