@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
 import { failureIn } from '../../agent/volume-backups/failures.ts';
@@ -135,19 +136,22 @@ describe.for([
     'lists, reads and unpacks one path that looks like a pattern',
     async () => {
       const bench = new Bench(program);
+      const content = 'text'.repeat(1e6); // More than a pipe holds.
       const name = '[a]*, "ü"\\ ';
       const directory = join(bench.data('n1', {}), 'd');
       fs.mkdirSync(directory, 0o710);
-      for (const one of [name, 'a, "ü" ']) fs.writeFileSync(join(directory, one), 'text');
+      for (const one of [name, 'a, "ü" ']) fs.writeFileSync(join(directory, one), content);
       const { snapshot } = await bench.backUp(dirname(directory), 1);
       const repository = await bench.open();
       const at = (path: string): BackupFiles => new BackupFiles(repository, { snapshot, path, ...work });
       expect((await at('').list()).files).toMatchObject([{ name: 'd', type: 'directory' }]);
-      expect((await at('d').list('1')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4 }]);
+      expect((await at('d').list('1')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4e6 }]);
       await expect(at('e').list()).rejects.toMatchObject({ code: 'NOT_FOUND' });
       const output = new PassThrough();
+      const received = buffer(output);
       await at(`d/${name}`).download(output);
-      expect(String(output.read())).toBe('4\ntext');
+      output.end();
+      expect((await received).equals(Buffer.from(`4000000\n${content}`))).toBe(true);
       const unpacked = join(bench.directory, 'data/d');
       await at(`d/${name}`).unpack(dirname(unpacked));
       expect([fs.readdirSync(unpacked), fs.statSync(unpacked).mode & 0o777]).toEqual([[name], 0o710]);
