@@ -264,11 +264,9 @@ export class Owning {
   keepForRollout(request: RolloutRequest, work: Work): Promise<RolloutData> {
     const { volumes, rollout, since, shiftMs } = request;
     const askKeepers = async (group: Group, own: Work): Promise<void> => {
+      await this.#awaitOrders(() => keepersIn(group.order).length > 0, own.signal);
       const { order } = group;
-      const plan = planOf(order);
-      const holders = plan.holders.filter(
-        (holder) => order.keepers?.includes(holder.node) && !isDeaf(holder),
-      );
+      const [plan, holders] = [planOf(order), keepersIn(order)];
       if (holders.length === 0) throw new OrionError('UNREACHABLE', 'it is not ready for copies');
       const keepOf: Terms['keepOf'] = (uid, captured) => {
         const count = order.volumes.find((one) => one.uid === uid)?.keepBeforeRollout ?? 0;
@@ -347,18 +345,23 @@ export class Owning {
   }
 
   async #planWithPorts(group: Group, to: string | undefined, signal: AbortSignal): Promise<Plan> {
-    const patience = new AbortController();
-    const timer = setTimeout(() => patience.abort(), portMs);
-    const waiting = AbortSignal.any([signal, patience.signal]);
-    while (planOf(group.order, to).holders.some(isDeaf) && !waiting.aborted)
-      await once(this.#events, 'orders', { signal: waiting }).catch(() => {});
-    clearTimeout(timer);
-    signal.throwIfAborted();
+    await this.#awaitOrders(() => !planOf(group.order, to).holders.some(isDeaf), signal);
     if (to === undefined && moveOf(group.order) !== undefined)
       throw new OrionError('CONFLICT', 'a move is in progress; retry when it has ended');
     const plan = planOf(group.order, to);
     if (plan.volumes.length > 0 && !plan.holders.every(isDeaf)) return plan;
     throw new OrionError('UNREACHABLE', plan.holders.map(deafnessOf)[0] ?? 'no node holds a copy of it');
+  }
+
+  /** Resolves after `portMs` at the latest. */
+  async #awaitOrders(areReady: () => boolean, signal: AbortSignal): Promise<void> {
+    const patience = new AbortController();
+    const timer = setTimeout(() => patience.abort(), portMs);
+    const waiting = AbortSignal.any([signal, patience.signal]);
+    while (!areReady() && !waiting.aborted)
+      await once(this.#events, 'orders', { signal: waiting }).catch(() => {});
+    clearTimeout(timer);
+    signal.throwIfAborted();
   }
 
   /** Records the outcome, unless it was aborted. */
@@ -463,6 +466,9 @@ export class Owning {
 }
 
 const isDeaf = ({ port }: Plan['holders'][number]): boolean => port === undefined;
+
+const keepersIn = (order: GroupOrder): Plan['holders'] =>
+  planOf(order).holders.filter((holder) => order.keepers?.includes(holder.node) && !isDeaf(holder));
 
 const deafnessOf = ({ node }: Plan['holders'][number]): string => `${node} is not ready for copies`;
 

@@ -16,7 +16,7 @@ import type { JobContext, RolloutData, RolloutRequest } from './jobs.ts';
 interface Ways extends Pick<JobContext, 'signal' | 'copyLocally'> {
   readonly order: GroupOrder | undefined;
   readonly dataOf: (volume: VolumeId) => string;
-  /** Resolves when one of the group's keepers has kept a new generation. */
+  /** Resolves when one of the group's keepers has kept a new generation. It waits a moment for a holder to become one. */
   readonly askKeepers: () => Promise<void>;
 }
 
@@ -35,10 +35,24 @@ export async function keepForRollout(
     );
   if (order?.keepers === undefined || (await are('small', volumes)))
     return ways.copyLocally(volumes, directory);
+  const tooLargeOf = async (some: readonly VolumeId[]): Promise<readonly VolumeId[]> => {
+    const tooLarge: VolumeId[] = [];
+    for (const volume of some) {
+      const isCopied =
+        ordered(volume)?.isKeepRequired === true ||
+        hasReflinks(dirname(localCopyIn(directory, volume.uid))) ||
+        (await are('affordable', [volume]));
+      if (!isCopied) tooLarge.push(volume);
+    }
+    return tooLarge;
+  };
+  // A new leader names no keeper until the holders have reported. Only data that would not be kept otherwise is worth that wait.
+  const awaitsHolder = async (): Promise<boolean> =>
+    order.holders.some(({ port }) => port === undefined) && (await tooLargeOf(volumes)).length > 0;
   let obstacle = 'no holder can keep it';
   let onHolders: readonly VolumeId[] = [];
   try {
-    if (order.keepers.length > 0) {
+    if (order.keepers.length > 0 || (await awaitsHolder())) {
       await ways.askKeepers();
       onHolders = volumes.filter((one) => ordered(one)?.isCopied);
     }
@@ -46,14 +60,9 @@ export async function keepForRollout(
     if (signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
     obstacle = `its holder has not kept it (${messageOf(error)})`;
   }
-  const [local, tooLarge]: [VolumeId[], VolumeId[]] = [[], []];
-  for (const volume of volumes.filter((one) => !onHolders.includes(one))) {
-    const isCopied =
-      ordered(volume)?.isKeepRequired === true ||
-      hasReflinks(dirname(localCopyIn(directory, volume.uid))) ||
-      (await are('affordable', [volume]));
-    (isCopied ? local : tooLarge).push(volume);
-  }
+  const left = volumes.filter((one) => !onHolders.includes(one));
+  const tooLarge = await tooLargeOf(left);
+  const local = left.filter((one) => !tooLarge.includes(one));
   const { time } =
     local.length > 0 ? await ways.copyLocally(local, directory) : { time: new Date().toISOString() };
   const reason = `it is too large for a full copy, and ${obstacle}; set keepBeforeRollout: 1 to copy it anyway`;

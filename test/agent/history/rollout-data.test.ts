@@ -1,0 +1,40 @@
+// Where a large group is kept before a rollout, while the leader names no keeper.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
+import { keepForRollout } from '../../../agent/volumes/replication/rollout-data.ts';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import { temporaryDirectory } from '../rig.ts';
+
+const volume = { name: 'photos', uid: 'uid' };
+const unreported = { node: 'n2', address: '127.0.0.1' };
+
+async function keep(holders: GroupOrder['holders'], settings: object = {}) {
+  const [data, directory] = [temporaryDirectory(), temporaryDirectory()];
+  fs.writeFileSync(join(data, 'library'), '');
+  fs.truncateSync(join(data, 'library'), copierLimits.affordableBytes + 1);
+  const order = { volumes: [{ ...volume, isCopied: true, ...settings }], holders, keepers: [] };
+  const askKeepers = vi.fn<() => Promise<void>>().mockResolvedValue();
+  const { skipped } = await keepForRollout(
+    { volumes: [volume], directory, rollout: '', since: '', shiftMs: 0 },
+    {
+      order: order as unknown as GroupOrder,
+      signal: new AbortController().signal,
+      dataOf: () => data,
+      copyLocally: async () => ({ time: '' }),
+      askKeepers,
+    },
+  );
+  return { isKept: skipped === undefined, hasWaited: askKeepers.mock.calls.length > 0 };
+}
+
+test('it is kept although its holder has not reported to a new leader yet', async () => {
+  expect(await keep([unreported])).toMatchObject({ isKept: true });
+});
+
+test('it waits neither for a holder that cannot keep it, nor if it gets a local copy', async () => {
+  expect(await keep([{ ...unreported, port: 7_000 }])).toMatchObject({ hasWaited: false });
+  expect(await keep([unreported], { isKeepRequired: true })).toEqual({ isKept: true, hasWaited: false });
+});
