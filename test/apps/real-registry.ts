@@ -12,6 +12,11 @@ const program = join(programs, 'registry/usr/bin/docker-registry');
 
 export const hasRegistry = fs.existsSync(program);
 
+/** The only user of a private registry, and its line for htpasswd. */
+export const registryLogin = 'ada:the-registry-password';
+const htpasswd = 'ada:$2b$04$sJJTGwkggdUsZEt7y7QwbOL2Z.tGAuYe2F5NOEdOOimXnmizVClA2';
+const authorization = `Basic ${btoa(registryLogin)}`;
+
 const types = {
   layer: 'application/vnd.oci.image.layer.v1.tar',
   config: 'application/vnd.oci.image.config.v1+json',
@@ -38,11 +43,13 @@ export class RealRegistry {
     this.close = close;
   }
 
-  static async start(directory: string): Promise<RealRegistry> {
+  static async start(directory: string, { isPrivate = false } = {}): Promise<RealRegistry> {
+    fs.writeFileSync(`${directory}.htpasswd`, htpasswd);
     const config = {
       version: '0.1',
       storage: { filesystem: { rootdirectory: directory } },
       http: { addr: '127.0.0.1:0' },
+      ...(isPrivate && { auth: { htpasswd: { realm: 'tests', path: `${directory}.htpasswd` } } }),
     };
     fs.writeFileSync(`${directory}.yml`, JSON.stringify(config));
     const child = spawn(program, ['serve', `${directory}.yml`]);
@@ -64,8 +71,14 @@ export class RealRegistry {
     const base = `http://${this.address}/v2/${name}`;
     const blob = async (type: string, body: Buffer) => {
       const described = describe(type, body);
-      if ((await fetch(`${base}/blobs/${described.digest}`, { method: 'HEAD' })).ok) return described;
-      const { headers } = await fetch(`${base}/blobs/uploads/`, { method: 'POST' });
+      if (
+        (await fetch(`${base}/blobs/${described.digest}`, { method: 'HEAD', headers: { authorization } })).ok
+      )
+        return described;
+      const { headers } = await fetch(`${base}/blobs/uploads/`, {
+        method: 'POST',
+        headers: { authorization },
+      });
       await put(`${headers.get('location')}&digest=${described.digest}`, 'application/octet-stream', body);
       return described;
     };
@@ -88,6 +101,10 @@ export class RealRegistry {
 }
 
 async function put(url: string, type: string, body: Buffer): Promise<void> {
-  const response = await fetch(url, { method: 'PUT', headers: { 'content-type': type }, body });
+  const response = await fetch(url, {
+    method: 'PUT',
+    headers: { authorization, 'content-type': type },
+    body,
+  });
   if (!response.ok) throw new Error(`${url}: ${await response.text()}`);
 }

@@ -4,14 +4,15 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
 import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import type { Service, Volume } from '../../src/model/objects.ts';
+import type { VolumeHistory } from '../../src/model/volumes/history-schema.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
 import { forwardPort } from './forward-port.ts';
 import { loadImage, packImage, postgresImage } from './images.ts';
-import { hasRegistry, RealRegistry } from './real-registry.ts';
+import { hasRegistry, RealRegistry, registryLogin } from './real-registry.ts';
 
 /** Refuses a database that a later version has migrated, as real apps do. */
 const startScript = (version: number, migration = ':'): string => `#!/bin/sh -e
@@ -198,6 +199,12 @@ journey(
         );
         await orion('rollout undo app/notes --with-data --yes');
         expect(await state()).toBe('1 first second library');
+        const { entries } = JSON.parse(await orion('volume history notes-photos -o json')) as VolumeHistory;
+        const kept = entries.flatMap((one) => (one.kind === 'kept' ? one.path : []));
+        expect(
+          kept.map((path) => fs.readdirSync(path)),
+          JSON.stringify(entries),
+        ).toContainEqual(expect.arrayContaining(['migrated']));
       },
     );
 
@@ -229,6 +236,52 @@ journey(
           expect.arrayContaining(['preparing', 'stopping', 'starting', 'restoring to undo']),
         );
         expect(lab.nodes.flatMap(overlaysOn)).toEqual([]);
+      },
+    );
+
+    // It secures the cluster, so it comes last.
+    step(
+      'a private image is updated with sealed credentials, and stays so after a deletion',
+      { timeout },
+      async () => {
+        const own = await RealRegistry.start(join(lab.directory, 'private'), { isPrivate: true });
+        onTestFinished(own.close);
+        for (const { box } of lab.nodes) await forwardPort(box, own.address);
+        const push = (version: number): Promise<string> =>
+          own.push('diary', 'latest', [base], {
+            Cmd: [
+              '/bin/sh',
+              '-c',
+              `echo ${version} >> /data/versions; trap exit TERM; httpd -f -h /data & wait`,
+            ],
+          });
+        const context = /^Context (\S+)/m.exec(await orion('cluster lock'))?.[1];
+        const admin: typeof orion = (line, exitCode) => orion(`${line} --context ${context}`, exitCode);
+        await lab.cluster.until('the agents have their certificates', () => admin('cluster lock --finish'));
+        const diary = {
+          name: 'diary',
+          image: `${own.address}/diary:latest`,
+          container: { credentials: 'login' },
+          mounts: [{ volume: 'diary', target: '/data' }],
+          health: { ready: { command: ['wget', '-qO-', 'http://127.0.0.1/versions'] } },
+        };
+        const manifest = {
+          apiVersion: 'orion/v1',
+          kind: 'Config',
+          metadata: { name: 'diary' },
+          spec: { services: [diary] },
+        };
+        fs.writeFileSync(join(lab.directory, 'diary.json'), JSON.stringify(manifest));
+        fs.writeFileSync(join(lab.directory, 'login'), registryLogin);
+        await admin('secret set login -f login');
+        await push(1);
+        expect((await fetch(`http://${own.address}/v2/diary/tags/list`)).status).toBe(401);
+        await admin('apply -f diary.json --wait');
+        await push(2);
+        await admin('update app/diary --yes');
+        await admin('delete app/diary --yes');
+        await admin('apply -f diary.json --wait');
+        expect(await orion(`exec --context ${context} diary -- cat /data/versions`)).toBe('1\n2\n2\n');
       },
     );
   },

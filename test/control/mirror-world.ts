@@ -6,9 +6,11 @@ import { nodes } from './data-world.ts';
 
 export const synchronous = { name: 'data', sync: true, size: '1Gi' };
 
+export const ableAgent = { facts: { arch: 'x64', gpus: [], disks: [], runtimes: [], sync: {} } };
+
 /** Returns fields that override the reports of all devices. Only the nodes in `able` have DRBD. */
 export function addMirrors(
-  world: CopyWorld,
+  world: Pick<CopyWorld, 'lab' | 'states' | 'control' | 'connect'>,
   able: readonly string[] = nodes,
 ): { phase?: DeviceReport['phase']; usedPercent?: number; capacityBytes?: number } {
   const { lab, states, control } = world;
@@ -18,7 +20,7 @@ export function addMirrors(
     const sync = able.includes(node) ? {} : { problem: 'install the package drbd-utils' };
     world.connect(node, {
       runtimes: ['node', 'container'],
-      facts: { arch: 'x64', gpus: [], disks: [], runtimes: [], sync },
+      facts: { ...ableAgent.facts, sync },
     });
   }
   const devicesOn = (node: string): DeviceReport[] =>

@@ -6,14 +6,17 @@ import { RegistryChecks } from '../../src/features/updates/checks.ts';
 import { UpdateController } from '../../src/features/updates/controller.ts';
 import type { PreparationParts } from '../../src/features/updates/preparation.ts';
 import { UpdateWatch } from '../../src/features/updates/watch.ts';
+import { VolumeController } from '../../src/features/volumes/control/controller.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandResult } from '../../src/model/command.ts';
-import type { Assignment } from '../../src/model/objects.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import type { Assignment, Volume } from '../../src/model/objects.ts';
 import { highestTag } from '../../src/model/services/tag-ranges.ts';
 import type { UpdateStatus } from '../../src/model/services/update-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { applyingApp, type Members } from './app-world.ts';
+import { applyingApp, appText, type Members } from './app-world.ts';
+import { addMirrors } from './mirror-world.ts';
 import { OperationWorld } from './operation-world.ts';
 import { drained } from './world.ts';
 
@@ -23,7 +26,7 @@ export const digestOf = (number: number): string => `sha256:${String(number).rep
 /** A node that resolves a tag finds version 1. */
 export const versionOf = ({ pin }: Pick<Assigned, 'pin'>): number => Number(pin?.digests[0]?.at(-1) ?? 1);
 
-type Responder = (body: never) => object | undefined;
+type Responder = (body: never, node: string) => object | undefined;
 
 export class UpdateWorld extends OperationWorld {
   /** The version of each tag. */
@@ -33,8 +36,11 @@ export class UpdateWorld extends OperationWorld {
   readonly calls: string[] = [];
   /** By request. Undefined: the agent does not respond. */
   readonly responders: Record<string, Responder> = {};
-  /** `schema` of each kept entry, by its id. */
-  readonly #kept = new Map<string, number>();
+  /** By id. */
+  readonly #kept = new Map<string, { readonly node: string; readonly schema: number }>();
+  /** By holder. */
+  readonly #copies = new Map<string, VolumeState['copies'][number] & { readonly schema: number }>();
+  #volumes: VolumeController | undefined;
   #timers: { atMs: number; callback: () => void }[] = [];
   #epoch = 1;
   #restored: string | undefined;
@@ -47,7 +53,7 @@ export class UpdateWorld extends OperationWorld {
       call: async (node: string, { request }: { request: string }, body: never) => {
         this.calls.push(request);
         if (!this.control.liveNodes.has(node)) return undefined;
-        return (this.responders[request] ?? this.#defaults[request])?.(body);
+        return (this.responders[request] ?? this.#defaults[request])?.(body, node);
       },
     } as unknown as PreparationParts['agents'],
     withSecrets: (_node: string, assigned: Assigned) => assigned,
@@ -72,9 +78,9 @@ export class UpdateWorld extends OperationWorld {
   readonly #defaults: Record<string, Responder> = {
     'images.prefetch': () => ({}),
     'updates.try': () => ({}),
-    'updates.keep': ({ keep }: { keep: { rollout: string } }) => {
+    'updates.keep': ({ keep }: { keep: { rollout: string } }, node) => {
       expect(this.where()).toEqual([]);
-      this.#kept.set(keep.rollout, this.schema);
+      this.#kept.set(keep.rollout, { node, schema: this.schema });
       return {};
     },
     'updates.check': ({ replica, question }: { replica: Assigned; question: Record<string, string> }) => {
@@ -87,20 +93,51 @@ export class UpdateWorld extends OperationWorld {
     },
   };
 
-  /** The app `shop` runs on n1. */
-  static async running(services: Members, options = {}): Promise<UpdateWorld> {
+  static #started(): UpdateWorld {
     const world = new UpdateWorld(4);
     const validate = world.onChanges;
     world.onChanges = (changes) => {
       validate(changes);
       world.operations.onChanges(changes);
       world.#controllers[0].onChanges(changes);
+      world.states.onChanges(changes);
+      world.#volumes?.onChanges(changes);
       for (const { after } of changes) if (after?.kind === 'Assignment') world.#onReplica(after);
     };
     for (const controller of [world.operations, ...world.#controllers]) controller.start(1);
+    return world;
+  }
+
+  /** The app `shop` runs on n1. */
+  static async running(services: Members, options = {}): Promise<UpdateWorld> {
+    const world = UpdateWorld.#started();
     expect(world.run(applyingApp(services, options)).kind).toBe('applied');
     await world.pass(10);
     return world;
+  }
+
+  /** As `running`, and n2 holds a copy or the mirror of the volume, which has these settings. */
+  static async copied(services: Members, volume: object): Promise<UpdateWorld> {
+    const world = UpdateWorld.#started();
+    addMirrors(world);
+    world.#volumes = new VolumeController({
+      ...world.#parts,
+      spareBytesOf: () => undefined,
+      nowMs: () => world.now,
+    });
+    world.#volumes.start(1);
+    const document = JSON.parse(appText(services)) as { spec: object };
+    const text = JSON.stringify({ ...document, spec: { ...document.spec, volumes: [volume] } });
+    world.run({ kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: false });
+    await world.pass(20);
+    return world;
+  }
+
+  /** The node stays off until `connect`. */
+  kill(node: string): void {
+    this.processesOf(node).clear();
+    this.control.sessionClosed(node);
+    this.states.onDisconnected(node);
   }
 
   #onReplica({ spec, status }: Assignment): void {
@@ -167,6 +204,7 @@ export class UpdateWorld extends OperationWorld {
       this.#timers = this.#timers.filter((one) => !due.includes(one));
       for (const { callback } of due) callback();
       for (const controller of this.#controllers) controller.tick();
+      this.#volumes?.tick();
       await drained();
       while (await this.commit());
       this.#promote();
@@ -177,8 +215,12 @@ export class UpdateWorld extends OperationWorld {
   }
 
   #promote(): void {
-    const { epoch = 1 } = this.lab.state.table('volume').get('data')?.status ?? {};
-    if (epoch > this.#epoch) this.schema = this.#kept.get(this.#restored ?? '') ?? this.schema;
+    const { epoch = 1, origin, node = '' } = this.lab.state.table('volume').get('data')?.status ?? {};
+    if (epoch > this.#epoch && origin?.kind !== 'mirror') {
+      const source = origin?.kind === 'copy' ? this.#copies.get(node) : this.#kept.get(this.#restored ?? '');
+      this.schema = source?.schema ?? this.schema;
+      this.#copies.delete(node);
+    }
     this.#epoch = Math.max(epoch, 1);
   }
 
@@ -194,20 +236,33 @@ export class UpdateWorld extends OperationWorld {
     }
   }
 
+  /** A holder gets a new generation each second, as long as the owner is up. */
+  #copiesOn(node: string, { metadata: { name, uid }, status }: Volume): VolumeState['copies'] {
+    const generation = { epoch: status.epoch, number: this.now, time: new Date(this.lab.time).toISOString() };
+    if (status.holders?.includes(node) === true && this.control.liveNodes.has(status.node ?? ''))
+      this.#copies.set(node, { name, uid, generation, schema: this.schema });
+    return [this.#copies.get(node) ?? []].flat();
+  }
+
   #reportVolumes(): void {
     for (const node of this.control.liveNodes) {
       const lists = { directories: [], missing: [], copies: [], kept: [], results: [] };
-      const state: VolumeState = { ...lists, fences: [], progress: [], warnings: [] };
-      for (const { metadata, status } of this.lab.state.table('volume').values()) {
-        const [{ name, uid }, { epoch, operation }] = [metadata, status];
-        if (status.node !== node) continue;
-        state.directories.push({ name, uid, epoch });
-        for (const id of this.#kept.keys())
+      const state: VolumeState = { ...lists, port: 7_000, fences: [], progress: [], warnings: [] };
+      for (const volume of this.lab.state.table('volume').values()) {
+        const [{ name, uid }, { epoch, operation, fence, tasks = [] }] = [volume.metadata, volume.status];
+        state.copies.push(...this.#copiesOn(node, volume));
+        if (volume.status.node === node) {
+          if (fence !== undefined) state.fences.push(fence.id);
+          state.results.push(...tasks.map(({ id }) => ({ uid, id })));
+          state.directories.push({ name, uid, epoch });
+        }
+        for (const [id] of [...this.#kept].filter(([, kept]) => kept.node === node))
           state.kept.push({ name, uid, id, rollout: id, time: id, reason: 'rollout', path: '/kept' });
-        if (operation?.source?.kind !== 'kept') continue;
+        if (operation?.source?.kind !== 'kept' || operation.to !== node) continue;
         state.results.push({ uid, id: operation.id, step: 'preparing' });
         this.#restored = operation.source.id;
       }
+      this.states.onContact(node);
       this.states.onReport(node, state);
     }
   }

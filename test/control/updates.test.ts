@@ -8,6 +8,7 @@ import { listUpdates } from '../../src/model/services/updates.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
+import { ableAgent, synchronous } from './mirror-world.ts';
 import { digestOf, UpdateWorld, versionOf } from './update-world.ts';
 
 const shop = (web: object = {}, db: object = {}): Members => ({
@@ -189,21 +190,32 @@ const phases = [
   'starting to undo',
 ];
 
+/** Runs an update, with `fault` once in `phase`. The new version crashes if that phase needs it. */
+async function updateWith(
+  world: UpdateWorld,
+  phase: string,
+  fault: () => unknown,
+): Promise<string | undefined> {
+  if (phase.endsWith('undo')) crashes(world);
+  world.start();
+  let hasStruck = false;
+  const outcome = await world.finish(() => {
+    const { step, isUndo } = world.update().run ?? {};
+    if (hasStruck || `${step}${isUndo ? ' to undo' : ''}` !== phase) return undefined;
+    hasStruck = true;
+    return fault();
+  });
+  expect(hasStruck).toBe(true);
+  return outcome;
+}
+
 describe.each(phases)('in the step %s', (phase) => {
   async function strike(
     fault: (world: UpdateWorld) => unknown,
   ): Promise<[string | undefined, number[], number]> {
     const world = await UpdateWorld.running(shop());
-    if (phase.endsWith('undo')) crashes(world);
-    world.start();
-    let hasStruck = false;
-    const outcome = await world.finish(() => {
-      const { step, isUndo } = world.update().run ?? {};
-      if (hasStruck || `${step}${isUndo ? ' to undo' : ''}` !== phase) return undefined;
-      hasStruck = true;
-      return fault(world);
-    });
-    expect([hasStruck, world.versions('db')]).toEqual([true, [1]]);
+    const outcome = await updateWith(world, phase, () => fault(world));
+    expect(world.versions('db')).toEqual([1]);
     return [outcome, world.versions(), world.schema];
   }
   const expected = phase.endsWith('undo') ? ['reverted', [1], 1] : ['updated', [2], 2];
@@ -214,14 +226,72 @@ describe.each(phases)('in the step %s', (phase) => {
 
   test('it outlasts a short power cut of the node', async () => {
     const result = await strike(async (world) => {
-      world.processesOf('n1').clear();
-      world.control.sessionClosed('n1');
-      world.states.onDisconnected('n1');
+      world.kill('n1');
       await world.pass(15);
       world.connect('n1');
     });
     expect(result).toEqual(expected);
   });
+});
+
+describe('if the node stays lost', () => {
+  const volumes = { manual: { name: 'data' }, auto: { name: 'data', failover: 'auto' }, sync: synchronous };
+
+  async function lostIn(phase: string, volume: keyof typeof volumes): Promise<UpdateWorld> {
+    const world = await UpdateWorld.copied(shop(), volumes[volume]);
+    await updateWith(world, phase, () => world.kill('n1'));
+    await world.pass(60);
+    return world;
+  }
+
+  test.each([
+    ['preparing', 'auto', 'unchanged', 1],
+    ['stopping', 'auto', 'unchanged', 1],
+    ['keeping', 'auto', 'unchanged', 1],
+    ['keeping', 'sync', 'unchanged', 1],
+    ['starting', 'auto', 'updated', 2],
+    ['starting', 'sync', 'updated', 2],
+    ['starting to undo', 'auto', 'reverted', 1],
+  ] as const)(
+    'from the step %s, the app fails over (%s), and is %s',
+    async (phase, volume, outcome, version) => {
+      const world = await lostIn(phase, volume);
+      expect([world.update().result?.outcome, world.where()]).toEqual([outcome, ['db@n2', 'web@n2']]);
+      expect([world.versions(), world.schema]).toEqual([[version], version]);
+      // The kept data is lost with n1, so n2 keeps it again before the new image starts.
+      expect(world.running('web')[0]?.spec.keep !== undefined).toBe(outcome === 'updated');
+    },
+  );
+
+  test.each([
+    ['starting', 'manual'],
+    ['stopping to undo', 'auto'],
+    ['restoring to undo', 'auto'],
+    ['restoring to undo', 'sync'],
+  ] as const)('from the step %s (%s), the earlier image waits for the kept data', async (phase, volume) => {
+    const world = await lostIn(phase, volume);
+    const message = expect.stringMatching(/no connected node has the data.*--with-data/);
+    expect([world.update().result, world.versions()]).toMatchObject([{ outcome: 'failed', message }, []]);
+    world.connect('n1', ableAgent);
+    await world.pass(20);
+    expect(undo(world).kind).toBe('done');
+    const outcome = await world.finish();
+    expect([outcome, world.versions(), world.schema], world.update().result?.message).toEqual([
+      'undone',
+      [1],
+      1,
+    ]);
+  });
+});
+
+test('an app with a synchronous volume is updated and undone, and keeps a current mirror', async () => {
+  const world = await UpdateWorld.copied(shop(), synchronous);
+  const facts = (): unknown[] => [world.versions(), world.schema, world.volume().mirror?.state];
+  expect(facts()).toEqual([[1], 1, 'current']);
+  world.start();
+  expect([await world.finish(), ...facts()]).toEqual(['updated', [2], 2, 'current']);
+  undo(world);
+  expect([await world.finish(), ...facts()]).toEqual(['undone', [1], 1, 'current']);
 });
 
 test('a change of the app ends its update, and a stopped service starts only with it', async () => {
