@@ -57,6 +57,11 @@ async function openForm(source?: string): Promise<void> {
   if (source !== undefined) await field(source).click();
 }
 
+async function openPasted(): Promise<void> {
+  await link('pasted').click();
+  await link('Compose file').click();
+}
+
 async function plan(
   fields: Readonly<Record<string, string>>,
   outcome: string | RegExp = 'Planned changes',
@@ -230,6 +235,47 @@ journey(
       });
       expect(clicks).toBe(5);
     });
+
+    step('the pasted file is edited in 4 clicks, and keeps its secret and its volume', async () => {
+      const stable = async (): Promise<unknown[]> => [
+        await get('secret/pasted-env-password'),
+        (await get<Service>('service/pasted-web')).spec.volumes,
+      ];
+      const before = await stable();
+      const clicks = await countClicks(page, async () => {
+        await openPasted();
+        expect(await field('Compose file').inputValue()).toBe(composeFile('v1', 8001));
+        expect(await field('Value 2').inputValue()).toBe('${secrets.pasted-env-password}');
+        await plan({ 'Compose file': `${composeFile('v2', 8001)}      DB_PASSWORD: hunter7\n` });
+        expect(await screenDefects(page, 'deploy-compose-edit')).toEqual([]);
+        await deploy('pasted');
+      });
+      expect(clicks).toBe(4);
+      await open('pasted', 'v2 good day hunter4');
+      expect(await stable()).toEqual(before);
+      expect(JSON.stringify(await get('setting/pasted-compose-pasted'))).not.toContain('hunter');
+    });
+
+    step(
+      'its edit asks before it reverts another change or replaces data, and it goes with the app',
+      async () => {
+        await laptop.orion('env', 'set', 'pasted-web', 'GREETING=ahoy');
+        await openPasted();
+        const text = await field('Compose file').inputValue();
+        await plan({}, /changed elsewhere.*GREETING/);
+        expect(await button(page, 'Deploy pasted').isDisabled()).toBe(true);
+        await plan({ 'Value 1': 'ahoy' });
+        expect(await button(page, 'Deploy pasted').isDisabled()).toBe(false);
+        await plan({ 'Compose file': text.replace('./data', './other') }, /would be the volume pasted-other/);
+        expect(await button(page, 'Deploy pasted').isDisabled()).toBe(true);
+        expect(await screenDefects(page, 'deploy-compose-losses')).toEqual([]);
+        await page.getByLabel('Deploy anyway').check();
+        await deploy('pasted');
+        await link('Deploy').click();
+        await laptop.orion('delete', 'app/pasted', '--yes');
+        expect(await laptop.orion('get', 'settings')).not.toContain('pasted');
+      },
+    );
 
     step.skipIf(!postgresImage.isAvailable)('a template runs in 4 clicks', async () => {
       loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
