@@ -24,6 +24,8 @@ const exitCodes: Readonly<Record<number, Cause>> = { 10: 'missing', 11: 'locked'
 /** A function of a Go stack trace, with its file on the next line. */
 const stackFrame = /^.*\n\t.*\.(go|s):\d+.*$/gm;
 
+export const isRetrying = (output: string): boolean => output.includes(' returned error, retrying after ');
+
 export function failureIn(
   output: string,
   secrets: readonly string[],

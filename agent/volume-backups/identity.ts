@@ -4,7 +4,12 @@
 import { z } from 'zod';
 import { messageOf } from '../../src/lib/errors.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
-import type { Repository, Sighting, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
+import type {
+  Repository,
+  Sighting,
+  SightManner,
+  TargetPlace,
+} from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
 import { ownMountPoints } from '../mounts/mount-points.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
@@ -12,10 +17,11 @@ import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 const configSchema = z.object({ id: z.string().max(64) });
 const late = 'the target did not respond in time';
 
-async function readIdentity(restic: Restic, signal: AbortSignal): Promise<string> {
+async function readIdentity(restic: Restic, signal: AbortSignal, isTest = false): Promise<string> {
   let text = '';
-  await restic(['cat', 'config', '--quiet', '--no-lock', '--no-cache'], {
+  await restic(['cat', 'config', '--quiet', '--no-cache', ...(isTest ? [] : ['--no-lock'])], {
     signal,
+    failsFast: isTest,
     onLine: (line) => (text += line),
   });
   return configSchema.parse(JSON.parse(text)).id;
@@ -41,21 +47,28 @@ export async function verifyTarget(
     throw new Error(`the backup target "${target}" is missing: ${identity.location} belongs to another one`);
 }
 
-/** What this node sees at a target. With `create`, it gives an identity to one that has none. */
-export async function sightTarget(directory: string, place: TargetPlace, create: boolean): Promise<Sighting> {
+/** What this node sees at a target. */
+export async function sightTarget(
+  directory: string,
+  place: TargetPlace,
+  { create, isTest = false }: SightManner,
+): Promise<Sighting> {
   const restic = resticFor(directory, place);
   const read = async (signal: AbortSignal): Promise<string> => {
     try {
-      return await readIdentity(restic, signal);
+      return await readIdentity(restic, signal, isTest);
     } catch (error) {
       if (!create || !(error instanceof ResticFailure) || !error.mayBeMissing) throw error;
-      await restic(['init', '--no-cache'], { signal });
+      await restic(['init', '--no-cache'], { signal, failsFast: isTest });
       return readIdentity(restic, signal);
     }
   };
   const seen = await within(new AbortController().signal, create ? 2 * openMs : openMs, late, read).then(
     (id) => ({ id }),
-    (error: unknown) => ({ error: messageOf(error).slice(0, 1_000) }),
+    (error: unknown) => ({
+      error: messageOf(error).slice(0, 1_000),
+      ...(error instanceof ResticFailure && { mayBeMissing: error.mayBeMissing }),
+    }),
   );
   return { ...seen, mountDepth: isPath(place.location) ? mountDepthOf(place.location) : 0 };
 }

@@ -11,7 +11,7 @@ import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { lineOf } from '../secrets/opened.ts';
 import { parseCredentials, withRestCredentials } from './credentials.ts';
-import { type Failure, failureIn } from './failures.ts';
+import { type Failure, failureIn, isRetrying } from './failures.ts';
 import type { ResticReport, ResticRequest } from './restic.ts';
 
 const graceMs = 10_000;
@@ -60,7 +60,13 @@ function run({ keyFile, repository: { location, password, credentials }, args }:
   });
   const failure = (): Failure => failureIn(errors, hidden, restic.exitCode);
   setInterval(
-    () => report({ kind: 'running', failure: failure(), writtenBytes: writtenBy(restic.pid) }),
+    () =>
+      report({
+        kind: 'running',
+        failure: failure(),
+        writtenBytes: writtenBy(restic.pid),
+        isRetrying: isRetrying(errors),
+      }),
     reportMs,
   );
   restic.once('error', (error) =>

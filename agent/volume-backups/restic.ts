@@ -29,12 +29,19 @@ export interface ResticRequest {
 }
 
 export type ResticReport =
-  | { readonly kind: 'running'; readonly failure: Failure; readonly writtenBytes: number | undefined }
+  | {
+      readonly kind: 'running';
+      readonly failure: Failure;
+      readonly writtenBytes: number | undefined;
+      readonly isRetrying: boolean;
+    }
   | { readonly kind: 'ended'; readonly failure: Failure; readonly code: number | null }
   | { readonly kind: 'failed'; readonly message: string };
 
 interface ResticCall {
   readonly signal: AbortSignal;
+  /** Ends restic at its first error, which it would otherwise retry for minutes. */
+  readonly failsFast?: boolean;
   readonly cwd?: string;
   readonly onLine?: (line: string) => void;
   /** Gets the output in place of `onLine`, and stays open. */
@@ -68,7 +75,7 @@ const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 /** `directory`: the agent's. */
 export const resticFor =
   (directory: string, repository: Place): Restic =>
-  async (args, { signal, cwd = '/', onLine, output, onWritten }) => {
+  async (args, { signal, cwd = '/', failsFast = false, onLine, output, onWritten }) => {
     signal.throwIfAborted();
     const helper = spawn(
       '/bin/sh',
@@ -93,7 +100,7 @@ export const resticFor =
       if (report.kind !== 'running') return;
       if (report.writtenBytes !== undefined) onWritten?.(report.writtenBytes);
       // Current versions retry a missing bucket for 15 minutes, except in `init`, which creates it.
-      if (report.failure.cause === 'missing' && args[0] !== 'init') stop();
+      if (report.failure.cause === 'missing' ? args[0] !== 'init' : failsFast && report.isRetrying) stop();
     });
     helper.once('exit', () => signalGroup(helper, 'SIGKILL')); // A helper that was killed must not leave restic behind.
     const stdout = present(helper.stdout ?? undefined, 'its output is a pipe');

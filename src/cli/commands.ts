@@ -255,6 +255,11 @@ export const commands: readonly CommandEntry[] = [
     words: ['target'],
   },
   {
+    path: 'target test',
+    load: async () => (await import('./commands/volumes/target.ts')).TargetTestCommand,
+    words: ['target'],
+  },
+  {
     path: 'target check',
     load: async () => (await import('./commands/volumes/target.ts')).TargetCheckCommand,
     words: ['target'],

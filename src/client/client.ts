@@ -12,6 +12,7 @@ import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
+import type { TargetTest } from '../features/volume-backups/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
@@ -562,6 +563,12 @@ export class OrionClient {
   ): Promise<Collections['backuptargets']> {
     const path = `${objectPath('backuptargets', name)}/accept`;
     return this.#write('POST', path, { node }, options, 130_000);
+  }
+
+  /** Tests whether nodes can write to a backup target. It has passed if there are no `problems`. */
+  async testTarget(name: string): Promise<TargetTest> {
+    const path = `${objectPath('backuptargets', name)}/test`;
+    return this.#connection.json({ method: 'POST', path, answerMs: 310_000 });
   }
 
   /** Begins a check of all repositories of a backup target. It has ended when `status.checkRequest` is absent. */

@@ -101,7 +101,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...appRoutes(appParts),
       ...archiveRoutes(archives),
       ...assistantRoutes(unused, clock),
-      ...backupRoutes({ replacementOf: unused }),
+      ...backupRoutes({ replacementOf: unused, test: unused }),
       ...certificateRoutes(clock),
       ...channelRoutes(unused),
       ...federationRoutes({ ...federation, clock }),

@@ -198,3 +198,34 @@ describe('checks', () => {
     expect(await orderOf(backups)).toEqual(expect.not.objectContaining({ keep: expect.anything() }));
   });
 });
+
+describe('the test of a target', () => {
+  const tested = (backups: BackupWorld) => backups.targets.test(targetOf(backups));
+
+  test('names the node that has not mounted it, and passes once that has', async () => {
+    const backups = await onShare();
+    backups.model.unmount('n3');
+    expect(await tested(backups)).toEqual({
+      nodes: ['n1', 'n2'],
+      problems: [expect.stringMatching(/^on n3, .*mounted/)],
+    });
+    expect(backups.model.at('n3').id).toBeUndefined();
+    backups.model.unmounted.clear();
+    expect(await tested(backups)).toEqual({ nodes, problems: [] });
+  });
+
+  test('fails if no node has mounted it', async () => {
+    const backups = await onShare();
+    backups.model.unmount(...nodes);
+    expect((await tested(backups)).problems).toEqual([expect.stringContaining('mount it on each node')]);
+    expect(targetOf(backups).status.identity).toBeUndefined();
+  });
+
+  test('creates nothing on the system disk of a single node', async () => {
+    const backups = await onShare();
+    backups.model.unmount('n1');
+    for (const node of ['n2', 'n3']) backups.world.cut(node);
+    expect((await tested(backups)).problems).toEqual([expect.stringContaining('system disk of n1')]);
+    expect(backups.model.at('n1').id).toBeUndefined();
+  });
+});

@@ -51,7 +51,10 @@ export class TargetModel {
       if (create === true) directory.id ??= `id-${this.#ids}`;
       const { id, mountDepth } = directory;
       return {
-        sighting: id === undefined ? { error: 'there is no repository', mountDepth } : { id, mountDepth },
+        sighting:
+          id === undefined
+            ? { error: 'there is no repository', mayBeMissing: true, mountDepth }
+            : { id, mountDepth },
       };
     };
     return { ask } as unknown as AgentCalls;

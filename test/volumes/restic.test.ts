@@ -28,7 +28,15 @@ import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { until } from '../e2e/until.ts';
-import { currentRestic, rclone, serveAppendOnly, systemRestic } from './backup-tools.ts';
+import {
+  currentRestic,
+  rclone,
+  s3Credentials,
+  secretKey,
+  serveAppendOnly,
+  serveS3,
+  systemRestic,
+} from './backup-tools.ts';
 
 const password = 'the-password-of-restic';
 const work = { signal: new AbortController().signal, onProgress: (): void => {} };
@@ -237,12 +245,50 @@ describe.for([
     300_000,
   );
 
+  test.skipIf(program === undefined)('a test fails where restic can read, but not write', async () => {
+    const { directory } = new Bench(program);
+    const place = { location: join(directory, '_target') };
+    const { id = '' } = await sightTarget(directory, place, { create: true, isTest: true });
+    const sight = (isTest: boolean) => sightTarget(directory, place, { create: false, isTest });
+    expect(await sight(true)).toMatchObject({ id });
+    // Permissions would not stop root.
+    fs.rmdirSync(join(place.location, 'locks'));
+    fs.symlinkSync('absent/locks', join(place.location, 'locks'));
+    expect(await sight(false)).toMatchObject({ id });
+    expect((await sight(true)).error).toMatch(/^restic cat failed.*locks/);
+  });
+
+  test.skipIf(program === undefined || rclone === undefined)(
+    'a test names wrong credentials, and a missing restic',
+    async () => {
+      const bench = new Bench(program);
+      const s3 = await serveS3();
+      onTestFinished(() => s3.stop());
+      const sight = (lines: string) => {
+        const place = {
+          location: `${s3.repository}/_target`,
+          credentials: bench.repositoryWith(lines).password,
+        };
+        return sightTarget(bench.directory, place, { create: true, isTest: true });
+      };
+      expect((await sight(s3Credentials.replace(secretKey, 'mistyped'))).error).toMatch(
+        /^restic \w+ failed.*(signature|denied)/i,
+      );
+      expect(await sight(s3Credentials)).toHaveProperty('id');
+      vi.stubEnv('PATH', bench.directory);
+      expect(await sight(s3Credentials)).toEqual({
+        error: expect.stringContaining('apt install restic'),
+        mountDepth: 0,
+      });
+    },
+  );
+
   test.skipIf(program === undefined)('needs the identity of the target, and checks the data', async () => {
     const bench = new Bench(program);
     const place = { location: join(bench.directory, '_target') };
     const data = bench.data('n1', { rows: 'old' });
-    expect((await sightTarget(bench.directory, place, false)).id).toBeUndefined();
-    const { id = '' } = await sightTarget(bench.directory, place, true);
+    expect((await sightTarget(bench.directory, place, { create: false })).id).toBeUndefined();
+    const { id = '' } = await sightTarget(bench.directory, place, { create: true });
     const repository = { ...bench.repositoryWith(password), identity: { ...place, id } };
     await expect(
       bench.backUp(data, 1, { repository: { ...repository, identity: { ...place, id: 'other' } } }),

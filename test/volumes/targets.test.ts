@@ -40,6 +40,22 @@ journey(
       expect(entries.filter(({ kind }) => kind === 'backup')).toHaveLength(2);
     });
 
+    step('an apply tests the targets that it saves, and names a wrong password', async () => {
+      const file = join(rig.cluster.directory, 'again.json');
+      const spec = { backupTargets: [{ name: 'again', repository: at(), password: 'typo' }] };
+      fs.writeFileSync(
+        file,
+        JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'again' }, spec }),
+      );
+      await rig.client.putSecret('typo', 'another-password');
+      const stderr = expect.stringContaining('the secret "typo" is not the password');
+      expect(await rig.cli('apply', '-f', file)).toMatchObject({ exitCode: 0, stderr });
+      expect(await rig.cli('apply', '-f', file)).toMatchObject({ stderr: '' });
+      await rig.client.putSecret('typo', 'the-password-of-restic');
+      expect(await rig.cli('target', 'test', 'again')).toMatchObject({ exitCode: 0 });
+      await rig.client.delete('backuptargets', 'again');
+    });
+
     step('a check finds a flipped byte, and alerts until it is repaired', async () => {
       const names = fs.readdirSync(at('notes', 'data'), { recursive: true, encoding: 'utf8' });
       const pack = at('notes', 'data', names.find((name) => name.length > 60) ?? '');
@@ -70,6 +86,10 @@ journey(
       expect(await rig.cli('cluster', 'backup')).toMatchObject(failed);
       expect(await rig.cli('volume', 'test', 'notes')).toMatchObject(failed);
       expect(await rig.cli('volume', 'restore', 'notes', '--yes')).toMatchObject(failed);
+      expect(await rig.cli('target', 'test', 'nas')).toMatchObject({
+        exitCode: 1,
+        stderr: expect.stringContaining('is mounted'),
+      });
       await untilFiring('backup-target-missing');
       expect(await rig.cli('target', 'accept', 'nas')).toMatchObject({ exitCode: 2 });
       expect(fs.existsSync(at())).toBe(false);

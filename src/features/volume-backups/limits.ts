@@ -28,6 +28,10 @@ export const backupLimits = {
   reviewMs: { min: 15_000, max: 10 * minuteMs },
   /** For a request that accepts a target. */
   acceptMs: 2 * minuteMs,
+  /** For a request that tests a target. */
+  testMs: 5 * minuteMs,
+  /** The repositories on which such a test tries the password. */
+  testedRepositoriesMax: 4,
   /** `restic check`. `postponeMs`: after one that could not run. Each reads one of the `parts` of the data. */
   check: { firstMs: 10 * minuteMs, everyMs: 7 * dayMs, retryMs: dayMs, postponeMs: 10 * minuteMs, parts: 12 },
   /** The services that one restore test starts. */

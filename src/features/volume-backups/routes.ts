@@ -8,7 +8,7 @@ import { action, deletion } from '../../server/api/spec/object-writes.ts';
 import { type NamedRoute, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { operationBegun } from '../volumes/operation-routes.ts';
-import { type TargetReplacements, targetRoutes, targetSpec } from './target-routes.ts';
+import { type TargetSurveys, targetRoutes, targetSpec } from './target-routes.ts';
 
 const taskRoute = (kind: ScheduledKind, summary: string, description: string): NamedRoute =>
   action('Volume', kind, {
@@ -38,7 +38,7 @@ export const backupSpec = {
   ...targetSpec,
 } as const satisfies Spec;
 
-export const backupRoutes = (targets: TargetReplacements): readonly Handler[] => [
+export const backupRoutes = (targets: TargetSurveys): readonly Handler[] => [
   handleDeletion(backupSpec.delete, 'backupTarget.delete'),
   ...targetRoutes(targets),
   ...scheduledKinds.map((task) =>

@@ -91,6 +91,13 @@ const acceptTargetBodySchema = z.strictObject({
     .describe('The only node that sees the target. Absent: two nodes must see a path.'),
 });
 
+const targetTestSchema = z.strictObject({
+  nodes: z.array(z.string()).describe('The tested nodes that can use the target.'),
+  problems: z.array(z.string()).describe('Each cause of a failure, with a hint. Empty: it has passed.'),
+});
+
+export type TargetTest = z.infer<typeof targetTestSchema>;
+
 const targetSchema = z.strictObject({
   ...objectHead('BackupTarget', '`owner` is the manifest that created it.'),
   spec: z.strictObject(targetShape).describe('Where it is, and how it is opened.'),
@@ -139,6 +146,7 @@ export const backupModel = {
     'backup.schedule': 3,
   }),
   bodies: { AcceptTargetBody: acceptTargetBodySchema },
+  responses: { TargetTest: targetTestSchema },
   objects: { BackupTarget: targetSchema },
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
   refusals: {

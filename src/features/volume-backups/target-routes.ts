@@ -1,15 +1,26 @@
-// The routes that accept a replaced target, and that request a check of its repositories.
+// The routes that test a target, accept a replaced one, and request a check of its repositories.
 
-import { sendObject } from '../../server/api/context.ts';
+import { sendJson, sendObject } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { renewDeadline } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
+import { allowResponse } from '../../server/api/serving.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
-import { objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
+import { jsonResponse, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { backupLimits } from './limits.ts';
 import type { BackupTargets } from './targets.ts';
 
 export const targetSpec = {
+  testTarget: action('BackupTarget', 'test', {
+    access: 'admin',
+    tag: 'backups',
+    summary: 'Test whether nodes can use a backup target',
+    description:
+      'Nodes write a lock there, and try the password on the repositories of some volumes. A new target gets its identity.',
+    headers: [],
+    responses: { 200: jsonResponse('TargetTest', 'the result, also of a test that has failed') },
+    errors: ['NOT_FOUND', ...submitting],
+  }),
   accept: action('BackupTarget', 'accept', {
     access: 'admin',
     tag: 'backups',
@@ -29,9 +40,16 @@ export const targetSpec = {
   }),
 } as const satisfies Spec;
 
-export type TargetReplacements = Pick<BackupTargets, 'replacementOf'>;
+export type TargetSurveys = Pick<BackupTargets, 'replacementOf' | 'test'>;
 
-export const targetRoutes = (targets: TargetReplacements): readonly Handler[] => [
+export const targetRoutes = (targets: TargetSurveys): readonly Handler[] => [
+  handle(targetSpec.testTarget, async ({ context, request, reply, params, view, isLeader, forward }) => {
+    allowResponse(request, backupLimits.testMs);
+    if (!isLeader()) return forward(backupLimits.testMs);
+    await context.controlPlane.readBarrier();
+    return sendJson(reply, 200, await targets.test(findObject(view, 'BackupTarget', params.name)));
+  }),
+
   handle(targetSpec.accept, async (call) => {
     const { context, request, reply, view } = call;
     const { name } = call.params;

@@ -4,7 +4,7 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
-import type { BackupTarget } from '../../model/objects.ts';
+import type { BackupTarget, Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
@@ -16,10 +16,12 @@ import {
   type Repository,
   sightBackupTarget,
   type Sighting,
+  type SightManner,
 } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import { same } from '../../server/state/same.ts';
+import { backupLimits } from './limits.ts';
 import {
   identityOf,
   type RepositoryFacts,
@@ -27,8 +29,9 @@ import {
   stateRepositoryName,
   verifiesTargets,
 } from './repositories.ts';
-import type { TargetReport } from './schema.ts';
+import type { TargetReport, TargetTest } from './schema.ts';
 import { type Found, survey, type Survey } from './target-survey.ts';
+import { testTarget } from './target-test.ts';
 
 export interface BackupTargetsOptions extends RepositoryFacts {
   readonly agents: Agents;
@@ -123,6 +126,35 @@ export class BackupTargets {
     return { ...this.#identityOf(found), ...(only !== undefined && { node: only }) };
   }
 
+  /** See target-test.ts. */
+  test(target: BackupTarget): Promise<TargetTest> {
+    const { view, agents } = this.#options;
+    const { name } = target.metadata;
+    const { node: only } = target.status.identity ?? {};
+    const nodes = this.#surveyOf(target, only === undefined ? [] : [only]).nodes.filter(
+      (one) => one === (only ?? one),
+    );
+    const isUser = ({ spec }: Volume): number => Number(spec.backup?.to === name);
+    return testTarget({
+      target,
+      nodes,
+      volumes: [...view.table('volume').values()]
+        .sort((a, b) => isUser(b) - isUser(a))
+        .slice(0, backupLimits.testedRepositoriesMax)
+        .map(({ metadata }) => metadata.name),
+      identify: async () => {
+        await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
+        return this.#target(name).status.identity?.id;
+      },
+      sight: (node) => this.#sight(target, node, { create: false, isTest: true }),
+      open: async (node, volume) => {
+        const repository = sealedRepository(this.#options, { node, target: name, volume });
+        const listed = repository && (await agents.call(node, listBackups, { repository }));
+        return listed === undefined ? `${node} could not try the password: test it again` : listed.error;
+      },
+    });
+  }
+
   /** While this is true, no backup may be removed there. */
   isChecked(location: string): boolean {
     return this.#checked.has(location);
@@ -155,9 +187,9 @@ export class BackupTargets {
     });
   }
 
-  async #identify(target: BackupTarget, preferred: readonly string[]): Promise<void> {
+  async #identify(target: BackupTarget, preferred: readonly string[], isTest = false): Promise<void> {
     if (identityOf(target, this.#options.view) !== undefined) return;
-    const found = await survey(this.#surveyOf(target, preferred));
+    const found = await survey(this.#surveyOf(target, preferred, isTest));
     if (typeof found === 'string') {
       // Reasons may have parts that differ each time, such as a port. So only a new hint is written.
       const isSame = target.status.problem?.split(/[(:]/, 1)[0] === found.split(/[(:]/, 1)[0];
@@ -176,7 +208,7 @@ export class BackupTargets {
     return { id, seenBy: [...seenBy], clusterId: this.#options.view.clusterId };
   }
 
-  #surveyOf(target: BackupTarget, preferred: readonly string[]): Survey {
+  #surveyOf(target: BackupTarget, preferred: readonly string[], isTest = false): Survey {
     const { view } = this.#options;
     const connected = this.connected();
     const nodes = [...new Set([...preferred, ...connected])].filter(
@@ -189,7 +221,7 @@ export class BackupTargets {
       witnesses: isPath(target.spec.repository) && capable.length >= 2 ? 2 : 1,
       inherited: target.status.identity?.id,
       evidence: this.#earlierBackups(target).map((one) => (node) => this.#finds(node, target, one)),
-      sight: (node, create) => this.#sight(target, node, create),
+      sight: (node, create) => this.#sight(target, node, { create, isTest }),
     };
   }
 
@@ -231,7 +263,7 @@ export class BackupTargets {
     return listed?.snapshots.some((one) => one.snapshot === (snapshot ?? one.snapshot)) === true;
   }
 
-  async #sight(target: BackupTarget, node: string, create: boolean): Promise<Sighting> {
+  async #sight(target: BackupTarget, node: string, manner: SightManner): Promise<Sighting> {
     const { agents, deliver } = this.#options;
     const name = target.spec.credentials;
     const secret = name === undefined ? undefined : deliver(node, backupUse(name));
@@ -241,12 +273,12 @@ export class BackupTargets {
       location: repositoryOf(target, identityRepository),
       ...(secret && name !== undefined && { credentials: { ...secret, name } }),
     };
-    const response = await agents.call(node, sightBackupTarget, { place, create });
+    const response = await agents.call(node, sightBackupTarget, { place, ...manner });
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 
   async #whyMissing(target: BackupTarget, node: string): Promise<string | undefined> {
-    const { id, error } = await this.#sight(target, node, false);
+    const { id, error } = await this.#sight(target, node, { create: false });
     if (id === undefined) return error ?? noResponse;
     return id === target.status.identity?.id
       ? undefined

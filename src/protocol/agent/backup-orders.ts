@@ -26,8 +26,17 @@ const sightingSchema = z.strictObject({
   id: z.string().max(64).optional(),
   /** Why there is no `id`. */
   error: z.string().max(1_000).optional(),
+  /** Present if restic itself has failed. True: nothing shows that the target is unreachable, or has an identity. */
+  mayBeMissing: z.boolean().optional(),
   /** The number of components of the mount point that contains a path. A share that is mounted adds some. */
   mountDepth: z.int().min(0),
+});
+
+const sightMannerSchema = z.strictObject({
+  /** A target without an identity gets one. */
+  create: z.boolean(),
+  /** restic also writes a lock, and retries nothing. */
+  isTest: z.boolean().optional(),
 });
 
 /** The leader waits this long for a list of backups. The agent gives restic less. */
@@ -43,7 +52,7 @@ export const sightBackupTarget = agentCall({
   request: 'backups.sight',
   response: 'backups.sighted',
   capability: 'level4',
-  body: { place: placeSchema, create: z.boolean() },
+  body: { place: placeSchema, ...sightMannerSchema.shape },
   result: { sighting: sightingSchema },
   timeoutMs: 2 * listMs,
 });
@@ -178,6 +187,7 @@ export const uploadState = agentCall({
 export type StateOrder = z.infer<typeof stateOrderSchema>;
 export type StateStep = z.infer<typeof stateStepSchema>;
 export type TargetPlace = z.infer<typeof placeSchema>;
+export type SightManner = z.infer<typeof sightMannerSchema>;
 export type Sighting = z.infer<typeof sightingSchema>;
 export type Repository = z.infer<typeof repositorySchema>;
 export type BackupOrder = z.infer<typeof backupOrderSchema>;

@@ -185,38 +185,46 @@ journey(
       expect(await secrets()).toEqual(before);
     });
 
-    step.skipIf(!hasRestic)('five clicks schedule backups that open with the shown password', async () => {
-      const repository = join(rig.orion.cluster.directory, 'offsite');
-      const { spec } = await rig.orion.volume('wiki-db');
-      let password = '';
-      const clicks = await rig.clicksOf(async () => {
-        await button(page, 'Add a backup target').click();
-        await page.getByLabel('Repository').fill(repository);
-        password = await page.getByLabel('Encryption password').inputValue();
-        await page.getByLabel('I have stored it').check();
-        await button(page, 'Save').click();
-        await see(stepOf(page, 'Backup target'), 'but no volume yet');
-        await button(page, 'Schedule backups').click();
-        await button(page, 'Save').click();
-        await see(stepOf(page, 'Backup target'), /^Done$/);
-      });
-      expect(clicks).toBe(5);
-      expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite' } });
-      expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
-      // The schedule may have started one already.
-      await rig.orion.cluster.until(
-        'a backup succeeds',
-        async () => (await rig.orion.cli('volume', 'backup', 'wiki-db')).exitCode === 0,
-      );
-      await see(rowOf(page, 'Apps', 'wiki'), 'Backed up');
-      const args = ['-r', join(repository, 'wiki-db'), '--no-cache', '--no-lock', 'ls', 'latest'];
-      expect(
-        execFileSync('restic', args, {
-          env: { ...process.env, RESTIC_PASSWORD: password },
-          encoding: 'utf8',
-        }),
-      ).toContain('notes');
-    });
+    step.skipIf(!hasRestic)(
+      'six clicks correct a target, and schedule backups with its password',
+      async () => {
+        const repository = join(rig.orion.cluster.directory, 'offsite');
+        const { spec } = await rig.orion.volume('wiki-db');
+        let password = '';
+        const [closed] = await freePorts(1);
+        const clicks = await rig.clicksOf(async () => {
+          await button(page, 'Add a backup target').click();
+          await page.getByLabel('Repository').fill(`rest:http://127.0.0.1:${closed}/`);
+          await page.getByLabel('I have stored it').check();
+          await button(page, 'Save').click();
+          await see(page.getByRole('dialog'), /is unreachable.*connection refused.*check its address/);
+          await page.getByLabel('Repository').fill(repository);
+          password = await page.getByLabel('Encryption password').inputValue();
+          await button(page, 'Save').click();
+          await see(page, 'The target offsite works on');
+          await see(stepOf(page, 'Backup target'), 'but no volume yet');
+          await button(page, 'Schedule backups').click();
+          await button(page, 'Save').click();
+          await see(stepOf(page, 'Backup target'), /^Done$/);
+        });
+        expect(clicks).toBe(6);
+        expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite' } });
+        expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
+        // The schedule may have started one already.
+        await rig.orion.cluster.until(
+          'a backup succeeds',
+          async () => (await rig.orion.cli('volume', 'backup', 'wiki-db')).exitCode === 0,
+        );
+        await see(rowOf(page, 'Apps', 'wiki'), 'Backed up');
+        const args = ['-r', join(repository, 'wiki-db'), '--no-cache', '--no-lock', 'ls', 'latest'];
+        expect(
+          execFileSync('restic', args, {
+            env: { ...process.env, RESTIC_PASSWORD: password },
+            encoding: 'utf8',
+          }),
+        ).toContain('notes');
+      },
+    );
 
     step('the step for voters has its command', async () => {
       expect(await stepOf(page, 'Three voters').locator('code').innerText()).toBe(

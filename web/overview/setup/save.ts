@@ -1,4 +1,4 @@
-// Creates a channel or a backup target and its secrets in one write, so a failure leaves no secret behind.
+// Saves a channel or a backup target and its secrets in one write, so a failure leaves no secret behind.
 
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { namePattern, nameRule } from '../../../src/model/names.ts';
@@ -14,15 +14,20 @@ export const nameCharsMax = 40;
 export const manifestText = (name: string, spec: object): string =>
   JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec });
 
+/** As `save`, for a name that must be free. */
+export const create: typeof save = async (kind, entry, secrets) => {
+  if (!namePattern.test(entry.name)) throw new Error(`Name: ${nameRule}.`);
+  if (store.world.objects[kind].has(entry.name))
+    throw new Error(`"${entry.name}" already exists: choose another name.`);
+  await save(kind, entry, secrets);
+};
+
 /** `secrets`: values by name. */
-export async function create(
+export async function save(
   kind: keyof typeof sections,
   entry: { readonly name: string } & Readonly<Record<string, unknown>>,
   secrets: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { objects } = store.world;
-  if (!namePattern.test(entry.name)) throw new Error(`Name: ${nameRule}.`);
-  if (objects[kind].has(entry.name)) throw new Error(`"${entry.name}" already exists: choose another name.`);
   const values = Object.entries(secrets).map(([name, data]) => ({ kind: 'secret' as const, name, data }));
   try {
     await client.deploy({ manifests: manifestText(owner, { [sections[kind]]: [entry] }), values });

@@ -1,14 +1,15 @@
-// The form that adds a backup target. The browser generates the password, because the cluster never shows a secret again.
+// The form that adds and tests a backup target. The browser generates the password, because the cluster never shows a secret again.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { randomSecret } from '../../../src/lib/random-secret.ts';
 import { store } from '../../live/store.ts';
+import { client } from '../../session/session.ts';
 import { type Field, Form } from '../../ui/form.tsx';
 import { closeDialog } from '../../ui/modal.tsx';
 import { toast } from '../../ui/toast.tsx';
 import { Input } from './input.tsx';
-import { create, nameCharsMax } from './save.ts';
+import { create, nameCharsMax, save } from './save.ts';
 
 /** By the prefix of a repository: restic's variables, and their labels. The last one is the secret. */
 const logins = new Map<string | undefined, Readonly<Record<string, string>>>([
@@ -30,6 +31,10 @@ const logins = new Map<string | undefined, Readonly<Record<string, string>>>([
 export function TargetForm(): VNode {
   const [generated] = useState(() => randomSecret({ random: 32 }));
   const [repository, setRepository] = useState('');
+  /** After a failed test, the form corrects the target that it has saved. */
+  const [isSaved, setSaved] = useState(false);
+  const [isTesting, setTesting] = useState(false);
+  const status = useRef<HTMLParagraphElement>(null);
   const login = Object.entries(logins.get(repository.split(':')[0]) ?? {});
   const submit = async (field: Field): Promise<void> => {
     const name = field('name').trim();
@@ -37,23 +42,36 @@ export function TargetForm(): VNode {
       field(variable) === '' ? [] : `${variable}="${field(variable).trim()}"`,
     );
     const password = `${name}-backup-password`;
-    if (store.world.objects.Secret.has(password))
+    const { Secret: known, Volume: volumes } = store.world.objects;
+    if (isSaved && [...volumes.values()].some(({ spec }) => spec.backup?.to === name))
+      throw new Error(`Volumes are backed up to ${name} by now, so this form no longer changes it.`);
+    if (!isSaved && known.has(password))
       throw new Error(`secret/${password} may be the key to existing backups: choose another name.`);
     const credentials = lines.length === 0 ? undefined : `${name}-backup-credentials`;
     const secrets = {
       [password]: field('password'),
       ...(credentials && { [credentials]: lines.join('\n') }),
     };
-    await create('BackupTarget', { name, repository, password, credentials }, secrets);
-    closeDialog();
-    toast.set({ text: `Saved the target ${name}. No volume is backed up to it yet.`, tone: 'good' });
+    await (isSaved ? save : create)('BackupTarget', { name, repository, password, credentials }, secrets);
+    setSaved(true);
+    setTesting(true);
+    const { nodes, problems } = await client.testTarget(name).finally(() => setTesting(false));
+    if (problems.length > 0)
+      throw new Error(
+        `The target is saved, but does not work yet: ${problems.join('; ')}. Then save it again.`,
+      );
+    if (status.current?.isConnected === true) closeDialog(); // The user may have opened another one meanwhile.
+    toast.set({
+      text: `The target ${name} works on ${nodes.join(', ')}. No volume is backed up to it yet.`,
+      tone: 'good',
+    });
   };
   return (
     <Form verb="Save" submit={submit}>
       <p class="dim">
         Every machine needs restic: <code>apt install restic</code>
       </p>
-      <Input name="name" label="Name" defaultValue="offsite" maxLength={nameCharsMax} />
+      <Input name="name" label="Name" defaultValue="offsite" maxLength={nameCharsMax} readOnly={isSaved} />
       <Input
         name="repository"
         label="Repository"
@@ -79,6 +97,9 @@ export function TargetForm(): VNode {
       <label class="row">
         <input type="checkbox" required /> I have stored it outside the cluster
       </label>
+      <p ref={status} class="dim" role="status">
+        {isTesting && 'Testing whether the machines can write to it…'}
+      </p>
     </Form>
   );
 }

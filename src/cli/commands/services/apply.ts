@@ -19,6 +19,7 @@ import { renderDryRun } from '../../output/dry-run.ts';
 import { messageFor } from '../../output/hints.ts';
 import type { Views } from '../../output/output.ts';
 import { uploadArchive, uploadFiles } from '../../project/upload.ts';
+import { withTargetTests } from '../volumes/saved-targets.ts';
 import { FollowCommand } from './follow-command.ts';
 import { onceLevelRises } from './rising-level.ts';
 import { changedServices } from './trace-ids.ts';
@@ -97,7 +98,7 @@ export class ApplyCommand extends FollowCommand {
   ): Promise<void> {
     const { dryRun, prune } = this;
     const { stderr } = this.context;
-    const response = { ...(await send(client, files, { dryRun, prune, stderr })), ...label };
+    const response = { ...(await send(client, files, { dryRun, prune, stderr, wait: this.wait })), ...label };
     const warnings = warningsOf(response, files);
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
     await this.show(response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
@@ -126,6 +127,12 @@ export class ApplyCommand extends FollowCommand {
   }
 }
 
+interface SendOptions extends Pick<ApplyOptions, 'dryRun' | 'prune' | 'bindTo'> {
+  readonly stderr: Writable;
+  /** False: backup targets are not tested. */
+  readonly wait?: boolean | undefined;
+}
+
 /**
  * Uploads the sources of services and applies `files` in one request. Adds file and line to validation
  * errors.
@@ -133,7 +140,7 @@ export class ApplyCommand extends FollowCommand {
 async function send(
   client: OrionClient,
   files: ManifestFiles,
-  { stderr, ...options }: Pick<ApplyOptions, 'dryRun' | 'prune' | 'bindTo'> & { readonly stderr: Writable },
+  { stderr, wait = true, ...options }: SendOptions,
 ): Promise<ApplyResponse> {
   try {
     const isSecure = files.hasMountedFiles && (await client.security()).mode === 'locked';
@@ -146,7 +153,8 @@ async function send(
       await onceLevelRises(client, () => uploadFiles(client, files, stderr));
       for (const archive of mounted) await uploadArchive(client, archive, stderr);
     }
-    return await apply();
+    const response = await apply();
+    return options.dryRun === true || !wait ? response : await withTargetTests(client, response, stderr);
   } catch (error) {
     if (!isOrionError(error) || error.issues.length === 0) throw error;
     const lines = [messageFor(error), ...error.issues.map((issue) => files.describeIssue(issue))];

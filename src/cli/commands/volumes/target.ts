@@ -1,4 +1,4 @@
-// `orion target accept|check NAME`: work on a backup target.
+// `orion target accept|test|check NAME`: work on a backup target.
 
 import { Option } from 'clipanion';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -51,6 +51,28 @@ export class TargetAcceptCommand extends OutputCommand {
     if (!this.yes) await confirm(this.context, `this gives up the backups that are missing at ${this.name}`);
     const target = await client.acceptTarget(this.name, this.node);
     await this.showOutcome(target, [name], 'accepted');
+  }
+}
+
+export class TargetTestCommand extends OutputCommand {
+  static override paths = [['target', 'test']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Test whether nodes can write to a backup target.',
+    details:
+      'Nodes write a lock there, and try the password on existing backups. It exits with status 1 if that fails. `orion apply` runs this test for each target that it creates or changes.',
+    examples: [['After new credentials', '$0 target test nas']] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    const result = await this.client().testTarget(this.name);
+    const { nodes, problems } = result;
+    const outcome = problems.length === 0 ? `works on ${nodes.join(', ')}` : 'has failed its test';
+    await this.showOutcome(result, [objectName('backuptarget', this.name)], outcome);
+    for (const problem of problems) this.say(printable(problem));
+    if (problems.length > 0) this.exitCode = 1;
   }
 }
 

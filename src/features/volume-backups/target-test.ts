@@ -1,0 +1,85 @@
+// Tests whether nodes can use a backup target now: each must find its identity and write a lock there, and the password must open
+// the repositories that exist. A new target gets its identity, as with its first backup.
+
+import { messageOf } from '../../lib/errors.ts';
+import type { BackupTarget } from '../../model/objects.ts';
+import { isPath, replacedHint } from '../../model/volumes/targets.ts';
+import type { Sighting } from '../../protocol/agent/backup-orders.ts';
+import type { TargetTest } from './schema.ts';
+
+interface Tested {
+  readonly target: BackupTarget;
+  readonly nodes: readonly string[];
+  /** Those that may have a repository there. */
+  readonly volumes: readonly string[];
+  /** Resolves to the identity of the target, or rejects with the reason. */
+  readonly identify: () => Promise<string | undefined>;
+  readonly sight: (node: string) => Promise<Sighting>;
+  /** Resolves to the reason if the repository exists, and does not open. */
+  readonly open: (node: string, volume: string) => Promise<string | undefined>;
+}
+
+type Seen = Sighting & { readonly node: string };
+
+export async function testTarget({
+  target,
+  nodes,
+  volumes,
+  identify,
+  sight,
+  open,
+}: Tested): Promise<TargetTest> {
+  const failed = (...problems: string[]): TargetTest => ({ nodes: [], problems });
+  const look = (): Promise<readonly Seen[]> =>
+    Promise.all(nodes.map(async (node) => ({ node, ...(await sight(node)) })));
+  if (nodes.length === 0)
+    return failed(
+      'no node that can use it is connected, or the cluster is older than 0.4.0: see `orion get nodes`',
+    );
+  let seen = await look();
+  const isBlank = seen.every(({ id }) => id === undefined);
+  if (isBlank && !seen.some(({ mayBeMissing }) => mayBeMissing)) return failed(...problemsIn(target, seen));
+  if (isBlank && isOnSystemDisk(target, seen))
+    return failed(
+      `${target.spec.repository} is on the system disk of ${nodes[0]}: mount its disk or share there, or to use it as it is, run \`orion target accept ${target.metadata.name}\``,
+    );
+  let identity: string | undefined;
+  try {
+    identity = await identify();
+  } catch (error) {
+    return failed(isPath(target.spec.repository) ? messageOf(error) : `${messageOf(error)}; ${remoteHint}`);
+  }
+  if (identity !== target.status.identity?.id) seen = await look();
+  const working = seen.filter(({ id }) => id !== undefined && id === identity).map(({ node }) => node);
+  const problems = problemsIn(
+    target,
+    seen.filter(({ node }) => !working.includes(node)),
+  );
+  const [reader] = working;
+  for (const volume of volumes) {
+    const error = reader && (await open(reader, volume));
+    if (error !== undefined) return { nodes: [], problems: [...problems, error] };
+  }
+  return { nodes: working, problems };
+}
+
+/** Without a second node, only this shows that the disk of a new target is not mounted. */
+const isOnSystemDisk = ({ spec, status }: BackupTarget, seen: readonly Seen[]): boolean =>
+  isPath(spec.repository) && status.identity === undefined && seen.length === 1 && seen[0]?.mountDepth === 0;
+
+const remoteHint = 'check its address, and that its credentials may write there';
+
+/** Lists each cause once, with its nodes. */
+function problemsIn({ metadata, spec, status }: BackupTarget, failed: readonly Seen[]): string[] {
+  const hint = isPath(spec.repository) ? 'check that it is mounted and writable' : remoteHint;
+  const causeOf = ({ error, mayBeMissing }: Seen): string => {
+    if (error === undefined) return `it has the identity of another target: ${replacedHint(metadata.name)}`;
+    if (mayBeMissing === undefined) return error; // restic has not run, and the error has its own hint.
+    const mayBeReplaced = mayBeMissing && status.identity !== undefined;
+    return `${error}; ${hint}${mayBeReplaced ? `, or ${replacedHint(metadata.name)}` : ''}`;
+  };
+  return [...new Set(failed.map(causeOf))].map((cause) => {
+    const nodes = failed.filter((one) => causeOf(one) === cause).map(({ node }) => node);
+    return `on ${nodes.join(', ')}, ${cause}`;
+  });
+}
