@@ -199,12 +199,6 @@ journey(
         );
         await orion('rollout undo app/notes --with-data --yes');
         expect(await state()).toBe('1 first second library');
-        const { entries } = JSON.parse(await orion('volume history notes-photos -o json')) as VolumeHistory;
-        const kept = entries.flatMap((one) => (one.kind === 'kept' ? one.path : []));
-        expect(
-          kept.map((path) => fs.readdirSync(path)),
-          JSON.stringify(entries),
-        ).toContainEqual(expect.arrayContaining(['migrated']));
       },
     );
 
@@ -241,7 +235,7 @@ journey(
 
     // It secures the cluster, so it comes last.
     step(
-      'a private image is updated with sealed credentials, and stays so after a deletion',
+      'a private image is updated, an undo keeps the data that it replaces, and a deletion keeps the update',
       { timeout },
       async () => {
         const own = await RealRegistry.start(join(lab.directory, 'private'), { isPrivate: true });
@@ -258,6 +252,8 @@ journey(
         const context = /^Context (\S+)/m.exec(await orion('cluster lock'))?.[1];
         const admin: typeof orion = (line, exitCode) => orion(`${line} --context ${context}`, exitCode);
         await lab.cluster.until('the agents have their certificates', () => admin('cluster lock --finish'));
+        const versions = async (): Promise<string> =>
+          (await orion(`exec --context ${context} diary -- cat /data/versions`)).trim().replaceAll('\n', ' ');
         const diary = {
           name: 'diary',
           image: `${own.address}/diary:latest`,
@@ -279,9 +275,15 @@ journey(
         await admin('apply -f diary.json --wait');
         await push(2);
         await admin('update app/diary --yes');
+        await admin('rollout undo app/diary --with-data --yes');
+        expect(await versions()).toBe('1 1');
+        const { entries } = JSON.parse(await admin('volume history diary -o json')) as VolumeHistory;
+        const replaced = entries.find((one) => one.kind === 'kept' && one.reason === 'replaced');
+        await admin('update app/diary --yes --no-trial');
         await admin('delete app/diary --yes');
+        await admin(`volume restore diary --at ${replaced?.id} --yes`);
         await admin('apply -f diary.json --wait');
-        expect(await orion(`exec --context ${context} diary -- cat /data/versions`)).toBe('1\n2\n2\n');
+        expect(await versions()).toBe('1 2 2');
       },
     );
   },

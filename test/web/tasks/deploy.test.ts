@@ -57,6 +57,12 @@ async function openForm(source?: string): Promise<void> {
   if (source !== undefined) await field(source).click();
 }
 
+/** Through the page of its app, which has the same name. */
+async function openService(name: string): Promise<void> {
+  await link(name).click();
+  await page.locator(`a[href="/services/${name}"]`).first().click();
+}
+
 async function openPasted(): Promise<void> {
   await link('pasted').click();
   await link('Compose file').click();
@@ -184,11 +190,11 @@ journey(
       await open('typo', 'v1');
     });
 
-    step('image tag, replicas and variables change in 3 clicks', async () => {
+    step('image tag, replicas and variables change in 4 clicks', async () => {
       const app = page.getByRole('listitem').filter({ has: link('typo') });
       const url = (await app.locator('a.url').getAttribute('href')) ?? '';
       const clicks = await countClicks(page, async () => {
-        await link('typo').click();
+        await openService('typo');
         await button(page, 'Edit').click();
         await fill({
           'Image and tag': 'localhost/greeter:v2',
@@ -198,7 +204,7 @@ journey(
         expect(await screenDefects(page, 'deploy-edit')).toEqual([]);
         await save();
       });
-      expect(clicks).toBe(3);
+      expect(clicks).toBe(4);
       await untilServes(url, 'v2 hi hunter3');
       const { spec } = await get<Service>('service/typo');
       expect([spec.replicas, spec.env, spec.health]).toEqual([
@@ -209,7 +215,7 @@ journey(
     });
 
     step('an edit does not overwrite a concurrent one', async () => {
-      await link('typo').click();
+      await openService('typo');
       await button(page, 'Edit').click();
       await fill({ Replicas: '3' });
       await laptop.orion('scale', 'typo', '0');
