@@ -16,7 +16,7 @@ import { packParcel, unpackParcel } from './parcel.ts';
 import { type Destination, PathRestore } from './restore.ts';
 import { IndexSource, type Source, TreeSource } from './sources.ts';
 
-export type Location =
+type Location =
   /** `seal`: the directory that may have its checksums. */
   | { readonly data: string; readonly seal?: string }
   /** The directory of thin kept data, and those of its possible bases. */
