@@ -28,7 +28,7 @@ const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
 /** Every specifier of a static or dynamic import or re-export, with its line. */
 function importsOf(text: string): { readonly specifier: string; readonly line: number }[] {
   const pattern =
-    /(?:^|\n)[ \t]*(?:import|export)\b[^'"`;]*?from\s*['"]([^'"]+)['"]|(?<!['"])\bimport\s*\(?\s*['"]([^'"]+)['"]/g;
+    /(?:^|\n)[ \t]*(?:import|export)\b[^'"`;]*?from\s*['"]([^'"]+)['"]|(?<!['"])\bimport\s*\(?\s*['"]([^'"\n]+)['"]/g;
   return [...text.matchAll(pattern)].map((match) => ({
     specifier: match[1] ?? match[2] ?? '',
     line: text.slice(0, match.index + match[0].length).split('\n').length,
