@@ -4,7 +4,6 @@ import './styles/tokens.css';
 import './styles/base.css';
 import './styles/shell.css';
 import './styles/views.css';
-import './styles/table.css';
 import { render } from 'preact';
 import { present } from '../src/lib/assert.ts';
 import { startRouter } from './router.ts';

@@ -3,10 +3,10 @@ import { extname } from 'node:path';
 import { expect, test } from 'vitest';
 import { firstView } from './first-view.ts';
 
-test('the first view is one script and one style sheet, of about 100 KB gzipped', () => {
+test('the first view is one script and one style sheet, of at most 100 KB gzipped', () => {
   const { files, bytes } = firstView();
   expect(files.map((file) => extname(file))).toEqual(['.html', '.js', '.css']);
-  expect(bytes).toBeLessThanOrEqual(110_000); // Above the aim of 100 KB, load more on demand.
+  expect(bytes).toBeLessThanOrEqual(100_000);
 });
 
 test('the code that the dashboard shares with the server uses no global of Node', () => {

@@ -2,12 +2,9 @@
 // A write fails if another user changed the object meanwhile.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import type { PutOptions } from '../../src/client/options.ts';
-import { parseLifetime } from '../../src/lib/duration.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Certificate, Job, OrionObject, Secret, Service, Setting } from '../../src/model/objects.ts';
-import { type TokenRole, tokenRoles } from '../../src/model/security/roles.ts';
 import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { lazy } from '../ui/lazy.tsx';
@@ -89,74 +86,6 @@ export function editProgram(opened: Service | Job | undefined): void {
     ));
 }
 
-function RoleFields(): VNode {
-  const [isKey, setIsKey] = useState(false);
-  return (
-    <>
-      <label class="field">
-        Role
-        <select name="role" onChange={(event) => setIsKey(event.currentTarget.value === 'model')}>
-          {tokenRoles.map((role) => (
-            <option>{role}</option>
-          ))}
-        </select>
-      </label>
-      {isKey && (
-        <>
-          <label class="field">
-            Models, separated by commas (empty: all)
-            <input name="models" />
-          </label>
-          <label class="field">
-            Requests per minute (empty: no limit)
-            <input name="rate" type="number" min={1} />
-          </label>
-          <label class="field">
-            Tokens per day (empty: no limit)
-            <input name="tokens" type="number" min={1} />
-          </label>
-        </>
-      )}
-    </>
-  );
-}
+const TokenForm = lazy(async () => (await import('./token-form.tsx')).TokenForm);
 
-export function addToken(): void {
-  openDialog('New token', () => (
-    <Form verb="Create" submit={createToken}>
-      {nameField()}
-      <RoleFields />
-      <label class="field">
-        Lifetime (empty: until revoked)
-        <input name="ttl" defaultValue="30d" />
-      </label>
-    </Form>
-  ));
-}
-
-async function createToken(field: Field): Promise<void> {
-  const ttlSeconds = field('ttl') === '' ? undefined : parseLifetime(field('ttl'), 'The lifetime');
-  const { token } = await client.createToken({
-    name: field('name'),
-    role: field('role') as TokenRole,
-    ...(field('role') === 'model' && {
-      models: field('models').match(/[^\s,]+/g) ?? undefined,
-      requestsPerMinute: Number(field('rate')) || undefined,
-      tokensPerDay: Number(field('tokens')) || undefined,
-    }),
-    ttlSeconds,
-  });
-  openDialog(`Created token/${field('name')}`, () => (
-    <>
-      <label class="field">
-        Copy the token now. It is not shown again.
-        <input class="mono" readOnly value={token} />
-      </label>
-      <footer class="row">
-        <button class="primary" onClick={closeDialog}>
-          Done
-        </button>
-      </footer>
-    </>
-  ));
-}
+export const addToken = (): void => openDialog('New token', () => <TokenForm />);

@@ -43,7 +43,7 @@ export function Survival({
   const isOffered = converts ? may('admin') : isOnlyManual && may('developer');
   const isFixed = (one: Obstacle): boolean =>
     isOffered && (isUncopied(one) || one.kind === 'manual-failover');
-  const { text, tone } = survivalVerdict(view);
+  const { text, tone } = survivalVerdict(view, store.world);
   return (
     <Panel title={title}>
       <p class={`strong ${tone}`}>

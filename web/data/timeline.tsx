@@ -104,7 +104,7 @@ function confirmRestore(moment: Moment, { name, volumes, moments, restore }: Tim
       `These volumes are used with it, are not restored, and may no longer match: ${[...others].join(', ')}.`,
     );
   const lines = [
-    line(`This ${effectsOf(moment, volumes).join(', and ')}.`),
+    ...effectsOf(moment, volumes).map((effect, at) => line(`${at === 0 ? 'This' : 'It'} ${effect}.`)),
     ...warnings.map((text) => line(text, 'warn')),
     line(keptText, 'dim'),
   ];

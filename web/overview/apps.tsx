@@ -69,7 +69,7 @@ const AppList = ({ apps }: { readonly apps: readonly App[] }): VNode =>
 
 function AppRow({ name, services, state, urls, data, view }: App): VNode {
   const hasUpdate = listUpdates(services.flatMap((one) => store.world.services.get(one) ?? [])).length > 0;
-  const verdict = view && survivalVerdict(view);
+  const verdict = view && survivalVerdict(view, store.world);
   const [obstacle] = view?.status.obstacles ?? [];
   return (
     <li data-row>
@@ -85,7 +85,7 @@ function AppRow({ name, services, state, urls, data, view }: App): VNode {
         <Icon name="disk" /> {capitalized(data.text)}
       </span>
       <p class="survival small dim">
-        {verdict && <span class={obstacle && verdict.tone}>{verdict.text}</span>}
+        {verdict && <span class={verdict.tone === 'good' ? undefined : verdict.tone}>{verdict.text}</span>}
         {obstacle && withCode(`: ${obstacle.message}`)}
       </p>
     </li>

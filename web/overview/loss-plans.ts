@@ -40,13 +40,17 @@ export function usePlans<T>(
   ask: (key: string) => Promise<T>,
 ): Round<T> & { readonly refresh: () => void } {
   const [round, setRound] = useState<Round<T>>({ plans: new Map(), wallMs: 0 });
-  const last = useRef({ inputs: '', nextMs: 0 }).current;
+  const last = useRef({ inputs: '', down: '', nextMs: 0 }).current;
   useEffect(() => {
     const startMs = performance.now();
-    if (startMs < last.nextMs) return;
+    // The loss or return of a node ends the pause: an outdated "Yes" could cost the last copy.
+    const down = [...store.world.nodes]
+      .flatMap(([name, { status }]) => (status.state === 'down' ? name : []))
+      .join();
+    if (last.nextMs === Infinity || (startMs < last.nextMs && down === last.down)) return;
     const inputs = keys.join() + inputsOf(store.world);
     if (inputs === last.inputs) return;
-    Object.assign(last, { inputs, nextMs: Infinity });
+    Object.assign(last, { inputs, down, nextMs: Infinity });
     const planning = keys.map(async (key) => [key, await fetched(ask(key), 'page')] as const);
     void Promise.all(planning).then((plans) => {
       const endMs = performance.now();

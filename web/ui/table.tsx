@@ -1,5 +1,6 @@
 // Renders a table of `src/views` as HTML. Filter, order and page are in the URL. Only the rows of one page are rendered.
 
+import '../styles/table.css';
 import type { ComponentChildren, VNode } from 'preact';
 import { parseFilter } from '../../src/views/model/filter.ts';
 import { newListState } from '../../src/views/model/list-state.ts';

@@ -4,6 +4,7 @@ import type { OrionClient } from '../../client/client.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp, Survives } from '../../protocol/api/apps.ts';
 import type { Span, Tone } from '../model/cells.ts';
+import type { World } from '../model/world.ts';
 
 /** More nodes than this are counted instead of named. */
 const namedNodesMax = 3;
@@ -39,11 +40,13 @@ const verdicts = {
   no: 'Does not survive its machine',
 } as const;
 
-export function survivalVerdict({ status }: AppView): Span {
+export function survivalVerdict({ status }: AppView, { nodes }: World): Span {
   const { survives, obstacles, losesNothing } = status;
   const tone = survivalTone(status);
   if (survives === 'manual' && obstacles.some(({ kind }) => kind === 'node-down'))
     return { text: 'Waits for a failover', tone };
+  if (survives === 'yes' && status.nodes.some((name) => nodes.get(name)?.status.state === 'down'))
+    return { text: 'Its machine is down, and it will continue on another one by itself', tone: 'warn' };
   const yet = survives === 'no' && tone !== 'bad' ? ' yet' : '';
   return { text: verdicts[survives] + yet + (losesNothing ? ', and loses nothing' : ''), tone };
 }

@@ -280,12 +280,21 @@ journey(
     });
 
     step('a lost machine is one problem, and two clicks fail the app over', { timeout }, async () => {
+      // The automatic failover must not come first.
+      const file = join(lab.directory, 'compose.yaml');
+      fs.writeFileSync(
+        file,
+        fs.readFileSync(file, 'utf8').replace('x-orion: {', '$& failover: { afterSeconds: 900 },'),
+      );
+      await laptop.orion('start', 'compose.yaml', '--wait');
       await laptop.orion('volume', 'copy', 'app/photos');
       const node = (await list<Volume>('volumes'))[0]?.status.node;
       lab.nodes.find(({ box }) => box.name === node)?.box.cut();
       const clicks = await countClicks(page, async () => {
         await see(panel('1 problem'), `The machine ${node} is down, which affects photos.`);
         await button(page, 'Fail over photos').waitFor();
+        await see(panel('Can I lose a machine?'), /no copy of .* would be left/);
+        await see(panel('Apps'), 'it will continue on another one');
         await looksRight('overview-troubled');
         await button(page, 'Fail over photos').click();
         await dialog().getByRole('button', { name: 'Fail over' }).click();
