@@ -276,11 +276,7 @@ describe('if the node stays lost', () => {
     await world.pass(20);
     expect(undo(world).kind).toBe('done');
     const outcome = await world.finish();
-    expect([outcome, world.versions(), world.schema], world.update().result?.message).toEqual([
-      'undone',
-      [1],
-      1,
-    ]);
+    expect([outcome, world.versions(), world.schema]).toEqual(['undone', [1], 1]);
   });
 });
 

@@ -21,6 +21,8 @@ interface Tested {
 
 type Seen = Sighting & { readonly node: string };
 
+const failed = (...problems: string[]): TargetTest => ({ nodes: [], problems });
+
 export async function testTarget({
   target,
   nodes,
@@ -29,7 +31,6 @@ export async function testTarget({
   sight,
   open,
 }: Tested): Promise<TargetTest> {
-  const failed = (...problems: string[]): TargetTest => ({ nodes: [], problems });
   const look = (): Promise<readonly Seen[]> =>
     Promise.all(nodes.map(async (node) => ({ node, ...(await sight(node)) })));
   if (nodes.length === 0)
@@ -70,7 +71,7 @@ const isOnSystemDisk = ({ spec, status }: BackupTarget, seen: readonly Seen[]): 
 const remoteHint = 'check its address, and that its credentials may write there';
 
 /** Lists each cause once, with its nodes. */
-function problemsIn({ metadata, spec, status }: BackupTarget, failed: readonly Seen[]): string[] {
+function problemsIn({ metadata, spec, status }: BackupTarget, failures: readonly Seen[]): string[] {
   const hint = isPath(spec.repository) ? 'check that it is mounted and writable' : remoteHint;
   const causeOf = ({ error, mayBeMissing }: Seen): string => {
     if (error === undefined) return `it has the identity of another target: ${replacedHint(metadata.name)}`;
@@ -78,8 +79,8 @@ function problemsIn({ metadata, spec, status }: BackupTarget, failed: readonly S
     const mayBeReplaced = mayBeMissing && status.identity !== undefined;
     return `${error}; ${hint}${mayBeReplaced ? `, or ${replacedHint(metadata.name)}` : ''}`;
   };
-  return [...new Set(failed.map(causeOf))].map((cause) => {
-    const nodes = failed.filter((one) => causeOf(one) === cause).map(({ node }) => node);
+  return [...new Set(failures.map(causeOf))].map((cause) => {
+    const nodes = failures.filter((one) => causeOf(one) === cause).map(({ node }) => node);
     return `on ${nodes.join(', ')}, ${cause}`;
   });
 }
