@@ -3,7 +3,9 @@
 import { fnv1a } from '../lib/fnv.ts';
 import { namePattern } from './names.ts';
 
+export const pastedFormPrefix = 'pasted-compose-';
+
 export function pastedFormName(app: string): string {
-  const name = `pasted-compose-${app}`;
+  const name = pastedFormPrefix + app;
   return namePattern.test(name) ? name : `${name.slice(0, 55)}-${fnv1a(app).toString(36)}`;
 }

@@ -71,6 +71,9 @@ test('a developer changes no member of an app that has a privileged one', () => 
     'app.delete',
   ] as const)
     expect([kind, asDeveloper(lab, { kind, name: 'shop' })]).toEqual([kind, 'FORBIDDEN']);
+  expect(asDeveloper(lab, { kind: 'setting.put', name: 'pasted-compose-shop', data: '{}' })).toBe(
+    'FORBIDDEN',
+  );
   expect([...lab.state.services.values()]).toEqual(before);
 });
 

@@ -7,6 +7,7 @@ import { namesText } from '../../src/views/explain/loss.ts';
 import { ask, line, send, write } from '../../src/views/model/questions.ts';
 import type { Command } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
+import { hasPastedCompose } from '../deploy/pasted.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { openUndo } from './undo.tsx';
@@ -41,6 +42,8 @@ export function appCommands(app: AppMembers): readonly Command[] {
       namedMax,
     )}, and the app's routes, alert rules and channels.`,
     `Its data, secrets and settings stay${volumes.length === 0 ? '' : `. You can delete these volumes afterwards: ${namesText(volumes, namedMax)}`}.`,
+    hasPastedCompose(store.world, name) &&
+      'Its pasted Compose file is deleted, too. Copy it first if you have no other copy.',
     store.world.objects.Repository.has(name) &&
       'Its repository is paused, so that the next commit does not bring it back.',
   );

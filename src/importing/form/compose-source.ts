@@ -4,6 +4,7 @@ import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { utf8Bytes } from '../../lib/utf8.ts';
 import type { ClusterFacts, StoredValue, UnsetUse } from '../../model/commit-plan.ts';
+import { pastedFormName } from '../../model/pasted-form.ts';
 import { remoteCluster } from '../compose/translate/app.ts';
 import { documentOfDraft, editsOf, summaryOf } from '../draft.ts';
 import { showsPassword } from '../variable-values.ts';
@@ -30,8 +31,13 @@ interface Translation {
 
 export function ofCompose(input: Input): Translation {
   const asPasted = translate(input);
+  // An earlier text must not pass for the current one.
+  const emptied = input.facts.settings
+    .filter((one) => one === pastedFormName(input.name))
+    .map((name): StoredValue => ({ kind: 'setting', name, data: '' }));
   const notKept = (why: string): Translation => ({
     ...asPasted,
+    values: [...asPasted.values, ...emptied],
     notes: [...asPasted.notes, `This text is not kept for later edits, because ${why}. Keep your own copy.`],
   });
   const safe = input.facts.isSecure ? withoutPasswords(input, asPasted) : { ...input, translation: asPasted };

@@ -3,6 +3,7 @@
 import { appNameOf } from '../../model/apps.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { Image, Job, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
+import { pastedFormName, pastedFormPrefix } from '../../model/pasted-form.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -31,7 +32,9 @@ type ChangeRule<Row> = (change: Change<Row>, privileges: Privileges) => Reason |
 const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule<ObjectOf[Kind]> } = {
   Service: reasonForOwner,
   Job: reasonForOwner,
-  Setting: ({ row }, privileges) => reasonForValue(privileges, 'Setting', row.metadata.name),
+  Setting: ({ row }, privileges) =>
+    reasonForValue(privileges, 'Setting', row.metadata.name) ??
+    reasonForPastedFile(privileges, row.metadata.name),
   Secret: ({ row }, privileges) => reasonForValue(privileges, 'Secret', row.metadata.name),
   Image: reasonForImage,
   Channel: ({ row }) => ['directs-peers', row.metadata.name],
@@ -194,6 +197,15 @@ export function reasonForValue(
     firstOf([...rows.all('job').filter(isUser), ...services], (owner) => privileges.protectionOf(owner))
   );
 }
+
+/** An admin deploys this text with the next edit of the app. */
+const reasonForPastedFile = (privileges: Privileges, name: string): Reason | undefined =>
+  privileges.rows.level < 4 || !name.startsWith(pastedFormPrefix)
+    ? undefined
+    : firstOf(
+        privileges.rows.all('service').filter((one) => pastedFormName(appNameOf(one)) === name),
+        (one) => privileges.protectionOf(one),
+      );
 
 /** Peers do not read Dockerfiles, so every image of an admin may be the base of a privileged build. Without it, the name would mean a registry's. */
 function reasonForImage({ row, before }: Change<Image>, privileges: Privileges): Reason | undefined {
