@@ -1,12 +1,13 @@
 // The input for the protection of a Compose app when only the cluster's state is known, and not its file.
 
 import type { DataFacts } from '../model/data-facts.ts';
+import { localPathLabel } from '../model/volumes/conversion.ts';
 import { Names } from './compose/translate/names.ts';
 import { hostPathsOf } from './compose/translate/node-data.ts';
 import type { Project } from './protection.ts';
 
-/** A later import finds each volume by the path of its original, so its name need not be the one that the file would give. */
-export function runningProject(name: string, facts: DataFacts): Project {
+/** `labels`: the keys of its services' labels. A later import finds each volume by the path of its original, not by its name. */
+export function runningProject(name: string, facts: DataFacts, labels: readonly string[]): Project {
   const services = facts.services.filter(({ app }) => app === name);
   const names = new Names(name);
   const project = { name, directory: '/' };
@@ -16,7 +17,7 @@ export function runningProject(name: string, facts: DataFacts): Project {
       project,
       storage: {
         services,
-        isLocal: () => false,
+        isLocal: (path) => labels.includes(localPathLabel(path)),
         hasLocalWithin: () => false,
         isInProject: () => false,
         titleOf: (path) => path,

@@ -6,6 +6,7 @@ import { suggestSync } from '../../src/cli/commands/services/protect/suggest-syn
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import type { Protection } from '../../src/importing/compose/translate/storage.ts';
 import { candidatesOf, planProtection, type Situation } from '../../src/importing/protection.ts';
+import { runningProject } from '../../src/importing/running-project.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../src/model/data-facts.ts';
 import { documentOf, parseManifests } from '../../src/model/manifest/manifest.ts';
@@ -327,6 +328,28 @@ describe('--protect', () => {
     const local = projectOf({ web: ['/srv/share:/share'] }, { 'x-orion': { local: ['/srv/share'] } });
     expect(started(local, { volumes, services: [serviceFacts({ volumes: [name] })] }).edits).toHaveLength(1);
   });
+});
+
+test('a running app is protected without its file, which finds the volumes also from another directory', () => {
+  const project = () =>
+    projectOf(
+      { web: ['./data:/a', './db/data:/b', '/srv/data:/c', '/srv/share:/d'] },
+      { 'x-orion': { local: ['/srv/share'] } },
+    );
+  const path = project();
+  const { spec, labels } = present(started(path).manifest.services[0], 'it has a service');
+  const facts = factsOf({ services: [serviceFacts({ mounts: [...(spec.mounts ?? [])], node: 'pi-1' })] });
+  const volumes = runningProject('app', facts, Object.keys(labels))
+    .data.paths.filter(({ obstacle }) => obstacle === undefined)
+    .map((one) =>
+      volumeFacts({ name: one.volume, owner: 'app', original: { app: 'app', node: 'pi-1', path: one.path } }),
+    );
+  expect(volumes).toHaveLength(3);
+  for (const directory of [path, project()])
+    expect(started(directory, { volumes }).service('web')).toMatchObject({
+      volumes: volumes.map(({ name }) => ({ volume: name })),
+      mounts: [{ source: '/srv/share' }],
+    });
 });
 
 describe('x-orion', () => {

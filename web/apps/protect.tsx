@@ -33,9 +33,7 @@ const nothingToConvert: Plan = { node: undefined, rows: [] };
 
 /** `converts`: it has data outside of volumes. */
 export function Protect({ app, converts }: { readonly app: AppMembers; readonly converts: boolean }): VNode {
-  const response = useOnce(async (signal) =>
-    converts ? planConversion(app.name, signal) : nothingToConvert,
-  );
+  const response = useOnce(async (signal) => (converts ? planConversion(app, signal) : nothingToConvert));
   const plan = valueOf(response);
   if (plan === undefined)
     return (
@@ -74,8 +72,8 @@ export function Protect({ app, converts }: { readonly app: AppMembers; readonly 
       {plan.rows.some(({ conversion }) => conversion) && (
         <p>
           The app keeps running during the copy, and restarts once. The originals stay on {plan.node}, but
-          later edits there have no effect: leave out a directory that you or other programs write to. The
-          role developer can use the new volumes.
+          later edits there have no effect: leave out a directory that you or other programs write to, and
+          list it in <code>x-orion.local</code>. The role developer can use the new volumes.
         </p>
       )}
       <p>
@@ -90,7 +88,7 @@ export function Protect({ app, converts }: { readonly app: AppMembers; readonly 
   );
 }
 
-async function planConversion(name: string, signal: AbortSignal): Promise<Plan> {
+async function planConversion({ name, services: members }: AppMembers, signal: AbortSignal): Promise<Plan> {
   const { services, objects, cluster } = store.world;
   const facts = dataFactsOf({
     ...clusterSizeOf(cluster),
@@ -100,7 +98,11 @@ async function planConversion(name: string, signal: AbortSignal): Promise<Plan> 
   const node = facts?.services.find((one) => one.app === name && one.node !== undefined)?.node;
   if (facts === undefined) throw new Error('This needs feature level 4: finish the upgrade first.');
   if (node === undefined) throw new Error('The app has not started on a machine yet.');
-  const project = runningProject(name, facts);
+  const project = runningProject(
+    name,
+    facts,
+    members.flatMap(({ metadata }) => Object.keys(metadata.labels)),
+  );
   const candidates = candidatesOf(project, facts);
   while (candidates.length > 0) {
     signal.throwIfAborted();

@@ -7,6 +7,7 @@
 // N3. Only a volume without data is filled.
 // N4. A manifest of the app cannot return to an original by accident, as an old file or an older CLI would.
 
+import { fnv1a } from '../../lib/fnv.ts';
 import { basename, relative } from '../../lib/posix-path.ts';
 import type { VolumeMount } from '../services/volume-schema.ts';
 
@@ -15,6 +16,9 @@ export const protectLabel = 'orion/protect';
 
 /** N4. On a service that may mount an original again. */
 export const usesOriginalLabel = 'orion/uses-original';
+
+/** On a service that mounts a path which `x-orion.local` keeps on its node. A path is not a valid label, so it has a digest. */
+export const localPathLabel = (path: string): string => `orion/local-${fnv1a(path).toString(36)}`;
 
 /** A path of a node, and the volume that takes its place. */
 export interface Replacement {

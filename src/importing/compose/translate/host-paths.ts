@@ -7,7 +7,12 @@ import { utf8Bytes } from '../../../lib/utf8.ts';
 import { nodeLabel } from '../../../model/data-facts.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
-import { replacedBy, type Replacement, usesOriginalLabel } from '../../../model/volumes/conversion.ts';
+import {
+  localPathLabel,
+  replacedBy,
+  type Replacement,
+  usesOriginalLabel,
+} from '../../../model/volumes/conversion.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
@@ -197,6 +202,8 @@ function nodeMount(bind: Bind, app: App): Mount | File {
   const { member, hostPath: source, isInProject, place } = bind;
   const { storage } = app;
   if (!storage.volumeByKey.has(source)) storage.volumeByKey.set(source, undefined);
+  if (storage.isLocal(source) || storage.hasLocalWithin(source))
+    member.draft.label(localPathLabel(source), 'true');
   const fate = storage.fateOf(source);
   const form =
     fate?.kind === 'remote' ? ({ shared: true, remote: true } as const) : existingMountOf(bind, app);

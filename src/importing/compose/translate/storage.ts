@@ -185,7 +185,10 @@ export class Storage {
     const converted = this.#convertedHere();
     for (let path = source; path !== '/'; path = dirname(path)) {
       const own = this.#volumes.get(this.volumeFor(path));
-      const found = own?.owner === this.app ? own : converted.find(({ original }) => original?.path === path);
+      const found =
+        own?.owner === this.app
+          ? own
+          : (converted.find(({ original }) => original?.path === path) ?? this.#convertedBeforeMove(path));
       if (found !== undefined) return { volume: found.name, path, isFile: found.original?.isFile };
       const fate = this.protection?.fates?.get(path);
       if (fate?.kind === 'volume') return { volume: this.volumeFor(path), path, isFile: fate.isFile };
@@ -200,6 +203,22 @@ export class Storage {
       ({ original }) =>
         original?.path !== undefined && original.app !== this.app && isWithin(path, [original.path]),
     );
+  }
+
+  /** The dashboard names a volume after its absolute path. Once the project is in another directory, only the end of that path matches. */
+  #convertedBeforeMove(path: string): VolumeFacts | undefined {
+    if (!this.isInProject(path)) return undefined;
+    const [nearest] = [...this.#volumes.values()]
+      .filter(
+        ({ name, original: { app, path: former = '' } = {} }) =>
+          app === this.app &&
+          name === this.#inputs.volumeNames.ofPath(former) &&
+          former.endsWith(this.titleOf(path).slice(1)) &&
+          !this.written.has(former) &&
+          !this.isInProject(former),
+      )
+      .sort((a, b) => (a.original?.path?.length ?? 0) - (b.original?.path?.length ?? 0));
+    return nearest;
   }
 
   get #node(): string | undefined {
