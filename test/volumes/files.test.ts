@@ -175,3 +175,16 @@ test('replaced files expire after a week, and push out no whole entry', () => {
   const parts = [1, 2, 3, 200].map((hours) => Object.assign({}, whole, { hours, only: 'a' }));
   expect(expiredOf([...parts, whole])).toEqual([parts[3]]);
 });
+
+test.for([
+  ['d/app.db', 'd/app.db-wal'],
+  ['d/app.db-wal', 'd/app.db'],
+  ['d/base/1259', 'PG_VERSION'],
+])('%s of a stopped database is not restored next to %s', async ([path, newer]) => {
+  const bench = new Bench(
+    `mkdir -p old/d/base live/d; echo old | tee old/${path} old/d/server.conf; echo new > live/${newer}`,
+  );
+  await expect(bench.restore('d')).rejects.toThrow('part of a database');
+  expect(bench.sh('find live -type f')).toBe(`live/${newer}\n`);
+  expect(await bench.restore('d/server.conf')).toMatchObject({ files: 1 });
+});

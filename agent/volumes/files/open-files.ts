@@ -20,7 +20,7 @@ export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
     if (kind === 'file' && (mapped.has(inode) || descriptors.get(inode)?.some(isSame) === true))
       throw new OrionError(
         'CONFLICT',
-        `A program has ${shown(path)} open for writing, as a database does: stop its service first, or restore the whole volume.`,
+        `A program has ${shown(path)} open for writing. If it is a database, restore the whole volume. Otherwise, stop its service first.`,
       );
   }
 }

@@ -18,6 +18,7 @@ import type { Tree } from '../copier/tree.ts';
 import { Work } from '../copier/work.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
 import { partName } from '../paths.ts';
+import { assertNoDatabase } from './databases.ts';
 import { install, type Step, temporaryName } from './install.ts';
 import { assertClosed } from './open-files.ts';
 import { changesOf } from './parcel.ts';
@@ -59,6 +60,10 @@ export class PathRestore {
   async run(path: string, parcel: AsyncIterable<Change>): Promise<PathRestored> {
     assertClosed(this.#tree, this.#live.walk(path));
     await this.#stage(path, parcel);
+    assertNoDatabase(
+      this.#tree,
+      this.#steps.map(({ entry }) => entry),
+    );
     const copy = await this.#copyReplaced();
     this.#requireSpace();
     assertClosed(this.#tree, this.#live.walk(path));

@@ -4,7 +4,7 @@
 import { OrionError } from '../../lib/errors.ts';
 
 export const pathCharsMax = 4_096;
-const nameBytesMax = 255;
+export const nameBytesMax = 255;
 
 /** Matches a printable character of several bytes (RFC 3629) as its group, or a byte that needs an escape. */
 const notPlain =
