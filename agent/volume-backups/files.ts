@@ -5,7 +5,7 @@ import type { Writable } from 'node:stream';
 import { z } from 'zod';
 import { OrionError } from '../../src/lib/errors.ts';
 import { parseJson } from '../../src/lib/json.ts';
-import { encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
+import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
 import type { VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import { within } from '../deadline.ts';
 import { modifiedOf, noSuchPath, notDirectory, notFile, pageFilesMax } from '../volumes/files/listing.ts';
@@ -51,26 +51,26 @@ export class BackupFiles {
     this.#path = bytes.toString();
   }
 
-  /** Pages are counted, because restic shows some different names alike. */
-  async list(after = '0'): Promise<VolumeFiles> {
-    if (!/^\d+$/.test(after))
-      throw new OrionError('INVALID', '"after" must be the "next" of the page before.');
+  /** `after`: a name, or `/COUNT`. Pages are counted, because restic shows some different names alike. */
+  async list(after = ''): Promise<VolumeFiles> {
     const { path } = this.#request;
     const files: VolumeFiles['files'] = [];
-    const end = Number(after) + pageFilesMax;
-    let count = 0;
+    const [skipped, lastName] = /^\/\d+$/.test(after) ? [Number(after.slice(1)), ''] : [0, decodeName(after)];
+    let [count, end] = [0, Infinity];
     const own = await this.#find([], ({ name, type, size, mtime }) => {
       count += 1;
-      if (count <= Number(after) || count > end) return;
+      const bytes = Buffer.from(name).toString('latin1');
+      if (count <= skipped || bytes <= lastName || count > end) return;
+      end = Math.min(end, count + pageFilesMax - 1);
       files.push({
-        name: encodeName(Buffer.from(name).toString('latin1')),
+        name: encodeName(bytes),
         type: types[type] ?? 'other',
         sizeBytes: size,
         modified: modifiedOf(Date.parse(mtime)),
       });
     });
     if (own.type !== 'dir') throw notDirectory(path);
-    return { path, files, ...(count > end && { next: String(end) }) };
+    return { path, files, ...(count > end && { next: `/${end}` }) };
   }
 
   /** Writes the size on one line, and then the content. */

@@ -97,6 +97,11 @@ test.for([
   for (const route of [list, download]) await ask(route, '403 FORBIDDEN', { headers, query: `at=${at}` });
   await ask(restore, '403 FORBIDDEN', { headers, body: { at, path: 'a' } });
   expect(asked).toEqual([]);
+  for (const history of [
+    await ask('get /api/volumes/{name}/history', '200', { headers }),
+    await ask('get /api/apps/{name}/volumes/history', '200', { headers, path: { name: 'shop' } }),
+  ])
+    expect(JSON.stringify(history)).toContain(role === 'readonly' ? '"only":"some files"' : '"only":"a"');
 });
 
 test('a download that fails after its last byte is cut short, and its name stays text', async () => {

@@ -153,7 +153,9 @@ describe.for([
       const repository = await bench.open();
       const at = (path: string): BackupFiles => new BackupFiles(repository, { snapshot, path, ...work });
       expect((await at('').list()).files).toMatchObject([{ name: 'd', type: 'directory' }]);
-      expect((await at('d').list('1')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4e6 }]);
+      expect((await at('d').list('/1')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4e6 }]);
+      expect((await at('').list('c')).files).toMatchObject([{ name: 'd' }]);
+      expect((await at('').list('d')).files).toEqual([]);
       await expect(at('e').list()).rejects.toMatchObject({ code: 'NOT_FOUND' });
       const output = new PassThrough();
       const received = buffer(output);

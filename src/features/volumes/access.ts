@@ -1,11 +1,15 @@
 // Guards the data of a volume like the files of its services.
 
+import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
+import { isWhole } from '../../model/volumes/history.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
+import { viewerOf } from '../../server/api/resources/visible.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
+import type { Restorable } from './history.ts';
 
 /** Throws FORBIDDEN for a developer if a privileged service or job mounts it. */
 export function assertUnprotected(
@@ -28,4 +32,20 @@ export function assertOwnEntry(
       'FORBIDDEN',
       `The entry ${entry.id} is of an earlier volume named "${name}". This needs the role admin.`,
     );
+}
+
+/** Hides the names of replaced files from a caller who may not list the volume. */
+export function visibleEntries(
+  view: View,
+  request: FastifyRequest,
+  { metadata }: Volume,
+  entries: readonly Restorable[],
+): readonly Restorable[] {
+  const { role } = viewerOf(request.raw);
+  if (role === 'admin') return entries;
+  const mayList =
+    role === 'developer' && Privileges.in(view).protectionOfVolumes([metadata.name]) === undefined;
+  return Array.from(entries, (entry) =>
+    isWhole(entry) || (mayList && entry.uid === metadata.uid) ? entry : { ...entry, only: 'some files' },
+  );
 }

@@ -14,7 +14,7 @@ import { renewDeadline } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
-import { assertOwnEntry, assertUnprotected } from './access.ts';
+import { assertOwnEntry, assertUnprotected, visibleEntries } from './access.ts';
 import { appVolumeSpec } from './app-spec.ts';
 import { restoreOf } from './control/failover-plan.ts';
 import type { HistoryParts } from './history-routes.ts';
@@ -38,12 +38,16 @@ interface ListedHistory extends Omit<Backups, 'entries'> {
 }
 
 export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
-  handle(appVolumeSpec.appHistory, async ({ context, reply, params, view, isLeader, forward }) => {
+  handle(appVolumeSpec.appHistory, async ({ context, request, reply, params, view, isLeader, forward }) => {
     if (!isLeader()) return forward(volumeLimits.historyMs);
     await context.controlPlane.readBarrier();
     const listed = await listAll(parts, groupsOfApp(view, params.name));
+    const visible = (one: ListedHistory): ListedHistory => ({
+      ...one,
+      entries: visibleEntries(view, request, one.volume, one.entries),
+    });
     return sendJson(reply, 200, {
-      ...historyOf(listed),
+      ...historyOf(listed.map((group) => group.map(visible))),
       asOf: new Date(parts.clock.wallMs()).toISOString(),
       warnings: [
         ...listed.flat().flatMap(({ error }) => error ?? []),

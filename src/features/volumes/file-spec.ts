@@ -22,7 +22,7 @@ export const fileSpec = {
     path: '/api/volumes/{name}/files',
     linked: true,
     summary: 'List a directory of a volume, or of an entry of its history',
-    query: [path, at, textParameter('after', 'the `next` of the previous page')],
+    query: [path, at, textParameter('after', 'a name, or the `next` of the previous page')],
     responses: { 200: jsonResponse('VolumeFiles', 'one page') },
   },
   file: {

@@ -17,7 +17,7 @@ import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
-import { assertOwnEntry, assertUnprotected } from './access.ts';
+import { assertOwnEntry, assertUnprotected, visibleEntries } from './access.ts';
 import { isServed, type VolumeFacts } from './control/copies.ts';
 import { restoreOf } from './control/failover-plan.ts';
 import { groupIn } from './control/groups.ts';
@@ -41,23 +41,25 @@ export interface HistoryParts {
 }
 
 export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
-  handle(historySpec.history, async ({ context, reply, params: { name }, view, isLeader, forward }) => {
-    if (!isLeader()) return forward(volumeLimits.historyMs);
-    await context.controlPlane.readBarrier();
-    const volume = findObject(view, 'Volume', name);
-    const backups = await listBackups(parts.backups, volume);
-    const entries = inHistoryOrder([...entriesOnNodes(parts.states, volume), ...backups.entries]).map(
-      withoutSource,
-    );
-    return sendJson(reply, 200, {
-      entries,
-      ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
-      warnings: [
-        ...(backups.error === undefined ? [] : [backups.error]),
-        ...silentNodeWarnings(parts.states, view),
-      ],
-    });
-  }),
+  handle(
+    historySpec.history,
+    async ({ context, request, reply, params: { name }, view, isLeader, forward }) => {
+      if (!isLeader()) return forward(volumeLimits.historyMs);
+      await context.controlPlane.readBarrier();
+      const volume = findObject(view, 'Volume', name);
+      const backups = await listBackups(parts.backups, volume);
+      const onNodes = visibleEntries(view, request, volume, entriesOnNodes(parts.states, volume));
+      const entries = inHistoryOrder([...onNodes, ...backups.entries]).map(withoutSource);
+      return sendJson(reply, 200, {
+        entries,
+        ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
+        warnings: [
+          ...(backups.error === undefined ? [] : [backups.error]),
+          ...silentNodeWarnings(parts.states, view),
+        ],
+      });
+    },
+  ),
 
   handle(historySpec.forget, async (call) => {
     const { context, request, reply, view } = call;
