@@ -385,6 +385,16 @@ describe.each(['1', '2'])('after an update to the tag %s and a deletion', (tag) 
     expect([world.versions('front'), world.versions('other')]).toEqual([[2], [1]]);
   });
 
+  test('a service that returns follows the members that have run on', async () => {
+    const withWorker = { ...shop(), worker: { image: 'web:1' } };
+    const world = await updated(shop());
+    await runAll(world, applyingApp(withWorker), { kind: 'service.delete', name: 'worker' });
+    world.start(3, { skipsTrial: true });
+    expect(await world.finish()).toBe('updated');
+    await runAll(world, applyingApp(withWorker));
+    expect(world.versions('worker')).toEqual([3]);
+  });
+
   test('the update goes with the volume', async () => {
     const world = await updated(shop());
     await runAll(world, deleteApp, { kind: 'volume.delete', name: 'data' });

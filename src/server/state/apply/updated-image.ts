@@ -66,7 +66,18 @@ export function inheritedUpdateOf(
   { image, app, volumes, mounts }: ServiceSpec,
 ): { readonly image: string | undefined; readonly pin: RevisionPin | undefined } | undefined {
   if (image === undefined || overlay.level < 4) return undefined;
-  const left = leftUpdatesOf(overlay, owner).filter((one) => [one.from, one.image].includes(image));
+  // A member that has run on since then may have been updated again, or have gone back with the data.
+  const isOutdated = overlay
+    .services()
+    .some(
+      ({ metadata, spec }) =>
+        metadata.owner === owner &&
+        metadata.createdAt !== overlay.time &&
+        [spec.image, overlay.revisionsOf(metadata.name).at(-1)?.updatedFrom].includes(image),
+    );
+  const left = isOutdated
+    ? []
+    : leftUpdatesOf(overlay, owner).filter((one) => [one.from, one.image].includes(image));
   const own = left.findLast(({ service }) => service === name);
   const sibling =
     (app ?? volumes ?? mounts) === undefined ? undefined : updatedSiblingOf(overlay, owner, image);
