@@ -66,8 +66,8 @@ journey(
       (await laptop.orion('exec', 'photos-web', '--', 'sh', '-c', `cd /library; ${script}`))
         .trim()
         .replaceAll('\n', ' ');
-    const untilRuns = (state: string) =>
-      expect.poll(() => shell('cat /version; ls'), { timeout: 180_000, interval: 2_000 }).toBe(state);
+    const untilRuns = async (state: string) =>
+      await expect.poll(() => shell('cat /version; ls'), { timeout: 180_000, interval: 2_000 }).toBe(state);
 
     function publish(tag: string, migration = ':'): Promise<string> {
       fs.writeFileSync(join(lab.directory, 'version'), `${tag}\n`);

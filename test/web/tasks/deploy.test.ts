@@ -190,11 +190,11 @@ journey(
       await open('typo', 'v1');
     });
 
-    step('image tag, replicas and variables change in 4 clicks', async () => {
+    step('image tag, replicas and variables change in 3 clicks', async () => {
       const app = page.getByRole('listitem').filter({ has: link('typo') });
       const url = (await app.locator('a.url').getAttribute('href')) ?? '';
       const clicks = await countClicks(page, async () => {
-        await openService('typo');
+        await link('typo').click();
         await button(page, 'Edit').click();
         await fill({
           'Image and tag': 'localhost/greeter:v2',
@@ -204,7 +204,7 @@ journey(
         expect(await screenDefects(page, 'deploy-edit')).toEqual([]);
         await save();
       });
-      expect(clicks).toBe(4);
+      expect(clicks).toBe(3);
       await untilServes(url, 'v2 hi hunter3');
       const { spec } = await get<Service>('service/typo');
       expect([spec.replicas, spec.env, spec.health]).toEqual([
