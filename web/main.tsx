@@ -1,9 +1,5 @@
 // The entry of the dashboard.
 
-import './styles/tokens.css';
-import './styles/base.css';
-import './styles/shell.css';
-import './styles/views.css';
 import { render } from 'preact';
 import { present } from '../src/lib/assert.ts';
 import { startRouter } from './router.ts';

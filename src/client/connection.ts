@@ -77,6 +77,8 @@ export interface Stream {
 
 export interface StreamRequest extends Pick<Request, 'answerMs'> {
   readonly path: string;
+  /** While only one peer is known, the first attempt saves the round trip of a probe. Not with `guard`. */
+  readonly isEager?: true;
   readonly headers?: Readonly<Record<string, string>>;
   /** Aborts the attempts, and later the stream. */
   readonly stop: AbortSignal;
@@ -217,8 +219,9 @@ export class Connection {
   }
 
   /** The streaming body of a successful read. Only its start has a timeout. */
-  async stream({ path, headers = {}, stop, guard, onTry, answerMs }: StreamRequest): Promise<Stream> {
-    return this.#somewhere({ canRepeat: true, sharesProbe: true, stop, onTry }, async ({ peer, view }) => {
+  async stream(request: StreamRequest): Promise<Stream> {
+    const { path, headers = {}, stop, guard, onTry, answerMs } = request;
+    const open = async ({ peer, view }: Pick<Contact, 'peer'> & Partial<Contact>): Promise<Stream> => {
       const ended = new AbortController();
       const abort = (): void => ended.abort();
       const timer = setTimeout(abort, answerMs ?? this.#timeoutMs);
@@ -229,13 +232,23 @@ export class Connection {
         if (guard === undefined) return { peer, body };
         const check = async (): Promise<void> => {
           const { term } = (await this.#probe(peer, stop)).view;
-          if (guard === 'leader' && term !== view.term) throw new Error('the leader changed');
+          if (guard === 'leader' && term !== view?.term) throw new Error('the leader changed');
         };
         return { peer, body: guarded(body, { afterMs: Math.min(silenceMs, this.#timeoutMs), check, abort }) };
       } finally {
         clearTimeout(timer);
       }
-    });
+    };
+    const [peer, other] = this.#peers.urls;
+    if (request.isEager === true && peer !== undefined && other === undefined) {
+      onTry?.(peer);
+      try {
+        return await open({ peer });
+      } catch (error) {
+        if (isFinal(error, true)) throw error;
+      }
+    }
+    return this.#somewhere({ canRepeat: true, sharesProbe: true, stop, onTry }, open);
   }
 
   /** Calls `open` with a peer that is up. `check` rejects if that peer is gone or the leader has changed since. */

@@ -30,6 +30,7 @@ export async function readSnapshot(
       path: `/api/objects${queryText({ kind: kinds.join(','), consistency })}`,
       stop: AbortSignal.any([stop, silence.signal]),
       onTry,
+      isEager: true,
     });
     const { items, resourceVersion } = JSON.parse(await textOf(guarded(body, guard))) as List<OrionObject>;
     return { items, versions: new Map(kinds.map((kind) => [kind, resourceVersion])) };

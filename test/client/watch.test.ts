@@ -293,7 +293,7 @@ test.each([
 
 test('a watch uses the probe that is already in flight', async () => {
   const peer = await fakePeer(watched(7, [], []));
-  const client = new OrionClient({ peers: [peer.url] });
+  const client = new OrionClient({ peers: [peer.url, (await fakePeer(watched(7, [], []))).url] });
   await Promise.all([client.cluster(), client.watch({ kinds: objectKinds }).next()]);
   expect(peer.probes).toBe(1);
 });

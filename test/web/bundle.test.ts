@@ -3,9 +3,9 @@ import { extname } from 'node:path';
 import { expect, test } from 'vitest';
 import { firstView } from './first-view.ts';
 
-test('the first view is one script and one style sheet, of at most 100 KB gzipped', () => {
+test('the first view is the page and one script, of at most 100 KB gzipped', () => {
   const { files, bytes } = firstView();
-  expect(files.map((file) => extname(file))).toEqual(['.html', '.js', '.css']);
+  expect(files.map((file) => extname(file))).toEqual(['.html', '.js']);
   expect(bytes).toBeLessThanOrEqual(100_000);
 });
 

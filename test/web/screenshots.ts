@@ -27,6 +27,7 @@ async function save(page: Page, name: string, { width = 1280, height = 784 } = {
   await page.setViewportSize({ width, height });
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme });
+    await visit(page, new URL(page.url()).pathname); // A graph gets its colours when it is rendered.
     await see(page, /^Live$/);
     await page.screenshot({ path: join(projectRoot, 'docs/images', `${name}-${colorScheme}.png`) });
   }
@@ -46,7 +47,7 @@ async function takeScreenshots(page: Page): Promise<void> {
   await save(page, 'service', { height: 636 });
   await visit(page, '/apps/photos');
   await see(page, 'Survives its machine');
-  await save(page, 'app', { height: 588 });
+  await save(page, 'app', { height: 566 });
   await visit(page, '/apps/photos/data');
   await see(page, /^Backup$/);
   await save(page, 'data', { height: 588 });
@@ -54,7 +55,7 @@ async function takeScreenshots(page: Page): Promise<void> {
   await save(page, 'map');
   await visit(page, '/');
   await page.getByText('planning…').first().waitFor({ state: 'detached' });
-  await save(page, 'overview');
+  await save(page, 'overview', { height: 844 });
   await save(page, 'phone', { width: 390, height: 844 });
 }
 

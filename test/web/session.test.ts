@@ -146,9 +146,9 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     expect(await page.getByRole('img', { name: 'QR code' }).count()).toBe(0);
   });
 
-  test('the overview needs only the files of index.html, a session, a probe and one list', async () => {
+  test('the overview needs only the files of index.html, a session and one list', async () => {
     const page = await newPage();
-    const needed = new Set(['/', ...firstView().files, '/api/session', '/api/cluster', '/api/objects']);
+    const needed = new Set(['/', ...firstView().files, '/api/session', '/api/objects']);
     await page.route(
       ({ pathname }) => !needed.has(pathname),
       () => {},

@@ -4,7 +4,6 @@ import type { VNode } from 'preact';
 import { endpointsIn, isBrowsable } from '../../src/views/apps/endpoints.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
-import './links.css';
 
 export const Url = ({ url }: { readonly url: string }): VNode =>
   isBrowsable(url) ? (

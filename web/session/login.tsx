@@ -1,6 +1,5 @@
 // The login view of a secure cluster.
 
-import './login.css';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';

@@ -145,8 +145,8 @@ async function start(login: Readonly<Record<string, string>>): Promise<void> {
   transport.latency.record(startMs); // The first probe then has a timeout that fits the link.
   if (member !== undefined) allowed = await allowedBy(member, body);
   enter(body);
-  // Learns of the other peers, as every later request does.
-  for (const one of new Set([hub, client])) one.cluster().catch(() => undefined);
+  // Learns of the other peers, as every later request does. The objects go first, since the browser may have only one connection.
+  for (const one of new Set([hub, client])) setTimeout(() => void one.cluster().catch(() => undefined));
 }
 
 /** Asks the hub, because the member may be away. */

@@ -1,5 +1,6 @@
 // Events on a timeline, with a lane for each service, node or peer, and as a table.
 
+import './events.css';
 import type { VNode } from 'preact';
 import type { Event } from '../../src/model/objects.ts';
 import { closest } from '../../src/views/kinds/owners.ts';

@@ -3,7 +3,6 @@
 import type { VNode } from 'preact';
 import type { Node } from '../../src/model/objects.ts';
 import { shownState } from '../../src/model/services/replica.ts';
-import '../overview/overview.css';
 import { causesOf } from '../../src/views/model/causes.ts';
 import type { Span } from '../../src/views/model/cells.ts';
 import { refOf } from '../../src/views/model/refs.ts';

@@ -1,6 +1,5 @@
 // What needs attention: one sentence and a button for each cause, with its effects folded away.
 
-import './problems.css';
 import type { VNode } from 'preact';
 import { headlineOf } from '../../src/views/explain/headline.ts';
 import type { Cause } from '../../src/views/model/causes.ts';

@@ -1,5 +1,6 @@
 // The built files of the dashboard. Each is read and compressed at its first request, and then kept in memory.
 
+import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { extname, join, relative } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,6 +10,8 @@ import { hash128 } from '../../../lib/hash.ts';
 export interface DashboardFile {
   readonly type: string;
   readonly tag: string;
+  /** The inline styles of a page, as sources for its Content-Security-Policy. */
+  readonly styleHashes: readonly string[];
   readonly plain: Buffer;
   readonly gzipped: Buffer;
 }
@@ -59,5 +62,7 @@ async function list(directory: string): Promise<ReadonlyMap<string, () => Promis
 async function load(path: string, type: string): Promise<DashboardFile> {
   const plain = await readFile(path);
   const gzipped = await promisify(gzip)(plain, { level: 9 });
-  return { type, tag: `W/"${hash128(plain.toString())}"`, plain, gzipped };
+  const styles = path.endsWith('.html') ? plain.toString().match(/(?<=<style>).*?(?=<\/style>)/gs) : null;
+  const styleHashes = (styles ?? []).map((text) => `'sha256-${hash('sha256', text, 'base64')}'`);
+  return { type, styleHashes, tag: `W/"${hash128(plain.toString())}"`, plain, gzipped };
 }

@@ -27,7 +27,7 @@ export function dashboardPages(directory: string, origins: PageOrigins): ServePa
     if (file === undefined) return false;
     reply.headers({
       'cache-control': isAsset ? 'public, max-age=31536000, immutable' : 'no-cache',
-      'content-security-policy': contentPolicy(origins.peers(request.raw)),
+      'content-security-policy': contentPolicy(origins.peers(request.raw), file),
       'cross-origin-resource-policy': 'same-origin',
       'referrer-policy': 'same-origin',
       'x-content-type-options': 'nosniff',
@@ -45,7 +45,7 @@ function send({ headers }: FastifyRequest, reply: FastifyReply, file: DashboardF
   reply.type(file.type).send(isGzipped ? file.gzipped : file.plain);
 }
 
-function contentPolicy(peers: readonly URL[]): string {
+function contentPolicy(peers: readonly URL[], { styleHashes }: DashboardFile): string {
   const sources = peers.flatMap(({ protocol, hostname, port }) => {
     const host = /^[a-z\d.-]+$/.test(hostname) ? hostname : '*'; // A policy cannot name an IPv6 address.
     const source = `${protocol}//${host}${port === '' ? '' : `:${port}`}`;
@@ -54,7 +54,7 @@ function contentPolicy(peers: readonly URL[]): string {
   return [
     "default-src 'none'",
     "script-src 'self'",
-    "style-src 'self'",
+    ["style-src 'self'", ...styleHashes].join(' '),
     "img-src 'self' data:",
     ["connect-src 'self'", ...new Set(sources)].join(' '),
     "base-uri 'none'",
