@@ -11,6 +11,7 @@ import { plural } from '../../src/views/model/wording.ts';
 import { formatBytes, printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
 import { settle } from '../actions/settle.tsx';
+import { member } from '../federation/member.ts';
 import { useOnce } from '../live/once.ts';
 import { navigate, useParam } from '../router.ts';
 import { client } from '../session/session.ts';
@@ -152,6 +153,11 @@ function File({ file, ...place }: Place & { readonly file: VolumeFiles['files'][
 
 /** The browser saves the file itself, so its size does not matter. */
 async function download({ moment, volume, path }: Place): Promise<void> {
+  if (member !== undefined)
+    return toast.set({
+      text: `A hub makes no download links. Use the dashboard of ${member}, or "orion volume export --path".`,
+      tone: 'warn',
+    });
   try {
     const { origin, pathname, search } = new URL(
       await client.volume(volume).fileUrl({ path, at: moment?.entries[volume]?.id }),
