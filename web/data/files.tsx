@@ -155,7 +155,7 @@ function File({ file, ...place }: Place & { readonly file: VolumeFiles['files'][
 async function download({ moment, volume, path }: Place): Promise<void> {
   if (member !== undefined)
     return toast.set({
-      text: `A hub makes no download links. Use the dashboard of ${member}, or "orion volume export --path".`,
+      text: `A hub does not pass files on. Download it from the dashboard of ${member}.`,
       tone: 'warn',
     });
   try {
