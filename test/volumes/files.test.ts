@@ -188,3 +188,19 @@ test.for([
   expect(bench.sh('find live -type f')).toBe(`live/${newer}\n`);
   expect(await bench.restore('d/server.conf')).toMatchObject({ files: 1 });
 });
+
+test.skipIf(!canMountTmpfs)(
+  'a mapped file is in use, unlike one with its inode number on another file system',
+  async () => {
+    const [mapped, other] = [new Bench('echo old > old/a'), new Bench('echo old > old/a')];
+    for (const { root } of [mapped, other]) onTestFinished(mountTmpfs(join(root, 'live'), 4));
+    const create = 'echo new > live/a; stat -c %i live/a';
+    expect(other.sh(create)).toBe(mapped.sh(create));
+    const script = `import mmap, os; memory = mmap.mmap(os.open('live/a', os.O_RDWR), 0); os.closerange(3, 9); input('mapped')`;
+    const program = spawn('python3', ['-uc', script], { cwd: mapped.root });
+    onTestFinished(() => void program.kill());
+    await once(program.stdout, 'data');
+    await expect(mapped.restore('a')).rejects.toThrow('open for writing');
+    expect(await other.restore('a')).toMatchObject({ files: 1 });
+  },
+);

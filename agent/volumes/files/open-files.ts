@@ -5,19 +5,19 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { type Entry, shown } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
-import { allMappedInodes, writableFilesOf } from '../pausing/processes.ts';
+import { mappedFilesOf, writableFilesOf } from '../pausing/processes.ts';
 
 /** Throws CONFLICT. */
 export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
-  const descriptors = new Map<bigint, string[]>();
-  for (const { inode, link } of writableFilesOf(entriesIn('/proc').map(Number).filter(Number.isInteger)))
-    descriptors.set(inode, [...(descriptors.get(inode) ?? []), link]);
-  const mapped = allMappedInodes();
+  const links = new Map<bigint, string[]>();
+  const pids = entriesIn('/proc').map(Number).filter(Number.isInteger);
+  for (const { inode, link } of [...writableFilesOf(pids), ...mappedFilesOf(pids)])
+    links.set(inode, [...(links.get(inode) ?? []), link]);
   for (const { kind, path, inode } of entries) {
     // Other file systems have the same inode numbers.
     const isSame = (link: string): boolean =>
       unlessUnreadable(() => fs.statSync(link).dev === fs.lstatSync(tree.at(path)).dev) === true;
-    if (kind === 'file' && (mapped.has(inode) || descriptors.get(inode)?.some(isSame) === true))
+    if (kind === 'file' && links.get(inode)?.some(isSame) === true)
       throw new OrionError(
         'CONFLICT',
         `A program has ${shown(path)} open for writing. If it is a database, restore the whole volume. Otherwise, stop its service first.`,

@@ -87,6 +87,18 @@ export function mappedInodesOf(pids: Iterable<number>, mapping = sharedMapping):
   return inodes;
 }
 
+/** The shared, writable mappings, each with two links to its file: only root may follow the first, and the second needs its name. */
+export function* mappedFilesOf(pids: readonly number[]): Generator<{ inode: bigint; link: string }> {
+  for (const pid of pids) {
+    for (const [line, inode = '0', path] of (unlessUnreadable(() => readMaps(pid)) ?? '').matchAll(
+      sharedMapping,
+    )) {
+      for (const link of [`map_files/${line.split(' ', 1)[0]}`, `root${path}`])
+        yield { inode: BigInt(inode), link: `/proc/${pid}/${link}` };
+    }
+  }
+}
+
 /** The descriptors that are open for writing, with their links in /proc. */
 export function* writableFilesOf(pids: readonly number[]): Generator<{ inode: bigint; link: string }> {
   for (const pid of pids) {
