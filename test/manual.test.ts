@@ -6,7 +6,7 @@ import { rootCertificates } from 'node:tls';
 import { parse as parseToml } from 'smol-toml';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { commandsOf, findCommand } from '../src/cli/commands.ts';
+import { commands, commandsOf, findCommand } from '../src/cli/commands.ts';
 import type { Programs } from '../src/cli/context.ts';
 import { parseKind } from '../src/cli/kinds.ts';
 import { OrionCli } from '../src/cli/orion-cli.ts';
@@ -120,6 +120,18 @@ test('every command and manifest in the manual is valid', async () => {
     problems.push(...found.map((problem) => `${page}: ${problem}`));
   }
   expect(problems).toEqual([]);
+});
+
+test('every command in the help texts is valid', async () => {
+  for (const entry of commands) {
+    const cli = new OrionCli();
+    cli.register(await entry.load());
+    for (const { details = '', examples = [], options } of cli.definitions()) {
+      const script = ['```sh', ...examples.map(([, line]) => line.trim()), '```'];
+      const text = [details, ...options.map(({ description = '' }) => description), ...script].join('\n');
+      expect(await problemsIn(text), `orion ${entry.path} --help`).toEqual([]);
+    }
+  }
 });
 
 test.each([

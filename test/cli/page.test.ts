@@ -1,36 +1,23 @@
-// The CLI reference matches the help of the commands. `npm run docs:cli` generates it: a page for each category, and
-// their index in docs/reference/cli.md.
+// docs/reference/commands.md matches the help of the commands. `npm run docs:cli` generates it.
 
 import type { Definition } from 'clipanion';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { type CommandEntry, commands } from '../../src/cli/commands.ts';
 import { OrionCli, readable } from '../../src/cli/orion-cli.ts';
 
-const page = fileURLToPath(new URL('../../docs/reference/cli.md', import.meta.url));
-const directory = page.replace(/\.md$/, '');
-/** The part of the page that is generated. */
-const generated =
-  /(?<=<!-- commands: npm run docs:cli writes what follows -->\n)[\s\S]*(?=<!-- end of commands -->)/;
+const page = new URL('../../docs/reference/commands.md', import.meta.url);
 const columns = 120;
-/** An option that so many commands take with the same meaning is described once, in the index. */
+/** An option that so many commands take with the same meaning is listed as common. */
 const commonCommandsMin = 10;
 
-interface Described {
-  readonly entry: CommandEntry;
-  readonly definition: Definition;
-  readonly details: string;
-}
-
-async function described(entry: CommandEntry): Promise<Described> {
+async function definitionOf(entry: CommandEntry): Promise<Definition> {
   const command = await entry.load();
   const cli = new OrionCli();
   cli.register(command);
   const [definition] = cli.definitions();
   if (definition === undefined) throw new Error(`orion ${entry.path} has no help`);
-  return { entry, definition, details: command.usage?.details ?? '' };
+  return definition;
 }
 
 /** `text` in lines of the page's width; those after the first begin with `indent`. */
@@ -51,83 +38,43 @@ const keyOf = ({ definition, description }: Option): string => `${definition}\n$
 const optionLine = ({ definition, description = '', required }: Option): string =>
   wrapped(`- \`${readable(definition)}\`${required ? ' (required)' : ''}: ${description}`, '  ');
 
-/** A line for a shell, continued on the next one where it is too long. */
-function commandLine(line: string): string {
-  const at = line.length > columns ? line.lastIndexOf(' --', columns - 2) : -1;
-  return at < 0 ? line : `${line.slice(0, at)} \\\n  ${commandLine(line.slice(at + 1))}`;
-}
-
-function section({ entry, definition, details }: Described, common: ReadonlySet<string>): string {
-  const { usage, description = '', examples = [], options } = definition;
-  const own = options.filter((option) => !common.has(keyOf(option)));
-  const required = own
+function commandLine({ usage, description = '', options }: Definition): string {
+  const required = options
     .filter((option) => option.required)
     .map((option) => readable(option.definition).replace(/^(-\w),--[\w-]+/, '$1'));
-  const parts = [
-    `## orion ${entry.path}`,
-    wrapped(description),
-    `\`${[usage.replaceAll(/[<>]/g, ''), ...required].join(' ')}\``,
-    ...(details === '' ? [] : details.split(/\n\s*\n/).map((paragraph) => wrapped(paragraph))),
-    ...(own.length === 0 ? [] : [own.map(optionLine).join('\n')]),
-    ...(examples.length === 0
-      ? []
-      : [
-          `\`\`\`sh\n${examples.map(([label, line]) => `# ${label.trim()}\n${commandLine(line.trim())}`).join('\n')}\n\`\`\``,
-        ]),
-  ];
-  return parts.join('\n\n');
+  return wrapped(`- \`${[usage.replaceAll(/[<>]/g, ''), ...required].join(' ')}\`: ${description}`, '  ');
 }
 
-const slug = (title: string): string => title.toLowerCase().replaceAll(/\W+/g, '-');
-
-async function reference(): Promise<{ index: string; pages: Record<string, string> }> {
-  const all = await Promise.all(commands.filter(({ isHidden }) => isHidden !== true).map(described));
+function commonOptions(all: readonly Definition[]): Option[] {
   const uses = new Map<string, Option[]>();
-  for (const option of all.flatMap(({ definition }) => definition.options)) {
+  for (const option of all.flatMap(({ options }) => options)) {
     uses.set(keyOf(option), [...(uses.get(keyOf(option)) ?? []), option]);
   }
-  const common = new Map([...uses].filter(([, options]) => options.length >= commonCommandsMin));
-  const shared = [...common.values()].flatMap(([option]) =>
-    option === undefined ? [] : [optionLine(option)],
-  );
-  const categories = [...new Set(all.map(({ definition }) => definition.category?.trim() ?? ''))];
-  const rows = ['| page | commands |', '|---|---|'];
-  const pages: Record<string, string> = {};
-  for (const category of categories) {
-    const name = `${slug(category)}.md`;
-    const members = all.filter(({ definition }) => definition.category?.trim() === category);
-    const words = new Set(members.map(({ entry }) => `\`${entry.path.split(' ')[0]}\``));
-    rows.push(`| [${category}](cli/${name}) | ${[...words].join(', ')} |`);
-    pages[name] = `${[
-      `# Commands: ${category}`,
-      '<!-- Generated by npm run docs:cli. -->',
-      '[Command line](../cli.md) describes common options, output formats and exit codes.',
-      ...members.map((one) => section(one, new Set(common.keys()))),
-    ].join('\n\n')}\n`;
-  }
-  const index = [
-    '## Commands',
-    rows.join('\n'),
+  return [...uses.values()].flatMap((same) => (same.length >= commonCommandsMin ? same.slice(0, 1) : []));
+}
+
+const categoryOf = ({ category = '' }: Definition): string => category.trim();
+
+async function reference(): Promise<string> {
+  const all = await Promise.all(commands.filter(({ isHidden }) => isHidden !== true).map(definitionOf));
+  const sections = [...new Set(all.map(categoryOf))].map((category) => {
+    const members = all.filter((definition) => categoryOf(definition) === category);
+    return `## ${category}\n\n${members.map(commandLine).join('\n')}`;
+  });
+  const parts = [
+    '# Commands',
+    '<!-- Generated by npm run docs:cli. -->',
+    '`orion COMMAND --help` shows the options, details and examples of each command. [Command line](cli.md) describes output\nformats and exit codes.',
+    ...sections,
     '## Common options',
     'Commands that talk to a cluster take `--peers`, `--context` and `--cluster`; those that print objects also take `-o`.',
-    shared.join('\n'),
-  ].join('\n\n');
-  return { index, pages };
+    commonOptions(all).map(optionLine).join('\n'),
+  ];
+  return `${parts.join('\n\n')}\n`;
 }
 
 test('the CLI reference describes the commands as their help does', async () => {
-  const { index, pages } = await reference();
-  const text = readFileSync(page, 'utf8');
-  expect(text).toMatch(generated);
-  const current = text.replace(generated, () => `\n${index}\n\n`);
-  if (process.env['UPDATE_DOCS'] !== undefined) {
-    writeFileSync(page, current);
-    rmSync(directory, { recursive: true, force: true });
-    mkdirSync(directory);
-    for (const [name, content] of Object.entries(pages)) writeFileSync(join(directory, name), content);
-    return;
-  }
-  const stored = readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'utf8')]);
-  expect(text, 'run `npm run docs:cli`').toBe(current);
-  expect(Object.fromEntries(stored), 'run `npm run docs:cli`').toEqual(pages);
+  const current = await reference();
+  if (process.env['UPDATE_DOCS'] !== undefined) writeFileSync(page, current);
+  expect(readFileSync(page, 'utf8'), 'run `npm run docs:cli`').toBe(current);
 });
