@@ -11,6 +11,10 @@
 //   disks.json     the named disks (volumes/places/disk-records.ts)
 //   volumes/       the data of volumes (volumes/directories.ts)
 //   logs/          a log and its timestamps for each assignment; previous/ has those of removed replicas
+//   builds/        the source of the running Dockerfile build, and the list of cached layers
+//   programs/      links to versions of runtimes whose files have other names
+//   network.json   with network-secrets.json: what the proxy needs to work without a peer
+//   usage.json     the usage history, while the agent restarts
 //
 // L1. The lock file appears atomically with its content (link), and identifies a process by pid, start time and boot id.
 // L2. A stale lock is moved aside and checked again before it is replaced, so only one of two competing agents wins.
