@@ -81,6 +81,6 @@ test('a new phase, a new field, and a problem within a listed field are all foun
 });
 
 test('the manual lists every built-in alert', () => {
-  const manual = readFileSync(new URL('../../docs/guides/alerts.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../docs/reference/alerts.md', import.meta.url), 'utf8');
   expect(builtInNames.filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });
