@@ -16,7 +16,7 @@ export class ClusterRecoverCommand extends MachineCommand {
     category: 'Cluster',
     description: 'Recover the cluster from one peer after most disks were lost.',
     details:
-      'On an installed machine, the command needs no options, stops and starts the peer, and refuses while the cluster has a quorum. Otherwise stop the peer first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one with the longest log. Writes that only the lost disks had are lost, even if they were acknowledged.',
+      'On an installed machine, the command needs no options, stops and starts the peer, and refuses while the cluster has a quorum. Otherwise stop the peer first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one whose last entry has the highest term, and then the highest index. Writes that only the lost disks had are lost, even if they were acknowledged.',
     examples: [
       ['Inspect this machine', '$0 cluster recover'],
       ['Recover from this machine', '$0 cluster recover --yes'],
