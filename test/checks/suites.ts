@@ -146,15 +146,15 @@ export const groups: readonly Stage[] = [
   ]),
 
   group('apps', [
-    needing(
-      'caddy compose gitea haproxy podman postgres redis registry restic traefik',
-      tests('apps-podman', ['test/apps/'], 2),
-    ),
+    needing('caddy compose gitea haproxy podman postgres redis registry restic traefik', {
+      ...tests('apps-podman', ['test/apps/'], 2),
+      timeout: '75m',
+    }),
     ...['docker', 'docker-containerd'].map((engine) =>
-      needing(
-        'caddy compose docker gitea haproxy podman postgres redis registry restic traefik',
-        onDocker(engine, 'apps', 2),
-      ),
+      needing('caddy compose docker gitea haproxy podman postgres redis registry restic traefik', {
+        ...onDocker(engine, 'apps', 2),
+        timeout: '75m',
+      }),
     ),
     needing('podman', tests('builds-podman', ['test/builds/'])),
     ...['docker', 'docker-containerd'].map((engine) =>
