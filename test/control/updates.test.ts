@@ -395,6 +395,22 @@ describe.each(['1', '2'])('after an update to the tag %s and a deletion', (tag) 
     expect(world.versions('worker')).toEqual([3]);
   });
 
+  test.each([
+    ['updated', 3, (world: UpdateWorld) => world.start(3, { skipsTrial: true })],
+    ['undone', 1, (world: UpdateWorld) => undo(world)],
+  ])(
+    'a service that left earlier returns with the version of an app that was %s',
+    async (result, version, change) => {
+      const file = applyingApp({ ...shop(), worker: { image: 'web:1' } });
+      const world = await updated(shop());
+      await runAll(world, file, { kind: 'service.delete', name: 'worker' });
+      change(world);
+      expect(await world.finish()).toBe(result);
+      await runAll(world, deleteApp, file);
+      expect([world.versions(), world.versions('worker')]).toEqual([[version], [version]]);
+    },
+  );
+
   test('the update goes with the volume', async () => {
     const world = await updated(shop());
     await runAll(world, deleteApp, { kind: 'volume.delete', name: 'data' });

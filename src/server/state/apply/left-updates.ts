@@ -15,10 +15,14 @@ export function leaveUpdates(overlay: Overlay, name: string): void {
   const app = overlay.level < 4 ? undefined : appNamed(name, [...overlay.services(), ...overlay.jobs()]);
   if (app === undefined) return;
   const updates = app.services.flatMap((one) => updateOf(overlay, one) ?? []);
+  // A service with the same image has run on since an earlier record, and may have been updated again, or have gone back.
+  const images = new Set([...app.services.map(({ spec }) => spec.image), ...updates.map(({ from }) => from)]);
+  const isCurrent = (one: LeftUpdate): boolean =>
+    isDeleted(overlay, one) && !images.has(one.from) && !images.has(one.image);
   const revised = <Row extends Node | Volume>(row: Row, hasData: boolean): Row | undefined => {
     const { leftUpdates: before = [] } = row.status;
     if (!hasData && !before.some((one) => one.app === name)) return undefined;
-    const others = before.filter((one) => one.app !== name || isDeleted(overlay, one));
+    const others = before.filter((one) => one.app !== name || isCurrent(one));
     const after = [...others, ...updates].slice(-stateLimits.leftDataMax);
     if (same(before, after)) return undefined;
     return { ...row, status: withField(row.status, 'leftUpdates', after.length === 0 ? undefined : after) };
