@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
+import { groupBy } from '../../../src/lib/group-by.ts';
 import { type Entry, shown } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
@@ -9,13 +10,11 @@ import { mappedFilesOf, writableFilesOf } from '../pausing/processes.ts';
 
 /** Throws CONFLICT. */
 export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
-  const links = new Map<bigint, string[]>();
   const pids = entriesIn('/proc').map(Number).filter(Number.isInteger);
-  for (const { inode, link } of [...writableFilesOf(pids), ...mappedFilesOf(pids)])
-    links.set(inode, [...(links.get(inode) ?? []), link]);
+  const links = groupBy([...writableFilesOf(pids), ...mappedFilesOf(pids)], ({ inode }) => inode);
   for (const { kind, path, inode } of entries) {
     // Other file systems have the same inode numbers.
-    const isSame = (link: string): boolean =>
+    const isSame = ({ link }: { readonly link: string }): boolean =>
       unlessUnreadable(() => fs.statSync(link).dev === fs.lstatSync(tree.at(path)).dev) === true;
     if (kind === 'file' && links.get(inode)?.some(isSame) === true)
       throw new OrionError(
