@@ -8,6 +8,7 @@ import { parseJson } from '../../src/lib/json.ts';
 import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
 import type { VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import { within } from '../deadline.ts';
+import { journals } from '../volumes/files/databases.ts';
 import { modifiedOf, noSuchPath, notDirectory, notFile, pageFilesMax } from '../volumes/files/listing.ts';
 import { dataName } from '../volumes/paths.ts';
 import { type OpenRepository, stalledMs, unpackSnapshot } from './repository.ts';
@@ -82,12 +83,13 @@ export class BackupFiles {
     await this.#repository.restic(['dump', '--quiet', '--no-lock', snapshot, this.#path], { signal, output });
   }
 
-  /** Creates `data` as a volume with only this path. */
+  /** Creates `data` as a volume with only this path, and the journals that would prevent its restore. */
   async unpack(data: string): Promise<void> {
     const { snapshot, signal } = this.#request;
     let belowBytes = 0;
-    const { size } = await this.#find(['--recursive'], (node) => (belowBytes += node.size));
-    const include = this.#path.replaceAll(/[\\*?[\]]/g, '\\$&');
+    const { type, size } = await this.#find(['--recursive'], (node) => (belowBytes += node.size));
+    const pattern = this.#path.replaceAll(/[\\*?[\]]/g, '\\$&');
+    const include = ['', ...(type === 'file' ? journals : [])].map((ending) => pattern + ending);
     const part = { snapshot, data, include, totalBytes: size + belowBytes };
     await unpackSnapshot(this.#repository, part, { signal, onProgress: () => {} });
   }

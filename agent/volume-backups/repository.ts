@@ -238,13 +238,13 @@ export async function restoreSnapshot(
   await unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
 }
 
-/** Creates `data` with the files that match restic's pattern `include`, by default all. */
+/** Creates `data` with the files that match restic's patterns `include`, by default all. */
 export async function unpackSnapshot(
   { restic }: OpenRepository,
-  part: Readonly<{ snapshot: string; data: string; totalBytes: number; include?: string }>,
+  part: Readonly<{ snapshot: string; data: string; totalBytes: number; include?: readonly string[] }>,
   { signal, onProgress }: Work,
 ): Promise<void> {
-  const { snapshot, data, totalBytes, include } = part;
+  const { snapshot, data, totalBytes, include = [] } = part;
   const options = new Set<string>();
   await restic(['restore', '--help'], {
     signal,
@@ -269,7 +269,7 @@ export async function unpackSnapshot(
   };
   try {
     const sparse = options.has('--sparse') ? ['--sparse'] : [];
-    const filter = include === undefined ? [] : ['--include', include];
+    const filter = include.flatMap((pattern) => ['--include', pattern]);
     await restic(['restore', '--quiet', '--no-lock', ...sparse, ...filter, '--target', target, snapshot], {
       signal: deadline.signal,
       onWritten,

@@ -189,6 +189,20 @@ test.for([
   expect(await bench.restore('d/server.conf')).toMatchObject({ files: 1 });
 });
 
+test('a database is restored only with the journal that it had', async () => {
+  const bench = new Bench('mkdir old/d; echo old | tee old/d/app.db old/d/app.db-wal');
+  await expect(bench.restore('d/app.db')).rejects.toThrow('without its journal "d/app.db-wal"');
+  await bench.seal();
+  await expect(bench.restore('d/app.db')).rejects.toThrow('without its journal');
+  expect(await bench.restore('d')).toMatchObject({ files: 2 });
+});
+
+test('a restored file does not inherit the default ACL of its directory', async () => {
+  const bench = new Bench('echo old > old/a; chmod 640 old/a; setfacl -d -m u:1234:r live');
+  await bench.restore('a');
+  expect(bench.sh('getfacl -cn live/a')).toBe('user::rw-\ngroup::r--\nother::---\n\n');
+});
+
 test.skipIf(!canMountTmpfs)(
   'a mapped file is in use, unlike one with its inode number on another file system',
   async () => {

@@ -148,12 +148,12 @@ describe.for([
       const name = '[a]*, "ü"\\ ';
       const directory = join(bench.data('n1', {}), 'd');
       fs.mkdirSync(directory, 0o710);
-      for (const one of [name, 'a, "ü" ']) fs.writeFileSync(join(directory, one), content);
+      for (const one of [name, `${name}-wal`, 'a, "ü" ']) fs.writeFileSync(join(directory, one), content);
       const { snapshot } = await bench.backUp(dirname(directory), 1);
       const repository = await bench.open();
       const at = (path: string): BackupFiles => new BackupFiles(repository, { snapshot, path, ...work });
       expect((await at('').list()).files).toMatchObject([{ name: 'd', type: 'directory' }]);
-      expect((await at('d').list('/1')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4e6 }]);
+      expect((await at('d').list('/2')).files).toMatchObject([{ name: 'a, "ü" ', sizeBytes: 4e6 }]);
       expect((await at('').list('c')).files).toMatchObject([{ name: 'd' }]);
       expect((await at('').list('d')).files).toEqual([]);
       await expect(at('e').list()).rejects.toMatchObject({ code: 'NOT_FOUND' });
@@ -164,7 +164,10 @@ describe.for([
       expect((await received).equals(Buffer.from(`4000000\n${content}`))).toBe(true);
       const unpacked = join(bench.directory, 'data/d');
       await at(`d/${name}`).unpack(dirname(unpacked));
-      expect([fs.readdirSync(unpacked), fs.statSync(unpacked).mode & 0o777]).toEqual([[name], 0o710]);
+      expect([fs.readdirSync(unpacked), fs.statSync(unpacked).mode & 0o777]).toEqual([
+        [name, `${name}-wal`],
+        0o710,
+      ]);
     },
   );
 

@@ -4,12 +4,26 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { nameBytesMax } from '../../../src/model/volumes/file-names.ts';
 import { type Entry, parentOf, separator, shown } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
+import type { Source } from './sources.ts';
 
 /** At the top of the data of PostgreSQL, MySQL or MariaDB, and MongoDB. */
 const markers = ['PG_VERSION', 'ibdata1', 'WiredTiger'];
 const configuration = /\.(conf|cnf)$/;
 /** SQLite replays these onto whichever file has their name. */
-const journals = ['-wal', '-journal'];
+export const journals = ['-wal', '-journal'];
+
+const canExist = (path: string): boolean => path.length - path.lastIndexOf(separator) <= nameBytesMax;
+
+/** Throws CONFLICT if the file `path` is incomplete without a journal in `source`. */
+export async function assertNoJournal(source: Source, path: string): Promise<void> {
+  for (const journal of journals.map((ending) => path + ending).filter(canExist)) {
+    if (((await source.find(journal))?.size ?? 0) > 0)
+      throw new OrionError(
+        'CONFLICT',
+        `${shown(path)} is incomplete without its journal ${shown(journal)}: restore their directory, or the whole volume.`,
+      );
+  }
+}
 
 /** Throws CONFLICT. `written`: the entries that a restore would put into `tree`. */
 export function assertNoDatabase(tree: Tree, written: readonly Entry[]): void {
@@ -24,9 +38,7 @@ export function assertNoDatabase(tree: Tree, written: readonly Entry[]): void {
   };
   const mixesJournal = (path: string, ending: string): boolean => {
     const other = path.endsWith(ending) ? path.slice(0, -ending.length) : path + ending;
-    return (
-      other.length - other.lastIndexOf(separator) <= nameBytesMax && !files.has(other) && hasContent(other)
-    );
+    return canExist(other) && !files.has(other) && hasContent(other);
   };
   for (const path of files) {
     if (configuration.test(path)) continue;

@@ -86,8 +86,8 @@ async function setMetadata(handle: number, entry: Entry, work: Work): Promise<vo
   if (entry.kind === 'symlink') return;
   // A setuid bit must not pass to another owner.
   fs.fchmodSync(handle, fs.fstatSync(handle).uid === entry.uid ? entry.mode : entry.mode & 0o777);
-  if (entry.attributes !== '')
-    await writeAttributes({ handleOf: () => fs.openSync(own, 'r') }, [entry], work);
+  // Also without attributes, to remove an ACL that it has inherited from its directory.
+  await writeAttributes({ handleOf: () => fs.openSync(own, 'r') }, [entry], work);
   await syncFile(own);
 }
 

@@ -11,6 +11,7 @@ import { thinOptionsOf } from '../copier/thin-data.ts';
 import { Tree } from '../copier/tree.ts';
 import { Work } from '../copier/work.ts';
 import { dataName } from '../paths.ts';
+import { assertNoJournal } from './databases.ts';
 import { modifiedOf, noSuchPath, notDirectory, notFile, pageFilesMax } from './listing.ts';
 import { packParcel, unpackParcel } from './parcel.ts';
 import { type Destination, PathRestore } from './restore.ts';
@@ -63,6 +64,7 @@ export async function* outputOf(
         'INVALID',
         `"${job.path}" is a FIFO, a socket or a device, and has no data to restore.`,
       );
+    if (entry.kind === 'file') await assertNoJournal(source, path);
     yield* packParcel(source, path);
   }
 }
