@@ -136,7 +136,7 @@ export const groups: readonly Stage[] = [
       'file-systems podman postgres',
       withSizes({ COPIES: [24, 200] }, tests('pausing', ['test/pausing/'])),
     ),
-    needing('file-systems restic restic-current', tests('volumes', ['test/volumes/'])),
+    needing('file-systems restic restic-current', tests('volumes', ['test/volumes/'], 2)),
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
     withSizes({ SEEDS: [275, 675] }, simVolumes('$SEEDS')),
