@@ -12,7 +12,7 @@ import { wasmEntries } from './wasm/entries.ts';
 export type Runtimes = Readonly<Record<RuntimeName, Runtime>>;
 
 export function createRuntimes(options: RuntimeOptions): Runtimes & { readonly container: ContainerRuntime } {
-  const { interpreters } = options.machine;
+  const { interpreters, user } = options.machine;
   return {
     node: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'node')),
     bun: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'bun')),
@@ -20,7 +20,7 @@ export function createRuntimes(options: RuntimeOptions): Runtimes & { readonly c
     command: new ProcessRuntime(options),
     static: new StaticRuntime(options),
     container: new ContainerRuntime(options, engineSockets),
-    wasm: new ProcessRuntime(options, wasmEntries),
+    wasm: new ProcessRuntime(options, wasmEntries(user?.home ?? process.env['HOME'])),
   };
 }
 

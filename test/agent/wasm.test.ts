@@ -36,8 +36,8 @@ const make = (options: Parameters<typeof createRuntimes>[0]): ReturnType<typeof 
 /** The suite gives ports to its programs, which would make them components (test/wasm/). */
 const makeForPrograms: typeof make = (options) =>
   new ProcessRuntime(options, {
-    ...wasmEntries,
-    command: (workload) => wasmEntries.command({ ...workload, ports: [] }, []),
+    ...wasmEntries(undefined),
+    command: (workload) => wasmEntries(undefined).command({ ...workload, ports: [] }, []),
   });
 
 runtimeSuite('wasm', makeForPrograms, {

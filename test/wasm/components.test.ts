@@ -32,6 +32,29 @@ async function listen(listener: http.RequestListener): Promise<string> {
 }
 
 describe.skipIf(!hasJco)('the built-in host', () => {
+  test('a component is compiled again only if its cache is damaged or open to other users', async () => {
+    const [home, HOME] = [temporaryDirectory(), temporaryDirectory()];
+    const cache = join(home, '.cache/orion-wasm');
+    async function compiles(): Promise<boolean> {
+      const replica = await Replica.start(probe, { HOME }, home);
+      expect(await replica.ask('count')).toBe('1');
+      return replica.log.includes('compiling the component');
+    }
+    fs.mkdirSync(cache, { recursive: true, mode: 0o700 });
+    fs.writeFileSync(join(cache, 'old'), '');
+    fs.truncateSync(join(cache, 'old'), 256 * 2 ** 20);
+    expect([await compiles(), await compiles()]).toEqual([true, false]);
+    const names = fs.readdirSync(cache);
+    expect(names).toEqual([expect.stringMatching(/^[\da-f]{64}$/)]);
+
+    const file = join(cache, ...names);
+    fs.writeFileSync(file, fs.readFileSync(file).fill(1, 500_000, 500_016));
+    expect([await compiles(), await compiles()]).toEqual([true, false]);
+    fs.chmodSync(cache, 0o777);
+    expect(await compiles()).toBe(true);
+    expect(fs.readdirSync(HOME)).toEqual([]);
+  });
+
   test('each request gets a new instance without files or hosts, and bodies and headers pass intact', async () => {
     const replica = await Replica.start(probe, { COLOR: 'red' });
     expect(await replica.ask('mounts')).toBe('');

@@ -37,8 +37,8 @@ export class Replica {
   readonly exited: Promise<unknown>;
   readonly #child: ChildProcess;
 
-  private constructor(workload: Workload, port: number, env: object) {
-    const [program = '', ...args] = wasmEntries.command(workload, []);
+  private constructor(workload: Workload, port: number, env: object, home?: string) {
+    const [program = '', ...args] = wasmEntries(home).command(workload, []);
     const child = spawn(program, args, { env: { ...env, PORT: String(port) }, detached: true });
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (this.log += data));
     this.#child = child;
@@ -47,10 +47,10 @@ export class Replica {
   }
 
   /** Resolves once it serves or has failed. It ends with the test. */
-  static async start(fields: Partial<Workload>, env: object = {}): Promise<Replica> {
+  static async start(fields: Partial<Workload>, env: object = {}, home?: string): Promise<Replica> {
     const [port = 0] = await freePorts(1);
     const workload = script('', { runtime: 'wasm', ports: [{ name: 'http' }], ...fields });
-    const replica = new Replica(workload, port, env);
+    const replica = new Replica(workload, port, env, home);
     onTestFinished(() => replica.signal('SIGKILL'));
     await replica.untilLogged(/^(serving|cannot serve) /m);
     return replica;

@@ -19,7 +19,8 @@ const main = helperPath('wasm');
 const isDirectory = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 
-export const wasmEntries: Entries = {
+/** `home`: that of the services' user. A manifest can set HOME, also to a directory that the component may write to. */
+export const wasmEntries = (home: string | undefined): Entries => ({
   ownMemory: (workload) => (isComponent(workload) ? 512 : 128) * 2 ** 20,
   isInstalled: () => true,
   obstacle({ mounts = [] }: Workload): string | undefined {
@@ -34,6 +35,7 @@ export const wasmEntries: Entries = {
       const host: HostOptions = {
         file: resolve(path, entry),
         mounts,
+        cache: home === undefined ? undefined : resolve(home, '.cache/orion-wasm'),
         allowHosts: wasm?.allowHosts ?? [],
         timeoutSeconds: wasm?.timeoutSeconds ?? defaultTimeoutSeconds,
         memoryBytesMax: pages * pageBytes,
@@ -43,4 +45,4 @@ export const wasmEntries: Entries = {
     const options = [`--wasm-max-mem-pages=${pages}`, '--disable-warning=ExperimentalWarning'];
     return [process.execPath, ...options, main, JSON.stringify(mounts), resolve(path, entry)];
   },
-};
+});

@@ -7,6 +7,8 @@ export interface HostOptions {
   /** The absolute path of the component. */
   readonly file: string;
   readonly mounts: readonly Mount[];
+  /** The directory for compiled components. */
+  readonly cache: string | undefined;
   readonly allowHosts: readonly string[];
   readonly timeoutSeconds: number;
   /** Of each instance. */

@@ -22,7 +22,7 @@ async function startHost(): Promise<Host> {
     throw new Error(
       'it is a core module: build a wasi:http component, or remove ports to run it as a program',
     );
-  return (await maybeStartWasmtime(options, bytes)) ?? Pool.start(options);
+  return (await maybeStartWasmtime(options, bytes)) ?? Pool.start(options, bytes);
 }
 
 try {

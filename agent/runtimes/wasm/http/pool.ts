@@ -7,13 +7,22 @@ import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { helperPath } from '../../../../src/platform/helper-programs.ts';
 import { type Host, type HostOptions, type Lease, log } from './host.ts';
+import { transpiled } from './transpiled.ts';
 import type { Transpiled } from './transpiler-main.ts';
 
 const workersMax = 4;
 const idleMs = 30_000;
 const pageBytes = 65_536;
 
-export type WorkerOptions = HostOptions & Transpiled;
+export interface WorkerOptions extends HostOptions, Omit<Transpiled, 'modules'> {
+  /** Compiled core modules by file name. Threads share their code. */
+  readonly modules: ReadonlyMap<string, object>;
+}
+
+/** Node's types lack it. */
+declare const WebAssembly: { compile(module: Uint8Array): Promise<object> };
+
+const newWorker = (): Worker => new Worker(helperPath('wasmWorker'));
 
 interface Thread {
   readonly worker: Worker;
@@ -34,16 +43,17 @@ export class Pool implements Host {
     this.#options = options;
   }
 
-  static async start(options: HostOptions): Promise<Pool> {
+  static async start(options: HostOptions, component: Buffer): Promise<Pool> {
     // Toolchains use extended constant expressions, which later versions enable by default.
     if (process.versions.node.startsWith('20.')) setFlagsFromString('--experimental-wasm-extended-const');
-    const transpiler = new Worker(helperPath('wasmTranspiler'), { workerData: options.file });
-    const [transpiled] = (await once(transpiler, 'message')) as [Transpiled];
-    await transpiler.terminate();
+    const first = newWorker(); // It loads WASI in the meantime.
+    const parts = await transpiled(component, options.cache);
+    const modules = new Map<string, object>();
+    for (const [name, bytes] of parts.modules) modules.set(name, await WebAssembly.compile(bytes));
     // Only now, because the transpiler is WebAssembly too.
     setFlagsFromString(`--wasm-max-mem-pages=${Math.floor(options.memoryBytesMax / pageBytes)}`);
-    const pool = new Pool({ ...options, ...transpiled });
-    pool.#park(await pool.#spawn());
+    const pool = new Pool({ ...options, ...parts, modules });
+    pool.#park(await pool.#spawn(first));
     return pool;
   }
 
@@ -79,8 +89,8 @@ export class Pool implements Host {
     else next();
   }
 
-  async #spawn(): Promise<Thread> {
-    const worker = new Worker(helperPath('wasmWorker'), { workerData: this.#options });
+  async #spawn(worker = newWorker()): Promise<Thread> {
+    worker.postMessage(this.#options, []);
     const [port] = (await once(worker, 'message')) as [number];
     worker.on('error', (error) => log(`worker failed: ${messageOf(error)}`));
     worker.on('exit', () => this.#forget(worker));

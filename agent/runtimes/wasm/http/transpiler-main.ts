@@ -1,7 +1,6 @@
-// Translates the component at the path `workerData` into core modules and JavaScript, which V8 can run. It is a thread so that
+// Translates the component `workerData` into core modules and JavaScript, which V8 can run. It is a thread so that
 // the transpiler's memory is freed afterwards.
 
-import { readFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
 import { builtPath } from '../../../../src/platform/helper-programs.ts';
@@ -9,8 +8,8 @@ import { builtPath } from '../../../../src/platform/helper-programs.ts';
 export interface Transpiled {
   /** An ES module that exports `instantiate`. */
   readonly bindings: string;
-  /** Compiled core modules by file name. Threads share their code. */
-  readonly modules: ReadonlyMap<string, object>;
+  /** Core modules by file name. */
+  readonly modules: ReadonlyMap<string, Uint8Array>;
   readonly imports: readonly string[];
   /** The name of the export that handles requests. */
   readonly handler: string;
@@ -29,14 +28,11 @@ interface Transpiler {
   };
 }
 
-/** Node's types lack it. */
-declare const WebAssembly: { compile(module: Uint8Array): Promise<object> };
-
 const jco = (await import(
   pathToFileURL(builtPath('jco/js-component-bindgen-component.js')).href
 )) as Transpiler;
 await jco.$init;
-const { files, imports, exports } = jco.generate(await readFile(workerData as string), {
+const { files, imports, exports } = jco.generate(workerData as Uint8Array, {
   name: 'component',
   instantiation: { tag: 'sync' },
   noTypescript: true,
@@ -49,9 +45,6 @@ if (handler === undefined)
     'it does not export wasi:http/incoming-handler@0.2: build it for the world wasi:http/proxy',
   );
 
-const modules = new Map<string, object>();
-for (const [name, content] of files) {
-  if (name.endsWith('.wasm')) modules.set(name, await WebAssembly.compile(content));
-}
+const modules = new Map(files.filter(([name]) => name.endsWith('.wasm')));
 const bindings = new TextDecoder().decode(new Map(files).get('component.js'));
 parentPort?.postMessage({ bindings, modules, imports, handler } satisfies Transpiled, []);

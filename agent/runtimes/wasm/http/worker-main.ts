@@ -1,7 +1,7 @@
-// A thread of the built-in host: runs each request in a new instance of the component. It posts its port, and then a message
-// after each request. A trap ends the thread.
+// A thread of the built-in host: runs each request in a new instance of the component. It receives its options, and posts
+// its port, and then a message after each request. A trap ends the thread.
 
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort } from 'node:worker_threads';
 import { createImports } from './imports.ts';
 import type { WorkerOptions } from './pool.ts';
 import { freeResources, type Handle, serve } from './shim.ts';
@@ -11,7 +11,7 @@ type Instantiate = (
   imports: object,
 ) => Readonly<Record<string, { readonly handle: Handle }>>;
 
-const options = workerData as WorkerOptions;
+const options = await new Promise<WorkerOptions>((resolve) => parentPort?.once('message', resolve));
 const imports = createImports(options);
 const missing = options.imports.filter((name) => !Object.hasOwn(imports, name));
 if (missing.length > 0) throw new Error(`the built-in host does not provide ${missing.join(', ')}`);
