@@ -55,7 +55,14 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const builds = new Builds(host);
   const files = namedFileModule(host, { members, tunnels });
   const otel = new Otel({ ...host, onChange: () => network.onOtelChange() });
-  const logs = new LogStreams({ ...host, onPolled: () => otel.running?.replicas?.pump() });
+  const logs = new LogStreams({
+    ...host,
+    onPolled: () => {
+      const exported = otel.running?.replicas;
+      exported?.pump();
+      return exported !== undefined;
+    },
+  });
   const network: Network = new Network({
     ...host,
     ...core,

@@ -3,6 +3,7 @@
 // G1. Order and ids are stable while the hardware is unchanged, because replicas are assigned GPUs by them.
 // G2. If nvidia-smi fails once, its previous result is used.
 
+import { findExecutable } from '../../src/platform/process/find-executable.ts';
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { findJetson, jetsonId } from './jetson.ts';
 import { type MeasuredGpu, numberOf, usageOf } from './measured-gpu.ts';
@@ -46,6 +47,7 @@ export class Gpus {
   }
 
   async #queryDriver(): Promise<readonly MeasuredGpu[]> {
+    if (findExecutable('nvidia-smi', process.env['PATH'] ?? '/usr/bin') === undefined) return []; // A fork in vain is expensive.
     const options = [`--query-gpu=${query.join(',')}`, '--format=csv,noheader,nounits'];
     const { stdout, error } = await tryRun(['nvidia-smi', ...options], { ...quickTool, timeoutMs });
     if (error === undefined) return stdout.split('\n').flatMap(parseGpu);

@@ -36,21 +36,29 @@ export function createLoadMeter(): () => Resources {
   return () => {
     const now = cpuTimes();
     const total = now.total - last.total;
-    if (total > 0) cpu = ((now.busy - last.busy) / total) * os.cpus().length;
+    if (total > 0) cpu = ((now.busy - last.busy) / total) * now.cores;
     last = now;
     return { cpu: Math.max(0, Math.round(cpu * 1_000) / 1_000), memory: memoryInUse() };
   };
 }
 
-/** Milliseconds over all cores. */
-function cpuTimes(): { readonly busy: number; readonly total: number } {
+/** Sums over all cores, in an arbitrary unit. */
+function cpuTimes(): Readonly<Record<'busy' | 'total' | 'cores', number>> {
+  // On Linux, `os.cpus` also reads the model and the frequency of each core, which takes several times as long.
+  const lines = readOr('/proc/stat').match(/^cpu\d.*/gm);
+  const cores = lines?.map(parseTimes) ?? os.cpus().map(({ times }) => times);
   let idle = 0;
   let total = 0;
-  for (const { times } of os.cpus()) {
+  for (const times of cores) {
     idle += times.idle;
     total += times.user + times.nice + times.sys + times.irq + times.idle;
   }
-  return { busy: total - idle, total };
+  return { busy: total - idle, total, cores: cores.length };
+}
+
+function parseTimes(line: string): os.CpuInfo['times'] {
+  const [, user = 0, nice = 0, sys = 0, idle = 0, , irq = 0] = line.split(' ').map(Number);
+  return { user, nice, sys, idle, irq };
 }
 
 /** Reclaimable caches count as free, if the kernel reports them. */

@@ -15,5 +15,5 @@ export const logRetentionStep = (logs: Logs): ReplicaStep => ({
 /** Timestamps the output of earlier starts, which tells it apart from that of the next one. */
 export const logMarkStep = (logs: Logs): ReplicaStep => ({
   name: 'log mark',
-  run: ({ replica }) => logs.poll(replica.assigned.assignmentId),
+  run: ({ replica }) => void logs.poll(replica.assigned.assignmentId),
 });

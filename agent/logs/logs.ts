@@ -6,6 +6,7 @@ import { jobNameOf } from '../../src/model/jobs/jobs.ts';
 import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../limits.ts';
 import { LogFile } from './file.ts';
+import { Poller } from './poller.ts';
 import { PreviousLogs } from './previous.ts';
 import { RunLogs } from './runs.ts';
 
@@ -28,7 +29,8 @@ export class Logs {
   readonly #files = new Map<string, LogFile>();
   readonly previous: PreviousLogs;
   readonly runs: RunLogs;
-  #timers: readonly NodeJS.Timeout[] = [];
+  #poller: Poller | undefined;
+  #pruning: NodeJS.Timeout | undefined;
 
   constructor(options: LogsOptions) {
     this.#options = options;
@@ -36,21 +38,25 @@ export class Logs {
     this.runs = new RunLogs(options);
   }
 
-  /** `onPolled` is called after each poll. */
-  start(onPolled: () => void): void {
-    const poll = (): void => {
-      for (const assignmentId of this.#files.keys()) this.poll(assignmentId);
-      onPolled();
-    };
+  /** `onPolled` is called after each poll, and returns whether readers need the next one even if no log grows. */
+  start(onPolled: () => boolean): void {
+    const { directory, pollMs } = this.#options;
     this.#prune();
-    this.#timers = [
-      setInterval(poll, this.#options.pollMs),
-      setInterval(() => this.#prune(), agentLimits.logPruneMs),
-    ];
+    this.#pruning = setInterval(() => this.#prune(), agentLimits.logPruneMs);
+    this.#poller = new Poller(join(directory, 'logs'), pollMs, () => {
+      const grown = [...this.#files.keys()].filter((assignmentId) => this.poll(assignmentId));
+      return onPolled() || grown.length > 0;
+    });
+  }
+
+  /** Resumes regular polls for a new reader. */
+  wake(): void {
+    this.#poller?.wake();
   }
 
   stop(): void {
-    for (const timer of this.#timers) clearInterval(timer);
+    clearInterval(this.#pruning);
+    this.#poller?.close();
   }
 
   /** Returns the log of an assignment, and starts polling it. */
@@ -115,15 +121,16 @@ export class Logs {
     }
   }
 
-  /** Polls one file now. A disk error loses lines, but never stops the agent. */
-  poll(assignmentId: string): void {
+  /** Polls one file now, and returns whether it has grown. A disk error loses lines, but never stops the agent. */
+  poll(assignmentId: string): boolean {
     try {
-      this.#files.get(assignmentId)?.poll(Date.now());
+      return this.#files.get(assignmentId)?.poll(Date.now()) ?? false;
     } catch (error) {
       this.#options.log(
         { assignment: assignmentId, error: String(error) },
         'cannot read or shorten the log of a replica',
       );
+      return true; // The next poll retries.
     }
   }
 }

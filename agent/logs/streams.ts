@@ -41,8 +41,8 @@ assert(
 );
 
 interface LogStreamsOptions extends ModuleHost {
-  /** Called after each poll of the replicas' logs. */
-  readonly onPolled: () => void;
+  /** Called after each poll of the replicas' logs. Returns whether it reads them. */
+  readonly onPolled: () => boolean;
 }
 
 export class LogStreams implements Lifecycle {
@@ -67,7 +67,7 @@ export class LogStreams implements Lifecycle {
   start(): void {
     this.#options.logs.start(() => {
       this.#pumpAll();
-      this.#options.onPolled();
+      return this.#options.onPolled() || this.#streams.size > 0;
     });
     this.accessLogs.start();
   }
@@ -124,6 +124,7 @@ export class LogStreams implements Lifecycle {
     const credit = Math.min(open.credit, limits.logCreditLines);
     const stream = { streamId: open.streamId, source, credit, isBehind: open.select !== undefined };
     this.#streams.set(open.streamId, stream);
+    this.#options.logs.wake();
     this.#pump(stream, turnEndMs());
   }
 
