@@ -4,6 +4,7 @@
 import { benchAddress } from './address.ts';
 import { benchAgents } from './agents.ts';
 import { benchApi } from './api.ts';
+import { benchAppFailover } from './app-failover.ts';
 import { benchCatchUp } from './catch-up.ts';
 import { benchChecks } from './checks.ts';
 import { benchCli } from './cli.ts';
@@ -32,6 +33,7 @@ import { benchSync } from './sync.ts';
 import { benchTuiHeap } from './tui-heap.ts';
 import { benchTui } from './tui.ts';
 import { benchVolumes } from './volumes/volumes.ts';
+import { benchWakeWasm } from './wake-wasm.ts';
 import { benchWake } from './wake.ts';
 import { benchWatch } from './watch.ts';
 import { benchWear } from './wear.ts';
@@ -50,6 +52,10 @@ const benches: Readonly<
     run: () => benchAgents(count(3), process.argv[4] === undefined ? [10, 100, 500] : [count(0, 4)]),
   },
   api: { usage: 'api [VALUES OF EACH KEY] [ROUNDS]', run: () => benchApi(count(3), count(1, 4)) },
+  'app-failover': {
+    usage: 'app-failover [ROUNDS] [BUILD...]',
+    run: () => benchAppFailover(count(3), process.argv.slice(4)),
+  },
   'catch-up': {
     usage: 'catch-up [MEGABYTES] [SECONDS BETWEEN HAND-OVERS]',
     run: () => benchCatchUp(count(160), count(0, 4)),
@@ -82,7 +88,7 @@ const benches: Readonly<
     run: () => benchPm2Start(count(5), process.argv.slice(4)),
   },
   proxy: {
-    usage: 'proxy [ROUNDS] [SECONDS] [PROXY OR DIST...]',
+    usage: 'proxy [ROUNDS] [SECONDS] [PROXY OR BUILD...]',
     run: () => benchProxy(count(3), count(5, 4), process.argv.slice(5)),
   },
   purge: { usage: 'purge [ROUNDS] [MAIN.JS...]', run: () => benchPurge(count(3), process.argv.slice(4)) },
@@ -104,6 +110,10 @@ const benches: Readonly<
   'tui-heap': { usage: 'tui-heap [THOUSANDS]', run: () => benchTuiHeap(count(2_000)) },
   volumes: { usage: 'volumes [COPIES] [PART...]', run: () => benchVolumes(count(5), process.argv.slice(4)) },
   wake: { usage: 'wake [PAIRS] [START DELAY MS]', run: () => benchWake(count(10), count(0, 4)) },
+  'wake-wasm': {
+    usage: 'wake-wasm [ROUNDS] [COMPONENT] [BUILD...]',
+    run: () => benchWakeWasm(process.argv[4] ?? 'examples/wasm/app.wasm', count(5), process.argv.slice(5)),
+  },
   watch: { usage: 'watch', run: benchWatch },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
   web: { usage: 'web [SECONDS]', run: () => benchWeb(count(20)) },

@@ -1,16 +1,17 @@
 // The proxies that `npm run bench -- proxy` compares. Each has one worker, keeps its connections to the replica, and writes no access log.
 
 import { type ChildProcess, execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builtPath } from '../src/platform/helper-programs.ts';
 import { proxyNodeFlags } from '../src/protocol/agent/proxy-link.ts';
 import { freePorts } from '../test/e2e/ports.ts';
+import { projectRoot } from '../test/e2e/program.ts';
 import { selfSigned } from '../test/proxy/http/self-signed.ts';
 import { killChild, startChild } from './child.ts';
-import type { ProxyTargetOptions } from './proxy-target.ts';
+import { type ProxyTargetOptions, startOrionProxy } from './proxy-target.ts';
 
 export interface ProxyTarget {
   readonly name: string;
@@ -58,16 +59,17 @@ http { ${nginxPaths} access_log off; sendfile on; tcp_nodelay on; keepalive_requ
   await accepts(port);
 }
 
-/** Each of `names` is a known proxy, or the dist directory of another build. */
+/** Each of `names` is a known proxy, or the directory of another build. */
 export async function startProxies(replica: number, names: readonly string[]): Promise<ProxyTarget[]> {
   const { chain, privateKey } = selfSigned('localhost');
   const key = file('key.pem', privateKey);
   const cert = file('cert.pem', chain);
   const targets: ProxyTarget[] = [];
   for (const name of names) {
-    const begin = known[name] ?? onNode(join(name, 'bench/proxy-target.js'));
     const [http = 0, https = 0] = await freePorts(2);
-    const pid = begin({ http, https, replica, cert, key });
+    const setup = { http, https, replica, cert, key };
+    const build = name === 'orion' ? projectRoot : name;
+    const pid = known[name]?.(setup) ?? (await startOrionProxy(build, directory, optionsOf(setup)));
     await accepts(http);
     await accepts(https);
     targets.push({ name, pid, http, https });
@@ -84,17 +86,19 @@ interface Setup {
   readonly key: string;
 }
 
-const onNode =
-  (targetFile: string) =>
-  ({ http, https, replica, cert, key }: Setup): number => {
-    const read = (path: string): string => execFileSync('cat', [path], { encoding: 'utf8' });
-    const options: ProxyTargetOptions = { http, https, replica, chain: read(cert), privateKey: read(key) };
-    return start(process.execPath, [...proxyNodeFlags, targetFile], JSON.stringify(options));
-  };
+const optionsOf = ({ cert, key, ...ports }: Setup): ProxyTargetOptions => ({
+  ...ports,
+  chain: readFileSync(cert, 'utf8'),
+  privateKey: readFileSync(key, 'utf8'),
+});
 
 const known: Readonly<Record<string, (setup: Setup) => number>> = {
-  orion: onNode(builtPath('bench/proxy-target.js')),
-  undici: onNode(builtPath('bench/undici-target.js')),
+  undici: (setup) =>
+    start(
+      process.execPath,
+      [...proxyNodeFlags, builtPath('bench/undici-target.js')],
+      JSON.stringify(optionsOf(setup)),
+    ),
   nginx,
   haproxy,
   caddy,

@@ -1,20 +1,19 @@
-// The HTTP front of orion's proxy as a separate process, with one replica behind it.
-//
-// usage: node dist/bench/proxy-target.js, with {@link ProxyTargetOptions} in JSON on standard input.
+// Starts the proxy of a build as its agent would, with one replica behind it.
 
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
-import { systemClock } from '../src/lib/clock.ts';
-import { Prng } from '../src/lib/prng.ts';
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join, resolve } from 'node:path';
+import type * as ProxyProcess from '../agent/network/proxy-process.ts';
 import { certificateSecret } from '../src/model/security/own-secrets.ts';
-import { Balancer } from '../src/proxy/balancer.ts';
-import { Dialler } from '../src/proxy/dialler.ts';
-import { HttpFront } from '../src/proxy/http/front.ts';
-import { LocalNodes } from '../src/proxy/local-nodes.ts';
-import { RelaySecurity } from '../src/proxy/relay-security.ts';
-import { NetworkTable } from '../src/proxy/table.ts';
-import { tcpPorts } from '../src/proxy/tcp-ports.ts';
-import { TrafficCounter } from '../src/proxy/traffic-counter.ts';
+import { helperPrograms } from '../src/platform/helper-programs.ts';
+import { soleSocketOf } from '../src/platform/net/sole-socket.ts';
+import { newBoxKeys } from '../src/platform/pki/key-pairs.ts';
+import { sealSecretFor } from '../src/platform/pki/secrets.ts';
+import { findProxies } from '../src/platform/process/proxy-processes.ts';
+import { linkVersionOf, type ToProxy } from '../src/protocol/agent/proxy-link.ts';
+import { freePorts } from '../test/e2e/ports.ts';
+import { until } from '../test/e2e/until.ts';
 
 export interface ProxyTargetOptions {
   readonly http: number;
@@ -25,45 +24,61 @@ export interface ProxyTargetOptions {
   readonly privateKey: string;
 }
 
-const options = JSON.parse(await text(process.stdin)) as ProxyTargetOptions;
-const table = new NetworkTable();
-const local = new LocalNodes();
-local.attach({
-  type: 'attach',
-  node: 'node',
-  clusterId: '',
-  directory: '/',
-  isExposed: false,
-  ports: { http: options.http, https: options.https, dns: 0 },
-  version: '',
-  program: '',
-});
-table.update('node', {
-  version: { epoch: 0, term: 0, version: 0 },
-  complete: true,
-  rows: {
-    'service/web': {
-      ports: [{ name: 'http', protocol: 'tcp', port: options.replica }],
-      replicas: [{ id: 'web-0-1', index: 0, revision: 1, node: 'node', ports: { http: options.replica } }],
+/** Resolves with its pid. It ends when `directory` is removed. */
+export async function startOrionProxy(
+  build: string,
+  directory: string,
+  options: ProxyTargetOptions,
+): Promise<number> {
+  const { spawnProxy } = (await import(
+    resolve(build, 'dist/agent/network/proxy-process.js')
+  )) as typeof ProxyProcess;
+  const program = resolve(build, 'dist', helperPrograms.proxy);
+  const path = join(directory, `${randomBytes(6).toString('hex')}-0`);
+  spawnProxy({ program, user: undefined }, path);
+  const link = connect(await until('the proxy listens', () => soleSocketOf(path)));
+  const [dns = 0, relayPort = 0] = await freePorts(2);
+  const { http, https, replica, chain, privateKey } = options;
+  const box = newBoxKeys();
+  const secret = certificateSecret('all');
+  const { version, data, key } = sealSecretFor(
+    { generation: 1, publicKey: box.publicKey },
+    secret,
+    Buffer.from(privateKey),
+  );
+  const greeting: readonly ToProxy[] = [
+    {
+      type: 'attach',
+      node: 'node',
+      clusterId: '',
+      directory,
+      isExposed: false,
+      ports: { http, https, dns },
+      version: linkVersionOf(buildIdOf(build)),
+      program,
+      isolated: { relayPort, credentials: { certificates: [chain], privateKey, authorities: [chain], box } },
     },
-    'route/plain': { path: '/', service: 'web', tls: 'off' },
-    'certificate/all': { hosts: ['localhost'], chain: options.chain },
-  },
-});
-const security = new RelaySecurity();
-const dialler = new Dialler({ table, local, security });
-const random = new Prng(1);
-const front = new HttpFront({
-  table,
-  backends: new Balancer({ table, local, dialler, clock: systemClock, random }),
-  secrets: {
-    get: (name) => (name === certificateSecret('all') ? Buffer.from(options.privateKey) : undefined),
-    onChange: () => () => {},
-  },
-  observer: new TrafficCounter(() => systemClock.monotonicMs()),
-  ports: tcpPorts(() => {}),
-  log: () => {},
-});
-front.listen({ http: options.http, https: options.https, isExposed: false });
-await once(process, 'SIGTERM');
-process.exit(0);
+    { type: 'secrets', secrets: { [secret]: { version, data, key } } },
+    {
+      type: 'rows',
+      version: { epoch: 0, term: 0, version: 0 },
+      complete: true,
+      rows: {
+        'service/web': {
+          ports: [{ name: 'http', protocol: 'tcp', port: replica }],
+          replicas: [{ id: 'web-0-1', index: 0, revision: 1, node: 'node', ports: { http: replica } }],
+        },
+        'route/plain': { path: '/', service: 'web', tls: 'off' },
+        'certificate/all': { hosts: ['localhost'], chain },
+      },
+    },
+  ];
+  for (const message of greeting) link.write(`${JSON.stringify(message)}\n`);
+  link.resume().unref();
+  return until('the proxy is found', () => findProxies().find((one) => one.path === path)?.pid);
+}
+
+function buildIdOf(build: string): string {
+  const { version } = JSON.parse(readFileSync(resolve(build, 'package.json'), 'utf8')) as { version: string };
+  return `${version}+${readFileSync(resolve(build, 'dist/src/build-stamp'), 'utf8')}`;
+}

@@ -1,5 +1,5 @@
 // A minimal proxy on the undici that Node includes: a lower bound for orion's proxy with that client. It has no routes, balancing
-// or metrics. It is started like proxy-target.ts.
+// or metrics. It reads its options as JSON from standard input.
 
 import * as http from 'node:http';
 import * as https from 'node:https';

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrionClient } from '../src/client/index.ts';
+import type { Service } from '../src/model/objects.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { request } from '../test/e2e/http.ts';
 import { freePorts } from '../test/e2e/ports.ts';
@@ -27,11 +28,7 @@ export async function benchWake(pairs: number, delayMs: number): Promise<void> {
     await client.apply(JSON.stringify(manifest), { format: 'json' });
     const times = { byHand: [] as number[], woken: [] as number[], difference: [] as number[] };
     for (let pair = 1; pair <= pairs; pair += 1) {
-      await cluster.until('the service sleeps', async () => {
-        const { spec } = await client.get('services', 'web');
-        return spec.replicas === 0 && (await cluster.list('assignments')).length === 0;
-      });
-      await sleep(500); // The agent removes the files of the last replica.
+      await untilAsleep(cluster);
       const byHand = await startByHand(join(cluster.directory, 'services/web/main.mjs'), direct);
       const woken = await answerMs(publish, performance.now());
       times.byHand.push(byHand);
@@ -51,6 +48,14 @@ export async function benchWake(pairs: number, delayMs: number): Promise<void> {
   }
 }
 
+export async function untilAsleep(cluster: Cluster): Promise<void> {
+  await cluster.until('the service sleeps', async () => {
+    const [service] = await cluster.list<Service>('services');
+    return service?.spec.replicas === 0 && (await cluster.list('assignments')).length === 0;
+  });
+  await sleep(500); // The agent removes the files of the last replica.
+}
+
 async function startByHand(file: string, port: number): Promise<number> {
   const sinceMs = performance.now();
   const program = spawn(process.execPath, [file], { env: { PORT: `${port}` } });
@@ -63,7 +68,7 @@ async function startByHand(file: string, port: number): Promise<number> {
   }
 }
 
-async function answerMs(port: number, sinceMs: number): Promise<number> {
+export async function answerMs(port: number, sinceMs: number): Promise<number> {
   const { status } = await request(`http://127.0.0.1:${port}/`);
   if (status !== 200) throw new Error(`port ${port} answered ${status}`);
   return Math.round(performance.now() - sinceMs);

@@ -54,8 +54,8 @@ export class AppLab {
     this.directory = fs.mkdtempSync(join(hosts.directory, 'files-'));
   }
 
-  /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. */
-  static async start({ nodes: count = 1, hasNames = false } = {}): Promise<AppLab> {
+  /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. `program`: the main.js of the daemons. */
+  static async start({ nodes: count = 1, hasNames = false, program = mainFile } = {}): Promise<AppLab> {
     const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
     const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames || isDocker });
     const engines = new Map<Box, LabEngine>();
@@ -65,6 +65,9 @@ export class AppLab {
       const cluster = await startCluster(hosts, {
         peers: [hosts.box('laptop')],
         nodes: [...engines.keys()],
+        prepare({ peers, agents }) {
+          for (const one of [...peers, ...agents]) one.mainFile = program;
+        },
         variablesOf: (box) => [
           `CONTAINER_HOST=unix://${engines.get(box)?.socket}`,
           ...(hasNames ? ['ORION_NAMES='] : []),
