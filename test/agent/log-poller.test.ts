@@ -11,7 +11,7 @@ import { Poller, quietPeriods } from '../../agent/logs/poller.ts';
 function start(name = '') {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const directory = mkdtempSync(join(tmpdir(), 'orion-poller-'));
-  const poll = vi.fn(() => false);
+  const poll = vi.fn<() => boolean>(() => false);
   const poller = new Poller(join(directory, name), 100, poll);
   onTestFinished(() => {
     poller.close();
