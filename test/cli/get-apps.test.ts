@@ -31,10 +31,12 @@ async function appOf(
 }
 
 const route = (spec: object): object => ({
+  kind: 'Route',
   metadata: { name: 'r' },
   spec: { service: 'web', path: '/', tls: 'auto', ...spec },
 });
 const shared = (state: string): object => ({
+  kind: 'Address',
   spec: { address: '10.0.0.9' },
   status: { state, holder: 'pi-1' },
 });
