@@ -167,7 +167,10 @@ test('of a build whose agent was killed nothing is left, and the next agent begi
   const build = `ls > seen; echo $$ >> ${pids}; [ $(wc -l < ${pids}) = 2 ] || sleep 1000`;
   leader.desire(assigned('a', program({ source, build })));
   const agent = agentProcess(leader, dataDir, [peer.url]);
-  const pid = await until('the build runs', () => existsSync(pids) && Number(readFileSync(pids, 'utf8')));
+  const pid = await until(
+    'the build runs',
+    () => existsSync(pids) && (Number(readFileSync(pids, 'utf8')) || undefined),
+  );
   await agent.kill();
   expect(isPidAlive(pid)).toBe(true);
   await agentFor(leader, { dataDir, peers: [leader.url, peer.url] });
