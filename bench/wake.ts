@@ -69,7 +69,7 @@ async function startByHand(file: string, port: number): Promise<number> {
 }
 
 export async function answerMs(port: number, sinceMs: number): Promise<number> {
-  const { status } = await request(`http://127.0.0.1:${port}/`);
+  const { status } = await request(`http://127.0.0.1:${port}/`, { timeoutMs: 60_000 });
   if (status !== 200) throw new Error(`port ${port} answered ${status}`);
   return Math.round(performance.now() - sinceMs);
 }
