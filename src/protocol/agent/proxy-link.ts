@@ -129,14 +129,9 @@ export const fromProxySchema = z.discriminatedUnion('type', [
 
 /**
  * How Node runs the proxy. Its garbage is young and short-lived: threads that collect it cost more processor time than they save, up to a
- * quarter for large responses. V8 would size the heap by the machine's memory; these flags slow its growth, and set no limit to crash at.
+ * quarter for large responses.
  */
-export const proxyNodeFlags = [
-  '--single-threaded-gc',
-  '--v8-pool-size=1',
-  '--max-semi-space-size=8',
-  '--heap-growing-percent=50',
-] as const;
+export const proxyNodeFlags = ['--single-threaded-gc'] as const;
 
 /**
  * The `version` of an attachment. A proxy of release 0.2.0 compares it with the stamp on disk, which after an upgrade is that of the new
