@@ -47,7 +47,7 @@ export class Gpus {
   }
 
   async #queryDriver(): Promise<readonly MeasuredGpu[]> {
-    if (findExecutable('nvidia-smi', process.env['PATH'] ?? '/usr/bin') === undefined) return []; // A fork in vain is expensive.
+    if (findExecutable('nvidia-smi', process.env['PATH'] ?? '/usr/bin') === undefined) return []; // It saves a fork.
     const options = [`--query-gpu=${query.join(',')}`, '--format=csv,noheader,nounits'];
     const { stdout, error } = await tryRun(['nvidia-smi', ...options], { ...quickTool, timeoutMs });
     if (error === undefined) return stdout.split('\n').flatMap(parseGpu);

@@ -25,7 +25,7 @@ const framing = { level: 0, chunkSize: 2 ** 22 };
 export async function transpiled(component: Buffer, cache: string | undefined): Promise<Transpiled> {
   const name = createHash('sha256').update(buildOf(process.version)).update(component).digest('hex');
   try {
-    return read(join(checked(cache), name));
+    return read(join(privateDirectory(cache), name));
   } catch {
     log('compiling the component');
   }
@@ -33,7 +33,7 @@ export async function transpiled(component: Buffer, cache: string | undefined): 
   const [result] = (await once(transpiler, 'message')) as [Transpiled];
   await transpiler.terminate();
   try {
-    const directory = checked(cache);
+    const directory = privateDirectory(cache);
     const path = join(directory, name);
     replaceFile(path, gzipSync(serialize(result), framing), { temporary: `${path}.${process.pid}` });
     evict(directory);
@@ -43,7 +43,7 @@ export async function transpiled(component: Buffer, cache: string | undefined): 
   return result;
 }
 
-function checked(directory: string | undefined): string {
+function privateDirectory(directory: string | undefined): string {
   if (directory === undefined) throw new Error('its user has no home directory');
   makeDirectories(directory, 0o700);
   const { uid, mode } = fs.lstatSync(directory);
