@@ -4,7 +4,8 @@
 //     lists them in a different order.
 // B2. The agent waits, with jitter, only after trying every peer. The wait is short while any peer responds, since elections are quick.
 //     It grows while none responds, or while the leader refuses this agent or drops it before the first heartbeat.
-// B3. If the leader is unreachable from here, the agent relays through a peer that still names it as leader.
+// B3. If the leader is unreachable from here, the agent relays through a peer that still names it as leader. A needless relay
+//     lasts as long as the session, and delays the failover if its machine is lost. So outdated failures are forgotten.
 // B4. Without credentials, the agent connects to a peer on another machine only if that is explicitly allowed.
 // B5. While no peer responds, discovered addresses (src/platform/discovery) are tried first.
 // B6. Only a leader can remove a peer from the list. A redirect only adds addresses, because a removed or wiped peer lists old members.
@@ -54,7 +55,7 @@ export class PeerBook {
   readonly #turns = new Map<string, number>();
   #named: Dialled | undefined;
   #taken: Dialled = { url: '', relay: false };
-  /** Peers that have not responded since the last session (B3). */
+  /** Peers whose last connection has failed (B3). */
   readonly #unreachable = new Set<string>();
   #redirects = 0;
   /** Since the last wait. */
@@ -137,6 +138,7 @@ export class PeerBook {
   redirected(leader: string | null, peers: readonly string[]): number {
     this.#answered = true;
     this.#isLost = false;
+    this.#unreachable.delete(this.#taken.url);
     this.learn([...peers, ...this.#urls]); // B6
     const isTiresome = this.#refused || this.#redirects >= agentLimits.agentRedirectsMax;
     if (leader === null || !this.#isAllowed(leader) || isTiresome) {
@@ -196,6 +198,7 @@ export class PeerBook {
     const isOver = this.#tried >= this.#inOrder.length;
     if (isOver || this.#tried >= lostAfterDials) this.#isLost = !this.#answered && !this.#refused;
     if (!isOver) return 0;
+    if (this.#isLost) this.#unreachable.clear(); // B3: this says nothing about a single route.
     const isSoonOver = this.#answered && !this.#refused;
     const maxMs = isSoonOver ? agentLimits.agentRetryAnsweredMaxMs : agentLimits.agentRetryMaxMs;
     const delayMs = backoffMs(this.#rounds, this.#prng.fraction(), {

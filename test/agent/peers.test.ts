@@ -95,6 +95,30 @@ test('an agent that cannot reach the leader asks the peer that names it to relay
   expect(book.take()).toEqual({ url: leader, relay: false });
 });
 
+test('an agent that reached no peer at all asks for no relay afterwards', () => {
+  const book = bookOf(follower, leader);
+  for (const url of [follower, leader]) {
+    expect(book.take().url).toBe(url);
+    book.failed();
+  }
+  expect(book.take().url).toBe(follower);
+  book.redirected(leader, []);
+  expect(book.take()).toEqual({ url: leader, relay: false });
+});
+
+test('an agent asks for no relay to a peer that started late and then won the election', () => {
+  const book = bookOf(leader, follower);
+  book.take();
+  book.failed();
+  for (const url of [follower, leader]) {
+    expect(book.take().url).toBe(url);
+    book.redirected(null, []);
+  }
+  expect(book.take().url).toBe(follower);
+  book.redirected(leader, []);
+  expect(book.take()).toEqual({ url: leader, relay: false });
+});
+
 test('an agent that no peer answers tries addresses that were found, and keeps those that the leader names', () => {
   const book = bookOf(leader, follower);
   const moved = 'http://127.0.0.1:7001';
