@@ -12,8 +12,8 @@ import type { Clock } from '../../src/lib/clock.ts';
 import { type Check, checkDefaults } from '../../src/model/services/health.ts';
 import type { Answer, Probe } from './probe.ts';
 
-/** Initial interval between probes of a starting replica. It grows with the time since the start. */
-const eagerMs = 100;
+/** The pause between probes of a starting replica is a share of its age, which is the most that it adds to the start. */
+const eager = { pauseMsMin: 50, share: 1 / 8 };
 /** The interval while requests wait for the replica, and how long that pace is kept. */
 const awaited = { pauseMs: 10, forMs: 60_000 };
 
@@ -135,6 +135,6 @@ export class RepeatedCheck {
 
   #eagerPauseMs(ageMs: number): number {
     const isAwaited = ageMs < awaited.forMs && this.#options.isAwaited?.() === true;
-    return isAwaited ? awaited.pauseMs : Math.max(eagerMs, ageMs / 2);
+    return isAwaited ? awaited.pauseMs : Math.max(eager.pauseMsMin, ageMs * eager.share);
   }
 }

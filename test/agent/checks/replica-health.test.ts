@@ -121,7 +121,7 @@ test('a ready check turns `ready` to false at its third failure in a row, and to
   expect(reports).toEqual([[30, false, 'GET / on port 1 answered 503 three times', true]]);
   probe.answer = ok;
   clock.advance(5_000);
-  expect(reports.slice(1)).toEqual([[35, true, undefined, false]]);
+  expect(reports.slice(1)).toEqual([[33, true, undefined, false]]);
 });
 
 test('a check without an answer fails after `timeoutSeconds`', () => {
