@@ -129,9 +129,14 @@ export const fromProxySchema = z.discriminatedUnion('type', [
 
 /**
  * How Node runs the proxy. Its garbage is young and short-lived: threads that collect it cost more processor time than they save, up to a
- * quarter for large responses.
+ * quarter for large responses. Without a limit, the young generation grows to 128 MiB under load. With one, a burst of requests would
+ * make V8 allocate the objects of all later ones in the old generation ("pretenuring"), which costs a third more time.
  */
-export const proxyNodeFlags = ['--single-threaded-gc'] as const;
+export const proxyNodeFlags = [
+  '--single-threaded-gc',
+  '--max-semi-space-size=8',
+  '--no-allocation-site-pretenuring',
+] as const;
 
 /**
  * The `version` of an attachment. A proxy of release 0.2.0 compares it with the stamp on disk, which after an upgrade is that of the new
