@@ -1,13 +1,13 @@
 // The machine of Gitea and its PostgreSQL is cut off: the time from the end of `afterSeconds` until the app responds on the copy.
 // Builds take turns within each round. It needs root, and `.ci/install gitea podman postgres`.
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { assert, present } from '../src/lib/assert.ts';
 import type { Assignment, Volume } from '../src/model/objects.ts';
 import { isReady } from '../src/model/services/replica.ts';
 import { AppLab } from '../test/apps/app-lab.ts';
-import { giteaImage, loadImage, postgresImage } from '../test/apps/images.ts';
+import { giteaImage, loadImage, postgresImage, type TestImage } from '../test/apps/images.ts';
 import { request } from '../test/e2e/http.ts';
 import { projectRoot } from '../test/e2e/program.ts';
 import { median } from './median.ts';
@@ -51,11 +51,19 @@ async function run(lab: AppLab, ...args: readonly string[]): Promise<void> {
   assert(exitCode === 0, `orion ${args.join(' ')} succeeds: ${stderr}`);
 }
 
+/** All nodes load one archive, because a revision runs only the digest with which it first started. */
+function provideImage(lab: AppLab, image: TestImage, name: string): void {
+  const archive = join(lab.directory, 'image.tar');
+  loadImage(lab.node.engine, image, name);
+  lab.node.engine.cli('save', '-o', archive, name);
+  lab.node.engine.cli('rmi', name);
+  for (const { engine } of lab.nodes) engine.cli('load', '-i', archive);
+  rmSync(archive);
+}
+
 async function deploy(lab: AppLab): Promise<void> {
-  for (const { engine } of lab.nodes) {
-    loadImage(engine, postgresImage, 'docker.io/library/postgres:17');
-    loadImage(engine, giteaImage, 'docker.io/gitea/gitea:1-rootless');
-  }
+  provideImage(lab, postgresImage, 'docker.io/library/postgres:17');
+  provideImage(lab, giteaImage, 'docker.io/gitea/gitea:1-rootless');
   await run(lab, 'init', '--template', 'gitea', '--failover', 'auto');
   const file = join(lab.directory, 'orion.yaml');
   writeFileSync(
