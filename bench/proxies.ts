@@ -42,6 +42,14 @@ const file = (name: string, text: string): string => {
   return path;
 };
 
+/** Makes clients offer only X25519. Proxies otherwise choose different groups, and P-384 costs several times as much. */
+export function fixKeyExchange(): void {
+  process.env['OPENSSL_CONF'] = file(
+    'openssl.cnf',
+    'openssl_conf = init\n[init]\nssl_conf = ssl\n[ssl]\nsystem_default = tls\n[tls]\nGroups = X25519\n',
+  );
+}
+
 const nginxHead = `daemon off; master_process off; worker_processes 1; worker_rlimit_nofile 20000; error_log /dev/null;
 pid ${directory}/PID; events { worker_connections 10000; }`;
 const nginxPaths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']

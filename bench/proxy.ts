@@ -6,7 +6,7 @@ import { renderTable } from '../src/cli/output/table.ts';
 import { freePorts } from '../test/e2e/ports.ts';
 import { outputFor, startChild } from './child.ts';
 import { median } from './median.ts';
-import { type ProxyTarget, startProxies, startReplica, stopProxies } from './proxies.ts';
+import { fixKeyExchange, type ProxyTarget, startProxies, startReplica, stopProxies } from './proxies.ts';
 
 interface Scenario {
   readonly connections: number;
@@ -33,9 +33,7 @@ const scenarios: readonly Scenario[] = [false, true].flatMap((isSecure) =>
 
 /** `rounds`: runs of each proxy in each scenario. */
 export async function benchProxy(rounds: number, seconds: number, others: readonly string[]): Promise<void> {
-  // Caddy does not read this file. A slow key exchange in it, such as P-384, would only apply to the others.
-  // orion's proxy does not inherit the variable, and uses the system's file as it does in production.
-  process.env['OPENSSL_CONF'] = '/dev/null';
+  fixKeyExchange();
   try {
     await compare(rounds, seconds, [
       'orion',
