@@ -9,6 +9,8 @@ import { isTypeScript, typeScriptOptions } from './typescript/options.ts';
 export interface Entries {
   /** The runtime's own memory overhead in bytes, which `resources.limits` does not count. */
   ownMemory?(workload: Workload): number;
+  /** Environment variables for the program of `command`. */
+  variables?(workload: Workload): Readonly<Record<string, string>>;
   /** Whether this node has the runtime. */
   isInstalled(): boolean;
   /** Why `workload` cannot run here, with a hint. Undefined if it can. */

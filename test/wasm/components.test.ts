@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { cacheKeyVariable } from '../../agent/runtimes/wasm/http/host.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { Cluster } from '../e2e/cluster.ts';
@@ -41,11 +42,12 @@ describe.skipIf(!hasJco)('the built-in host', () => {
       return replica.log.includes('compiling the component');
     }
     fs.mkdirSync(cache, { recursive: true, mode: 0o700 });
-    fs.writeFileSync(join(cache, 'old'), '');
-    fs.truncateSync(join(cache, 'old'), 256 * 2 ** 20);
+    const old = join(cache, `${'0'.repeat(64)}.component`);
+    fs.writeFileSync(old, '');
+    fs.truncateSync(old, 256 * 2 ** 20);
     expect([await compiles(), await compiles()]).toEqual([true, false]);
     const names = fs.readdirSync(cache);
-    expect(names).toEqual([expect.stringMatching(/^[\da-f]{64}$/)]);
+    expect(names).toEqual([expect.stringMatching(/^[\da-f]{64}\.component$/)]);
 
     const file = join(cache, ...names);
     fs.writeFileSync(file, fs.readFileSync(file).fill(1, 500_000, 500_016));
@@ -53,6 +55,37 @@ describe.skipIf(!hasJco)('the built-in host', () => {
     fs.chmodSync(cache, 0o777);
     expect(await compiles()).toBe(true);
     expect(fs.readdirSync(HOME)).toEqual([]);
+  });
+
+  test('a component may mount the cache, but cannot learn its key or supply a file', async () => {
+    const home = temporaryDirectory();
+    const cache = join(home, '.cache/orion-wasm');
+    const mounts = [{ source: home, target: '/home' }];
+    const start = (env = {}, entry = probe.entry): Promise<Replica> =>
+      Replica.start({ path, entry, mounts }, env, home);
+    const compiled = /compiling the component\nserving/;
+
+    const withOtherKey = await start({ [cacheKeyVariable]: 'other-key' });
+    expect(await withOtherKey.ask(`env?${cacheKeyVariable}`)).not.toBe('other-key');
+    const [name = ''] = fs.readdirSync(cache);
+    expect((await start()).log).toMatch(compiled);
+    const replica = await start();
+    expect(replica.log).toMatch(/^serving/);
+    expect(await replica.ask(`write?/home:.cache/orion-wasm/${name}`)).toBe('3');
+    expect((await start()).log).toMatch(compiled);
+
+    // The authentic file of another component, which differs by a custom section.
+    fs.copyFileSync(join(path, probe.entry), join(path, 'other.wasm'));
+    fs.appendFileSync(join(path, 'other.wasm'), '\0\x02\x01x');
+    fs.rmSync(join(cache, name));
+    await start({}, 'other.wasm');
+    fs.renameSync(join(cache, ...fs.readdirSync(cache)), join(cache, name));
+    expect((await start()).log).toMatch(compiled);
+
+    fs.renameSync(join(cache, name), join(home, 'outside'));
+    fs.symlinkSync('../../outside', join(cache, name));
+    expect((await start()).log).toMatch(compiled);
+    expect(fs.lstatSync(join(cache, name)).isFile()).toBe(true);
   });
 
   test('each request gets a new instance without files or hosts, and bodies and headers pass intact', async () => {

@@ -38,8 +38,12 @@ export class Replica {
   readonly #child: ChildProcess;
 
   private constructor(workload: Workload, port: number, env: object, home?: string) {
-    const [program = '', ...args] = wasmEntries(home).command(workload, []);
-    const child = spawn(program, args, { env: { ...env, PORT: String(port) }, detached: true });
+    const entries = wasmEntries(home);
+    const [program = '', ...args] = entries.command(workload, []);
+    const child = spawn(program, args, {
+      env: { ...entries.variables?.(workload), ...env, PORT: String(port) },
+      detached: true,
+    });
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (this.log += data));
     this.#child = child;
     this.url = `http://127.0.0.1:${port}`;

@@ -127,7 +127,12 @@ export class ProcessRuntime implements Runtime {
         ...(measured?.options ?? []),
         ...(recorded?.options ?? []),
       ]),
-      variables: { ...measured?.variables, ...recorded?.variables, ...output },
+      variables: {
+        ...measured?.variables,
+        ...recorded?.variables,
+        ...output,
+        ...this.#entries.variables?.(workload),
+      },
       agentId,
       nodeId,
       machine,

@@ -15,6 +15,9 @@ export interface HostOptions {
   readonly memoryBytesMax: number;
 }
 
+/** Holds the key that authenticates the cache. It is not among the options, because every user can read a command line. */
+export const cacheKeyVariable = 'ORION_WASM_CACHE_KEY';
+
 /** The right to send one request to a host. */
 export interface Lease {
   /** On loopback. */

@@ -5,13 +5,15 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { limits } from '../../../../src/lib/limits.ts';
-import { type Host, type HostOptions, log } from './host.ts';
+import { cacheKeyVariable, type Host, type HostOptions, log } from './host.ts';
 import { Pool } from './pool.ts';
 import { ComponentServer } from './server.ts';
 import { maybeStartWasmtime } from './wasmtime.ts';
 
 const options = JSON.parse(process.argv[2] ?? '{}') as HostOptions;
 const port = Number(process.env['PORT']);
+const cacheKey = process.env[cacheKeyVariable];
+delete process.env[cacheKeyVariable]; // Both hosts pass the environment to the component.
 const stopSignals = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'];
 
 async function startHost(): Promise<Host> {
@@ -22,7 +24,7 @@ async function startHost(): Promise<Host> {
     throw new Error(
       'it is a core module: build a wasi:http component, or remove ports to run it as a program',
     );
-  return (await maybeStartWasmtime(options, bytes)) ?? Pool.start(options, bytes);
+  return (await maybeStartWasmtime(options, bytes)) ?? Pool.start(options, bytes, cacheKey);
 }
 
 try {

@@ -43,11 +43,11 @@ export class Pool implements Host {
     this.#options = options;
   }
 
-  static async start(options: HostOptions, component: Buffer): Promise<Pool> {
+  static async start(options: HostOptions, component: Buffer, cacheKey: string | undefined): Promise<Pool> {
     // Toolchains use extended constant expressions, which later versions enable by default.
     if (process.versions.node.startsWith('20.')) setFlagsFromString('--experimental-wasm-extended-const');
     const first = newWorker(); // It loads WASI in the meantime.
-    const parts = await transpiled(component, options.cache);
+    const parts = await transpiled(component, { directory: options.cache, key: cacheKey });
     const modules = new Map<string, object>();
     for (const [name, bytes] of parts.modules) modules.set(name, await WebAssembly.compile(bytes));
     // Only now, because the transpiler is WebAssembly too.
