@@ -8,17 +8,19 @@
 // Why not `fetch`: it takes no `lookup`, and cannot use an open connection or verify a server by the cluster's rules. It aborts a
 // body that is silent for five minutes, such as a quiet service's log. It is also slow to load, and takes more CPU time.
 
-import {
-  type Agent,
+import type {
+  Agent,
   ClientRequest,
-  type IncomingHttpHeaders,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
+  IncomingHttpHeaders,
+  IncomingMessage,
+  OutgoingHttpHeaders,
 } from 'node:http';
 import type { RequestOptions as NodeOptions } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { type Duplex, finished, Readable } from 'node:stream';
 import { urlToHttpOptions } from 'node:url';
+
+const http = process.getBuiltinModule('node:http'); // In an unbundled program, an import would also load undici.
 
 interface UrlDestination {
   readonly url: string | URL;
@@ -179,7 +181,7 @@ function createRequest(to: Destination, { method, headers, body, signal }: Reque
     // Small helper programs never load TLS.
     if (options.protocol === 'https:') return process.getBuiltinModule('node:https').request(options);
     // VS Code patches `http.request` to replace the agent, which would send a token without TLS.
-    return new ClientRequest(options);
+    return new http.ClientRequest(options);
   } catch (error) {
     if ('connection' in to) to.connection.destroy(); // R4
     throw error;

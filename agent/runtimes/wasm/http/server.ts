@@ -1,12 +1,14 @@
 // Forwards requests to a component's host. Deadlines, error responses and shutdown are here, so they are the same for both hosts.
 
 import { once } from 'node:events';
-import http, { type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { requestStream } from '../../../../src/platform/net/request.ts';
 import { openTcp } from '../../../../src/platform/net/sockets.ts';
 import { hopByHop, type Host, log } from './host.ts';
+
+const http = process.getBuiltinModule('node:http'); // An import would also load undici.
 
 /** Running and waiting requests. */
 const requestsMax = 256;

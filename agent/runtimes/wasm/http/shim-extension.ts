@@ -1,7 +1,6 @@
 // Runs in the shim's I/O thread, and tracks outgoing requests: the shim never closes one whose response is not read to its end.
 
-import http from 'node:http';
-import https from 'node:https';
+import type http from 'node:http';
 import { hopByHop } from './host.ts';
 import { withUniqueNames } from './shim-headers.ts';
 
@@ -21,7 +20,8 @@ function track(request: http.ClientRequest): http.ClientRequest {
 
 /** Returns the extension's only operation, which closes all requests. */
 export default function install(): () => void {
-  for (const client of [http, https]) {
+  // An import would also load undici.
+  for (const client of [process.getBuiltinModule('node:http'), process.getBuiltinModule('node:https')]) {
     const { request } = client;
     Object.assign(client, { request: (options: http.RequestOptions) => track(request(options)) });
   }

@@ -23,13 +23,15 @@ finalizers.clear();
 
 const closeRequests = (): unknown =>
   callExtension(pathToFileURL(helperPath('wasmShimExtension')), 'close', []);
-closeRequests(); // The first call installs the extension.
+/** Whether the current instance has sent a request. */
+let hasSent = false;
 
 /** Frees the resources of the last instance, children first. */
 export function freeResources(): void {
   for (const finalizer of [...finalizers].toReversed()) finalizer();
   finalizers.clear();
-  closeRequests();
+  if (hasSent) closeRequests();
+  hasSent = false;
 }
 
 // Only a hint, and the shim's only use of a native module, which release files omit.
@@ -74,6 +76,8 @@ export function send(
   request: Http.OutgoingRequest,
   options?: Http.RequestOptions,
 ): Http.FutureIncomingResponse {
+  if (!hasSent) closeRequests(); // The first call installs the extension.
+  hasSent = true;
   const response = shim.http.outgoingHandler.handle(request, options);
   try {
     OutgoingBody.finish(request.body(), undefined); // The shim would wait for it.
