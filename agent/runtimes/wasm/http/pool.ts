@@ -36,8 +36,9 @@ export class Pool implements Host {
   /** The most recently used is last. */
   #idle: Thread[] = [];
   /** The server bounds their number. */
-  readonly #waiting: (() => void)[] = [];
-  #freeSlots = workersMax;
+  readonly #waiting: { resolve(lease: Lease): void; reject(error: unknown): void }[] = [];
+  #leasedCount = 0;
+  #startingCount = 0;
 
   private constructor(options: WorkerOptions) {
     this.#options = options;
@@ -57,20 +58,39 @@ export class Pool implements Host {
     return pool;
   }
 
-  async acquire(): Promise<Lease> {
-    if (this.#freeSlots > 0) this.#freeSlots -= 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      return this.#lease(this.#idle.pop() ?? (await this.#spawn()));
-    } catch (error) {
-      this.#freeSlot();
-      throw error;
+  acquire(): Promise<Lease> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ resolve, reject });
+      this.#dispatch();
+    });
+  }
+
+  /** A request takes the first free thread, because a busy one often finishes long before a new one has started. */
+  #dispatch(): void {
+    while (this.#waiting.length > 0) {
+      const thread = this.#idle.pop();
+      if (thread === undefined) break;
+      this.#waiting.shift()?.resolve(this.#lease(thread));
     }
+    const wanted = Math.min(this.#waiting.length, workersMax - this.#leasedCount);
+    while (this.#startingCount < wanted) void this.#grow();
+  }
+
+  async #grow(): Promise<void> {
+    this.#startingCount += 1;
+    try {
+      this.#park(await this.#spawn());
+    } catch (error) {
+      this.#waiting.shift()?.reject(error);
+    }
+    this.#startingCount -= 1;
+    this.#dispatch();
   }
 
   #lease(thread: Thread): Lease {
     const { worker, port, idleTimer } = thread;
     clearTimeout(idleTimer);
+    this.#leasedCount += 1;
     const listening = new AbortController();
     const finished = once(worker, 'message', { signal: listening.signal });
     finished.catch(() => undefined); // An unused lease is never awaited.
@@ -78,15 +98,10 @@ export class Pool implements Host {
       listening.abort();
       if (outcome === 'done') this.#park(thread);
       else void worker.terminate();
-      this.#freeSlot();
+      this.#leasedCount -= 1;
+      this.#dispatch();
     };
     return { port, finished, release };
-  }
-
-  #freeSlot(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#freeSlots += 1;
-    else next();
   }
 
   async #spawn(worker = newWorker()): Promise<Thread> {
