@@ -17,13 +17,7 @@ import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
 import type { RolloutAction } from '../model/command.ts';
-import {
-  type Collection,
-  collectionOf,
-  type Collections,
-  firstKinds,
-  type ObjectKind,
-} from '../model/kinds.ts';
+import { type Collection, collectionOf, type Collections, firstKinds } from '../model/kinds.ts';
 import type { AddressSpec } from '../model/network/address-schema.ts';
 import { addressName } from '../model/network/shared-address.ts';
 import type {
@@ -85,7 +79,7 @@ import type {
 import { QueueClient } from './queue.ts';
 import { RepositoryClient } from './repository.ts';
 import { appPath, conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
-import { readObjects, readSnapshot } from './snapshot.ts';
+import { readSnapshot } from './snapshot.ts';
 import { AppUpdatesClient, updateCheckMs } from './updates.ts';
 import { VolumeClient } from './volume.ts';
 import {
@@ -182,24 +176,6 @@ export class OrionClient {
         if (!mayTry || !isOrionError(error, 'EXPIRED')) throw error;
       }
     }
-  }
-
-  /**
-   * All objects of several kinds, in one request without pages if the peers support that. A follower omits the live
-   * status of volumes and repositories.
-   */
-  async listKinds(kinds: readonly ObjectKind[]): Promise<readonly OrionObject[]> {
-    const all = await readObjects(this.#connection, kinds);
-    if (all !== undefined) return all;
-    const items: OrionObject[] = [];
-    for (const kind of kinds) {
-      try {
-        items.push(...(await this.listAll(collectionOf(kind))).items);
-      } catch (error) {
-        if (!isOrionError(error, 'NOT_FOUND')) throw error;
-      }
-    }
-    return items;
   }
 
   async #pages<C extends Collection>(

@@ -1,4 +1,4 @@
-// Reads the objects of many kinds in one request.
+// Reads the objects of many kinds in one request, for the start of a watch.
 
 import { isOrionError } from '../lib/errors.ts';
 import { textOf } from '../lib/http.ts';
@@ -13,24 +13,7 @@ import type { Snapshot, SnapshotRequest } from './watch.ts';
 /** The response may be large and the link slow, so only a pause of this length ends it. */
 const silenceMs = 10_000;
 
-/** The peer, or the hub in between, is of a release before 0.4.0. */
-const isUnsupported = (error: unknown): boolean => isOrionError(error, 'NOT_FOUND', 'FORBIDDEN');
-
-/** Unlike a stream, it reuses an open connection. Undefined if it is unsupported. */
-export async function readObjects(
-  connection: Connection,
-  kinds: readonly ObjectKind[],
-): Promise<readonly OrionObject[] | undefined> {
-  const path = `/api/objects${queryText({ kind: kinds.join(',') })}`;
-  try {
-    return (await connection.json<List<OrionObject>>({ method: 'GET', path })).items;
-  } catch (error) {
-    if (isUnsupported(error)) return undefined;
-    throw error;
-  }
-}
-
-/** For the start of a watch. Undefined if it is unsupported. */
+/** Undefined if the peer, or the hub in between, is of a release before 0.4.0. */
 export async function readSnapshot(
   connection: Connection,
   kinds: readonly ObjectKind[],
@@ -52,7 +35,7 @@ export async function readSnapshot(
     const { items, resourceVersion } = JSON.parse(await textOf(guarded(body, guard))) as List<OrionObject>;
     return { items, versions: new Map(kinds.map((kind) => [kind, resourceVersion])) };
   } catch (error) {
-    if (isUnsupported(error)) return undefined;
+    if (isOrionError(error, 'NOT_FOUND', 'FORBIDDEN')) return undefined;
     throw error;
   }
 }

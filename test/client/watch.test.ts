@@ -291,18 +291,6 @@ test.each([
   expect(peer.seen).toHaveLength(1 + objectKinds.length);
 });
 
-test.each([
-  [['/api/objects'], '/api/objects'],
-  [['/api/objects', '/api/routes', '/api/nodes'], '/api/nodes'],
-])('listKinds requests %j if the peer knows only %s', async (paths, known) => {
-  const lists = watched(7, [node('a', 5)], []);
-  const peer = await fakePeer((seen, response) =>
-    (seen.url.startsWith(known) ? lists : problem(404, 'NOT_FOUND'))(seen, response),
-  );
-  expect(await new OrionClient({ peers: [peer.url] }).listKinds(['Route', 'Node'])).toEqual([node('a', 5)]);
-  expect(peer.seen.map(({ url }) => url.split('?')[0])).toEqual(paths);
-});
-
 test('a watch uses the probe that is already in flight', async () => {
   const peer = await fakePeer(watched(7, [], []));
   const client = new OrionClient({ peers: [peer.url, (await fakePeer(watched(7, [], []))).url] });

@@ -22,10 +22,10 @@ export async function listIfKnown<Name extends Collection>(
   }
 }
 
+/** One request at a time, because each parallel one would need its own TLS handshake. */
 export async function readEndpoints(client: OrionClient): Promise<Endpoints> {
-  const objects = await client.listKinds(['Route', 'Node', 'Address']);
-  const routes = objects.filter((one) => one.kind === 'Route');
-  const nodes = objects.filter((one) => one.kind === 'Node');
-  const addresses = objects.filter((one) => one.kind === 'Address');
+  const routes = await listIfKnown(client, 'routes');
+  const nodes = await listIfKnown(client, 'nodes');
+  const addresses = await listIfKnown(client, 'addresses');
   return new Endpoints({ routes, nodes, addresses }, isLocalAddress);
 }
