@@ -30,11 +30,11 @@ export function capacityOf(): Resources {
 }
 
 /** Returns cores in use since the previous call (at first, since boot), and bytes in use. */
-export function createLoadMeter(): () => Resources {
+export function createLoadMeter(readStat = (): string => readOr('/proc/stat')): () => Resources {
   let last = { busy: 0, total: 0 };
   let cpu = 0;
   return () => {
-    const now = cpuTimes();
+    const now = cpuTimes(readStat());
     const total = now.total - last.total;
     if (total > 0) cpu = ((now.busy - last.busy) / total) * now.cores;
     last = now;
@@ -43,9 +43,9 @@ export function createLoadMeter(): () => Resources {
 }
 
 /** Sums over all cores, in an arbitrary unit. */
-function cpuTimes(): Readonly<Record<'busy' | 'total' | 'cores', number>> {
+function cpuTimes(stat: string): Readonly<Record<'busy' | 'total' | 'cores', number>> {
   // On Linux, `os.cpus` also reads the model and the frequency of each core, which takes several times as long.
-  const lines = readOr('/proc/stat').match(/^cpu\d.*/gm);
+  const lines = stat.match(/^cpu\d.*/gm);
   const cores = lines?.map(parseTimes) ?? os.cpus().map(({ times }) => times);
   let idle = 0;
   let total = 0;
