@@ -80,10 +80,13 @@ function aligned(text: string): string {
     .join('\n');
 }
 
+/** For options whose name does not describe their value. */
+const valueNames: Readonly<Record<string, string>> = { lose: 'NODE' };
+
 /** Values have names (`--data-dir DATA-DIR`, not `#0`). */
 export function readable(text: string): string {
   return text.replaceAll(
     /(--([a-z-]+)) #0/g,
-    (_, flag: string, name: string) => `${flag} ${name.toUpperCase()}`,
+    (_, flag: string, name: string) => `${flag} ${valueNames[name] ?? name.toUpperCase()}`,
   );
 }

@@ -59,7 +59,7 @@ export class AgentStartCommand extends OrionCommand {
   });
   dnsPort = Option.String('--dns-port', {
     env: 'ORION_DNS_PORT',
-    description: 'Port of the DNS server (default: ORION_DNS_PORT or 10053; 53 on a node from release 0.2.0)',
+    description: 'Port of the DNS server (default: ORION_DNS_PORT or 10053)',
   });
 
   protected override async run(): Promise<void> {

@@ -147,7 +147,7 @@ export class NodeTrustCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Let a node do the work that leads to admin rights.',
     details:
-      'In a secure cluster, only trusted nodes fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services. Voters are trusted by default, and so are nodes from before release 0.4.0.',
+      'In a secure cluster, only trusted nodes fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services. Voters are trusted by default.',
     examples: [['pi-4 is the only arm64 machine', '$0 node trust pi-4']] as [string, string][],
   };
 

@@ -43,7 +43,7 @@ export class GitFollowCommand extends OutputCommand {
     description:
       'Manifest, Compose file, Dockerfile, Procfile, package.json or index.html to deploy from; repeatable (default: detected once)',
   });
-  every = Option.String('--every', { description: 'Time between polls, at least 2s (default: 60s)' });
+  every = Option.String('--every', { description: 'Time between polls, from 2s to 24h (default: 60s)' });
   credentials = Option.String('--credentials', { description: 'Secret with a token or a private SSH key' });
   variables = Option.Array('--env', {
     description: 'NAME=VALUE for its Compose file; repeatable',
@@ -54,7 +54,9 @@ export class GitFollowCommand extends OutputCommand {
   previews = Option.String('--previews', {
     description: 'Deploy previews of the branches that match this glob',
   });
-  previewsMax = Option.String('--previews-max', { description: 'Most previews at a time (default: 5)' });
+  previewsMax = Option.String('--previews-max', {
+    description: `Most previews at a time, up to ${gitLimits.previewsMax} (default: ${gitLimits.previewsDefault})`,
+  });
   previewsExpire = Option.String('--previews-expire', {
     description: 'Remove a preview after this long without a commit (default: 7d)',
   });

@@ -55,7 +55,8 @@ export class ApplyCommand extends FollowCommand {
     description: 'Show changes and the placement of replicas, and apply nothing',
   });
   prune = Option.Boolean('--prune', false, {
-    description: 'Delete services that this metadata.name applied before and no longer lists',
+    description:
+      'Delete the services, jobs, routes, alert rules and channels that this metadata.name no longer lists',
   });
   protected override readonly takesClusters = true;
 

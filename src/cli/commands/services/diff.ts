@@ -22,7 +22,7 @@ export class DiffCommand extends OutputCommand {
 
   files = Option.Array('-f,--file', { required: true, description: manifestOption });
   prune = Option.Boolean('--prune', false, {
-    description: 'Include services that `apply --prune` would delete',
+    description: 'Include the objects that `apply --prune` would delete',
   });
 
   override async execute(): Promise<number> {
