@@ -266,6 +266,9 @@ test.skipIf(!hasJco)('examples/wasm has a route, survives a loop, rolls out, sle
 
   await apply();
   await cluster.until('the route works', async () => (await get('/')) === greeting, 120_000);
+  const { stdout: log } = await new Shell(cluster).run('logs', 'greeter');
+  expect(log).toContain('serving');
+  expect(log).not.toContain('the agent sent no key');
   expect(await get('/loop')).toBe('504 The component timed out.\n');
   expect(await get('/')).toBe(greeting);
 
