@@ -183,7 +183,10 @@ test('a program in a home directory is copied with npm and its packages, and the
   expect([stdout.split('\n')[0], stderr]).toEqual([expect.stringMatching(/\S/), '']);
   const needed = JSON.parse(fs.readFileSync(join(projectRoot, 'package.json'), 'utf8')) as {
     dependencies: object;
+    files: string[];
   };
+  const built = needed.files.filter((path) => path.startsWith('dist/'));
+  expect(built.filter((path) => !fs.existsSync(join(target, path)))).toEqual([]);
   const missing = Object.keys(needed.dependencies).filter(
     (name) => !fs.existsSync(join(target, 'node_modules', name)),
   );

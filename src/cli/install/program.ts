@@ -26,6 +26,7 @@ const parts = [
   'package.json',
   'dist/agent',
   'dist/bundle',
+  'dist/jco',
   'dist/raft',
   'dist/src',
   'dist/tui',
@@ -111,7 +112,9 @@ function copyTree(from: string, to: string): void {
 /** A path of `program` that another user than root can change, or that services cannot read. */
 export function firstUnsafeIn({ node, mainFile }: Program): string | undefined {
   const source = packageDirectory(fs.realpathSync(mainFile));
-  const paths = [node, mainFile, ...parts.map((part) => join(source, part)), ...packagesOf(source)];
+  // An installed program of an earlier release has fewer parts.
+  const existing = parts.map((part) => join(source, part)).filter((path) => fs.existsSync(path));
+  const paths = [node, mainFile, ...existing, ...packagesOf(source)];
   return firstOf(paths, firstUnsafe);
 }
 
