@@ -247,6 +247,7 @@ export const groups: readonly Stage[] = [
     }),
     machines('machines', 'fresh upgrade'),
     machines('machines-release', 'release'),
+    machines('machines-previous', 'previous'),
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('machines-networks', 'networks'),

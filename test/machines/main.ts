@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | protect | protect-podman | everyday | firewalls | networks | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | getting-started | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; `kernel` also needs `.ci/install uml`.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -15,6 +15,7 @@ import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
 import { control, directory, hostAddress, isContained, runContained, spawnInNetwork } from './machine.ts';
 import { networks } from './networks.ts';
+import { previous } from './previous.ts';
 import { protect } from './protect.ts';
 import { releaseGit, releaseGitRestored } from './release-git.ts';
 import { releaseInstall } from './release-install.ts';
@@ -63,7 +64,8 @@ async function writeJournals(): Promise<void> {
 
 await control('build');
 const isOnlyCompose =
-  positionals.length > 0 && positionals.every((one) => /^(protect|everyday|firewalls|networks)/.test(one));
+  positionals.length > 0 &&
+  positionals.every((one) => /^(previous|protect|everyday|firewalls|networks)/.test(one));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
@@ -83,6 +85,7 @@ try {
     fresh,
     upgrade,
     release,
+    previous,
     protect: protect('docker'),
     'protect-podman': protect('podman'),
     everyday,

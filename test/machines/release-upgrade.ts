@@ -31,7 +31,20 @@ const ask = async (url, connection) => {
 const askers = process.argv.slice(1).flatMap((url) => [ask(url, 'close'), ask(url, 'keep-alive')]);
 Promise.all(askers).then(() => console.log(JSON.stringify({ passed, failures })));`;
 
-async function underLoad<T>(act: () => Promise<T>): Promise<T> {
+export async function startSteady(): Promise<void> {
+  const steady = {
+    name: 'steady',
+    path: '/',
+    command: ['node', '-e', server],
+    everyNode: true,
+    ports: [{ name: 'http', publish: port }],
+  };
+  await apply(steady);
+  await untilResponds(port, 'up');
+}
+
+/** No request to the service of {@link startSteady} may fail during `act`. */
+export async function underLoad<T>(act: () => Promise<T>): Promise<T> {
   const urls = machines.map(({ address }) => `http://${address}:${port}/`);
   const load = spawnInNetwork(process.execPath, '-e', client, ...urls);
   const output = text(load.stdout);
@@ -62,7 +75,7 @@ async function deriveRelease(build: string, prelude = ''): Promise<string> {
 const pids = async (): Promise<unknown> =>
   (await replicasOf('steady')).map(({ spec, status }) => [spec.node, status.pid]);
 
-const installed = (): Promise<string[]> =>
+export const installed = (): Promise<string[]> =>
   onAll((machine) =>
     machine.root(`for unit in peer agent; do readlink /proc/$(systemctl show --value -p MainPID orion-$unit)/exe; done
       readlink /usr/local/bin/orion`),
@@ -70,15 +83,7 @@ const installed = (): Promise<string[]> =>
 
 export const releaseUpgrade: Scenario = () => ({
   'upgrade --cluster and --undo fail no request, and restart no replica': async () => {
-    const steady = {
-      name: 'steady',
-      path: '/',
-      command: ['node', '-e', server],
-      everyNode: true,
-      ports: [{ name: 'http', publish: port }],
-    };
-    const [file] = await Promise.all([deriveRelease(nextBuild), apply(steady)]);
-    await untilResponds(port, 'up');
+    const [file] = await Promise.all([deriveRelease(nextBuild), startSteady()]);
     const before = [await pids(), await installed()];
     await underLoad(() =>
       first.type(`orion upgrade --cluster ${file} --backup before.backup && test -s before.backup`),

@@ -18,10 +18,8 @@ import { makeRelease } from '../../src/tooling/release/release.ts';
 import { guestbookDirectory, guestbookImages } from '../apps/guestbook.ts';
 import { packImage } from '../apps/images.ts';
 import { projectRoot } from '../e2e/program.ts';
+import { previousRelease, releasedCommits } from '../released/build.ts';
 import { directory, hostAddress, run, share } from './machine.ts';
-
-/** The first release with `orion cluster init`. */
-const release = 'a25ab301adbbd37448a1ea687ad8678ec36a779f';
 
 export const registryPort = 4_873;
 export const registryDirectory = join(share, 'registry');
@@ -94,15 +92,27 @@ async function supplyOrion(checkout: string, name: string): Promise<void> {
   await run('chmod', ['+x', join(target, 'dist/src/main.js')]);
 }
 
-async function supplyRelease(): Promise<void> {
-  const checkout = join(directory, release);
+async function builtCheckout(commit: string): Promise<string> {
+  const checkout = join(directory, commit);
   if (!existsSync(join(checkout, 'dist/bundle-inputs'))) {
     mkdirSync(checkout, { recursive: true });
-    await run('git', ['archive', '--output', `${checkout}.tar`, release], projectRoot);
+    await run('git', ['archive', '--output', `${checkout}.tar`, commit], projectRoot);
     await run('tar', ['-xf', `${checkout}.tar`], checkout);
     await run('npm', ['ci', '--no-audit', '--no-fund'], checkout); // Its script `prepare` builds it.
   }
-  await supplyOrion(checkout, 'released');
+  return checkout;
+}
+
+/** The first release with `orion cluster init`. */
+async function supplyRelease(): Promise<void> {
+  await supplyOrion(await builtCheckout(releasedCommits['0.2.0']), 'released');
+}
+
+/** The installer of the previous release, made by its own tools, in /share/previous. */
+export async function supplyPreviousInstaller(): Promise<void> {
+  const checkout = await builtCheckout(releasedCommits[previousRelease]);
+  const options = ['--arch', process.arch, '--only', 'run', '--out', join(share, 'previous')];
+  await run(process.execPath, ['dist/src/tooling/release/main.js', ...options], checkout);
 }
 
 const server = `import express from 'express';

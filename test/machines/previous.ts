@@ -1,0 +1,68 @@
+// The scenario `previous`: an installed cluster of the previous release upgrades to this build while its apps are in use.
+
+import assert from 'node:assert/strict';
+import { supportedLevel } from '../../src/model/level.ts';
+import { version } from '../../src/model/version.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
+import { until } from '../e2e/until.ts';
+import { previousRelease, releasedLevels } from '../released/build.ts';
+import { startApp, visitApp } from './compose-app.ts';
+import { first, importDatabaseImage, onAll, second, third, untilDoctorIsContent } from './fleet.ts';
+import { control } from './machine.ts';
+import { installLineIn, releaseFile } from './release-install.ts';
+import { installed, startSteady, underLoad } from './release-upgrade.ts';
+import type { Scenario } from './scenarios.ts';
+import { supplyPreviousInstaller, supplyReleaseFiles } from './supplies.ts';
+import * as ledger from './volume.ts';
+
+const untilLevel = (wanted: number): Promise<unknown> =>
+  until(`the cluster has level ${wanted}`, async () => {
+    const { level } = JSON.parse(await first.type('orion cluster status -o json')) as ClusterView;
+    return level?.active === wanted;
+  });
+
+const processesOfReplicas = (): Promise<string[]> =>
+  onAll((machine) =>
+    machine.root(`pgrep -f '[c]reateServer'; podman ps --format '{{.Names}} {{.Pid}}' | sort`),
+  );
+
+export const previous: Scenario = () => ({
+  [`release ${previousRelease} is installed`]: async () => {
+    await Promise.all([supplyPreviousInstaller(), supplyReleaseFiles()]);
+    await control('wipe', '1', '2', '3');
+    await control('up', '1', '2', '3');
+    await onAll(importDatabaseImage);
+    const founded = await first.type('/share/previous/*.run cluster init');
+    await third.type(installLineIn(await second.type(installLineIn(founded))));
+    await untilLevel(releasedLevels[previousRelease]);
+  },
+
+  'it runs a process on each machine, a Compose app, and PostgreSQL with automatic failover': async () => {
+    await startSteady();
+    await startApp();
+    await ledger.start();
+  },
+
+  'upgrade --cluster fails no request, restarts no replica, and loses no row': async () => {
+    const before = await processesOfReplicas();
+    const rows = await visitApp(first);
+    await underLoad(async () => {
+      process.stdout.write(`${await first.type(`orion upgrade --cluster ${releaseFile('tar.gz')} 2>&1`)}\n`);
+      await untilLevel(supportedLevel);
+      await onAll((machine) => machine.attempt('orion doctor --fix'));
+      await untilDoctorIsContent();
+    });
+    for (const path of (await installed()).join('\n').split('\n')) assert.ok(path.includes(version), path);
+    await ledger.ledgerWriter.assertNothingLost();
+    assert.ok((await visitApp(third)) > rows, 'the app has kept its rows');
+    assert.deepEqual(await processesOfReplicas(), before);
+  },
+
+  'after a pulled plug, the database fails over, and the app returns with its machine': async () => {
+    const rows = await visitApp(first);
+    await ledger.assertFailsOver(() => second.power('pull'));
+    await second.power('up');
+    await ledger.assertSetAside();
+    assert.ok((await visitApp(first)) > rows, 'the app has kept its rows');
+  },
+});
