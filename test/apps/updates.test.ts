@@ -128,7 +128,7 @@ journey(
         await write('first');
         await lab.exec('notes-web', 'truncate -s 2100M /photos/library');
         expect(await state()).toBe('1 first library');
-        expect(await orion('update --check')).toBe('all images are up to date\n');
+        expect(await orion('update --check')).toBe('no updates found\n');
         expect(registry.requests).toEqual(['GET /v2/notes/tags/list?n=1000', 'HEAD /v2/notes/manifests/1.0']);
         const digest = await publish('1.1', 2, ruinous);
         await publish('2.0', 9);

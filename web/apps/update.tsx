@@ -79,7 +79,7 @@ function Findings({
       <>
         <Pending response={response} text="Asking the registries…" />
         <Warnings texts={problems.map((problem) => `Could not check ${problem}`)} />
-        {valueOf(response)?.problems.length === 0 && <p>All images are up to date.</p>}
+        {valueOf(response)?.problems.length === 0 && <p>No updates found.</p>}
         {other}
         <Close />
       </>

@@ -65,7 +65,7 @@ export class UpdateCommand extends OutputCommand {
   }
 
   #list({ items, problems }: Checked): Promise<void> {
-    const none = problems.length > 0 ? '' : 'all images are up to date\n';
+    const none = problems.length > 0 ? '' : 'no updates found\n';
     return this.show(
       { items },
       {
