@@ -123,11 +123,12 @@ export function sharesData(service: Bindable, replica: Assignment): boolean {
  * A hint on how to keep using the data on `node`, if that node takes no replicas. `unbindHint` continues the
  * sentence.
  */
-export function returnHint(node: Node | undefined): string {
+export function returnHint(node: Node | undefined, service?: Service): string {
   if (node === undefined) return '';
   const { metadata, spec, status } = node;
+  const failover = service?.status.volumes?.[0] === undefined ? '' : ', or after a failover';
   if (status.state !== 'ready' || status.leaving === true)
-    return `it runs again when ${metadata.name} is back; `;
+    return `it runs again when ${metadata.name} is back${failover}; `;
   return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
 }
 

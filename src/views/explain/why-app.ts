@@ -60,7 +60,7 @@ function verdictOn(app: App, name: string, { nodes, assignments }: AppObjects): 
     nodes.find(({ metadata }) => metadata.name === wanted);
   const pin = pinsOf(app).find(({ node }) => node !== name);
   if (pin !== undefined) {
-    const remedy = `the app ${app.name} runs only on ${pin.node}: ${returnHint(nodeNamed(pin.node))}${unbindHint(pin.member, nodeNamed(pin.node))}`;
+    const remedy = `the app ${app.name} runs only on ${pin.node}: ${returnHint(nodeNamed(pin.node), pin.member)}${unbindHint(pin.member, nodeNamed(pin.node))}`;
     return { passed: false, detail: pinsText([pin]), remedy };
   }
   const node = nodeNamed(name);

@@ -296,7 +296,8 @@ export function withBinding(
   const own = nodes.find(({ metadata }) => metadata.name === bound);
   const split = splitData(service, index);
   const remedy =
-    split ?? `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service, own)}`;
+    split ??
+    `replica ${index} starts only on ${bound}: ${returnHint(own, service)}${unbindHint(service, own)}`;
   return verdicts.map(({ node, fits, filters }) => {
     const passed = node === bound && split === undefined;
     const verdict = passed

@@ -55,7 +55,7 @@ function answerText(node: string, plan: LossResponse): string {
   if (plan.continuing === undefined) return '';
   const { answer, reason } = verdictOf(plan);
   return [
-    `continues: ${namesText(plan.continuing, 12) || 'nothing'}\n`,
+    `continues: ${namesText(plan.continuing, 12) || 'no service without an interruption'}\n`,
     `address: ${addressText(plan)}\n`,
     `quorum: ${quorumText(plan)}\n`,
     `can ${node} be lost? ${answer}: ${reason}\n`,

@@ -249,7 +249,7 @@ export function chooseNode(
   const [{ site, misfit } = {}] = checked;
   const state = site && misfit ? misfitText(misfit, site.node, site.free) : 'is gone';
   return wait(
-    `${pinsText([pin])}, which ${state}: ${returnHint(site?.node)}${unbindHint(pin.member, site?.node)}`,
+    `${pinsText([pin])}, which ${state}: ${returnHint(site?.node, pin.member)}${unbindHint(pin.member, site?.node)}`,
     false,
     full,
   );

@@ -382,7 +382,7 @@ export class SchedulingPass {
     if (bound === undefined) return { ...rest, explanation: `${explanation} (${node})` };
     const state = place === undefined ? 'is gone' : stateOfBoundNode(service, place.candidate, reason);
     const home = place?.candidate.standing.node;
-    const hint = returnHint(home) + unbindHint(service, home);
+    const hint = returnHint(home, service) + unbindHint(service, home);
     return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${hint}` };
   }
 
