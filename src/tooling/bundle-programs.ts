@@ -12,6 +12,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import type { Plugin } from 'vite';
 import { stampFile } from '../platform/build.ts';
+import { deferPackages, slimSchemas } from './slim-packages.ts';
 
 const dist = join(import.meta.dirname, '../..');
 const root = join(dist, '..');
@@ -76,7 +77,7 @@ const keepPlaces: Plugin = {
 /** Modules whose constants are computed without side effects. */
 const declarative = /^src\/(model\/|protocol\/|features\/[^/]+\/schema\.js$)/;
 
-/** Lets the bundler drop unused schemas, which it cannot tell from calls with side effects. All schemas together take 9 MiB. */
+/** Lets the bundler drop unused schemas, which it cannot tell from calls with side effects. */
 const markSchemasPure: Plugin = {
   name: 'pure-schemas',
   transform(code, id) {
@@ -106,14 +107,18 @@ const daemonGroups = [
   'node_modules/find-my-way',
   'node_modules/fastify',
   'node_modules',
+  'dist/src/model/services',
   'dist/src/model',
   'dist/src/platform',
   'dist/src/server/state',
   'dist/src/server/peer',
   'dist/src/server/control',
   'dist/src/server/dispatcher',
+  'dist/src/features/volumes',
+  'dist/src/features/alerts',
   'dist/src/features',
   'dist/agent/runtimes',
+  'dist/agent/volumes',
 ].map((directory) => ({
   name: basename(directory),
   test: (id: string) => id.startsWith(join(root, directory, '/')),
@@ -157,7 +162,14 @@ async function bundle(name: string, entry: string): Promise<void> {
     configFile: false,
     logLevel: 'warn',
     publicDir: false,
-    plugins: [keepPlaces, markSchemasPure, keepBuiltinsLazy, escapeWideCharacters],
+    plugins: [
+      keepPlaces,
+      markSchemasPure,
+      keepBuiltinsLazy,
+      escapeWideCharacters,
+      ...(name === 'programs' ? [] : [slimSchemas]),
+      ...(name === 'peer' ? [deferPackages] : []),
+    ],
     resolve: { preserveSymlinks: true }, // the bundle is the same wherever node_modules is
     ssr: { noExternal: true, external: unbundled },
     build: {
