@@ -29,3 +29,7 @@ test.each(['var alertSchema =', '// node_modules/yaml/', '// node_modules/fastif
     expect(['peer', 'agent', 'proxy'].filter((name) => loadedBy(name).includes(text))).toEqual(['peer']);
   },
 );
+
+test.each(['peer', 'agent', 'proxy'])('the %s does not copy the root certificates at startup', (name) => {
+  expect(loadedBy(name).match(/^const \{.*rootCertificates/gm)).toBeNull();
+});

@@ -2,7 +2,7 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIPv6, SocketAddress } from 'node:net';
-import { rootCertificates } from 'node:tls';
+import * as tls from 'node:tls';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { CertificateFacts } from './schema.ts';
 
@@ -116,7 +116,7 @@ const isSignedBy = (certificate: X509Certificate, issuer: X509Certificate): bool
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 
 const isOfPublicRoot = (certificate: X509Certificate): boolean =>
-  rootCertificates.some((root) => isSignedBy(certificate, new X509Certificate(root)));
+  tls.rootCertificates.some((root) => isSignedBy(certificate, new X509Certificate(root)));
 
 function checkTime(certificate: X509Certificate, nowMs: number): void {
   const { validFrom, validTo } = certificate;

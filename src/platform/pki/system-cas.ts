@@ -1,7 +1,7 @@
 // The CAs that other programs on this machine trust. Node has a list of its own, which lacks those that an administrator has added.
 
 import { existsSync, readFileSync } from 'node:fs';
-import { rootCertificates } from 'node:tls';
+import * as tls from 'node:tls';
 
 const systemBundles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt'];
 
@@ -9,7 +9,7 @@ const systemBundles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs
 export function trustedCertificates(ca: string | undefined): string[] {
   const bundle = systemBundles.find(existsSync);
   return [
-    ...(bundle === undefined ? rootCertificates : [readFileSync(bundle, 'utf8')]),
+    ...(bundle === undefined ? tls.rootCertificates : [readFileSync(bundle, 'utf8')]),
     ...(ca === undefined ? [] : [ca]),
   ];
 }
