@@ -11,6 +11,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { rememberLast } from '../../lib/remember-last.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { ownOrigin } from '../../model/own-origin.ts';
 import type { IssuedCertificate } from '../../model/security/security.ts';
@@ -39,6 +40,9 @@ export interface PeerRenewalOptions {
 
 export class PeerRenewal {
   readonly #options: PeerRenewalOptions;
+  /** Parsing and exporting take most of the time of a check, and the certificate rarely changes. */
+  readonly #parse = rememberLast((pem: string): X509Certificate => new X509Certificate(pem));
+  readonly #keyHashOf = rememberLast((leaf: X509Certificate): string => keyHashOf(leaf.publicKey));
   #cancelTimer: () => void = () => {};
   #isStopped = false;
   #askedMs = Number.NEGATIVE_INFINITY;
@@ -80,7 +84,7 @@ export class PeerRenewal {
     if ((controlPlane.freshness().lastContactMs ?? Infinity) > limits.nodeDownMs) return this.#askOthers(); // R3
     const isBehind = controlPlane.notReady().length > 0; // R3
     if (isBehind || signer === undefined || cluster === undefined) return;
-    let leaf = new X509Certificate(current.certificates[0] ?? '');
+    let leaf = this.#parse(current.certificates[0] ?? '');
     let certificate: string | undefined;
     if (!isGood(leaf, { signer, addresses: addresses(), nowMs: clock.wallMs() })) {
       const identity = { role: 'peer', name: peer } as const;
@@ -89,12 +93,12 @@ export class PeerRenewal {
         .toString();
       const subject = { identity, publicKey, addresses: addresses() };
       ({ certificate } = await certify(signer, subject, { nowMs: clock.wallMs(), issue }));
-      leaf = new X509Certificate(certificate);
+      leaf = this.#parse(certificate);
       log({ expires: leaf.validTo }, 'peer certificate renewed');
     }
     const next = withTrust(current, trustOf(cluster), certificate);
     if (next !== current) credentials.replace(next);
-    await this.#record(keyHashOf(leaf.publicKey), issuedOf(leaf, signer.fingerprint)); // R2
+    await this.#record(this.#keyHashOf(leaf), issuedOf(leaf, signer.fingerprint)); // R2
   }
 
   async #record(key: string, issued: IssuedCertificate): Promise<void> {

@@ -1,6 +1,13 @@
 // When a certificate has to be replaced.
 
 import { X509Certificate } from 'node:crypto';
+import { rememberLast } from '../../lib/remember-last.ts';
+
+/** A peer checks its own certificate against the same CA every few seconds. */
+const verifierOf = rememberLast((ca: string): ((leaf: X509Certificate) => boolean) => {
+  const { publicKey } = new X509Certificate(ca);
+  return rememberLast((leaf) => leaf.verify(publicKey));
+});
 
 /** Signed by the current CA, for these addresses, and not due for renewal. */
 export function isGood(
@@ -11,7 +18,7 @@ export function isGood(
     readonly nowMs: number;
   },
 ): boolean {
-  const isCurrent = leaf.verify(new X509Certificate(now.signer.certificate).publicKey);
+  const isCurrent = verifierOf(now.signer.certificate)(leaf);
   return isCurrent && !isDue(leaf, now.nowMs) && hasAddresses(leaf, now.addresses);
 }
 
