@@ -69,7 +69,8 @@ function buildInvocation(
   const [file = '', ...args] = commandAs(user, [process.execPath, ...proxyNodeFlags, program, ...words]);
   if (user !== undefined) args.unshift('--bounding-set=-all,+net_bind_service');
   const { PATH, HOME, TZ, [watchdogVariable]: watchdog } = process.env;
-  return { file, args, env: { PATH, HOME: user?.home ?? HOME, TZ, [watchdogVariable]: watchdog } };
+  const env = { PATH, HOME: user?.home ?? HOME, TZ, [watchdogVariable]: watchdog };
+  return { file, args, env: { ...env, MALLOC_ARENA_MAX: '1' } }; // glibc keeps freed memory for each thread.
 }
 
 /** The last line written from offset `begin` on, for messages. */
