@@ -129,8 +129,8 @@ export const fromProxySchema = z.discriminatedUnion('type', [
 
 /**
  * How Node runs the proxy. Its garbage is young and short-lived: threads that collect it cost more processor time than they save, up to a
- * quarter for large responses. Without a limit, the young generation grows to 128 MiB under load. With one, a burst of requests would
- * make V8 allocate the objects of all later ones in the old generation ("pretenuring"), which costs a third more time.
+ * quarter for large responses. Without a limit, the young generation grows to 128 MiB under load. Pretenuring is off, because
+ * a burst of requests would make V8 allocate the objects of later ones in the old generation.
  */
 export const proxyNodeFlags = [
   '--single-threaded-gc',
