@@ -98,9 +98,9 @@ test('a stop-first rollout keeps the old replica through a failed or slow build,
   const source = join(cluster.directory, 'app');
   mkdirSync(source);
   writeFileSync(join(source, 'main.js'), 'setInterval(() => {}, 1000)');
-  const deploy = (build: string): ReturnType<Shell['run']> => {
+  const deploy = (build: string, healthySeconds = 0): ReturnType<Shell['run']> => {
     const file = join(cluster.directory, 'app.json');
-    const rollout = { strategy: 'recreate', deadlineSeconds: 10, healthySeconds: 0 };
+    const rollout = { strategy: 'recreate', deadlineSeconds: 10, healthySeconds };
     const spec = { services: [{ name: 'app', source, entry: 'main.js', build, rollout }] };
     writeFileSync(
       file,
@@ -123,7 +123,8 @@ test('a stop-first rollout keeps the old replica through a failed or slow build,
   expect(revisions.body.items.map(({ result }) => result)).toEqual(['complete', 'failed', 'complete']);
 
   writeFileSync(join(source, 'main.js'), 'console.error("no such table"); process.exit(1)');
-  expect(await deploy('true')).toMatchObject({
+  // On a busy machine, Node runs for over a second before it gets to that line.
+  expect(await deploy('true', 8)).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('no such table'),
   });

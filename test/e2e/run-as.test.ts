@@ -329,7 +329,8 @@ describe.skipIf(!canRun)('--run-as', () => {
   test('a root agent takes over the directory and the running replicas of an agent that ran as the user', async () => {
     const leader = await leaderWithHooks();
     const [dataDir, path, outside] = [directoryOfNobody(), directoryOfNobody(), temporaryDirectory()];
-    const options = { peers: [leader.url], nodeId: 'node-1', dataDir, labels: {}, timing: quick };
+    const timing = { ...quick, lease: { overMs: 600_000, killMs: 600_000 } }; // It must outlast the takeover.
+    const options = { peers: [leader.url], nodeId: 'node-1', dataDir, labels: {}, timing };
     const [program = '', ...args] = commandAs(nobody(), [
       process.execPath,
       agentProgram,
@@ -366,7 +367,7 @@ describe.skipIf(!canRun)('--run-as', () => {
       dataDir,
     );
     const seen = leader.statuses.length;
-    await splitAgent(leader, { dataDir });
+    await splitAgent(leader, { dataDir, timing });
     await leader.status('a', { state: 'running', pid }, seen);
     expect(exposedIn(dataDir)).toEqual(['logs/a.log', 'replicas/a.run']);
     const [agentId = ''] = leader.agentIds;
