@@ -86,8 +86,13 @@ assert(Number(values.minutes) > 0, '--minutes is a positive number');
 const hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
 try {
   const cluster = await startCluster(hosts, { isSecure: true });
-  await deployWeb(cluster, 3);
+  await cluster.atHighestLevel();
+  await deployWeb(cluster, 1); // It starts the proxies, whose ports are surveyed.
   await untilSurveyed(cluster);
+  await cluster.ready();
+  await deployWeb(cluster, 3);
+  const nodes = (await cluster.list<Assignment>('assignments')).map(({ spec }) => spec.node);
+  assert(new Set(nodes).size === 3, 'each machine has a replica');
   await soak(hosts, cluster, Number(values.minutes), new Prng(Number(values.seed)));
   await cluster.ready();
   await untilSurveyed(cluster);
