@@ -223,7 +223,7 @@ describe.skipIf(!hasJco)('wasmtime', () => {
     const replica = await Replica.start({ ...probe, wasm, mounts }, install(standIn));
     expect(await replica.ask('loop')).toBe(504);
     expect(await replica.ask('')).toBe(
-      `serve --addr=127.0.0.1:0 -Scli,inherit-env -Wtimeout=4s,max-memory-size=4294967296 --dir=${path}::/data ${path}/probe.wasm`,
+      `serve --addr=127.0.0.1:0 -Scli,inherit-env -Ccache=n -Wtimeout=4s,max-memory-size=4294967296 --dir=${path}::/data ${path}/probe.wasm`,
     );
     await replica.ask('exit').catch(() => undefined);
     expect(await replica.exited).toBe(7);

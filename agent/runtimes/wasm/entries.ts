@@ -17,7 +17,7 @@ const defaultTimeoutSeconds = 30;
 
 const main = helperPath('wasm');
 
-/** It is never stored, because a service could mount its file. */
+/** It is not kept across restarts, because a service could mount its file. */
 const cacheKey = randomBytes(32).toString('hex');
 
 const isDirectory = (path: string): boolean =>

@@ -25,6 +25,8 @@ const argumentsOf = ({ file, mounts, timeoutSeconds, memoryBytesMax }: HostOptio
   'serve',
   '--addr=127.0.0.1:0',
   '-Scli,inherit-env',
+  // Its cache holds native code, which a service could replace through a mount.
+  '-Ccache=n',
   // Later than the server's deadline, because wasmtime responds with 500.
   `-Wtimeout=${timeoutSeconds + 1}s,max-memory-size=${memoryBytesMax}`,
   ...mounts.map(({ source, target }) => `--dir=${source}::${target}`),
