@@ -101,6 +101,20 @@ journey(
       );
     });
 
+    step('the gateway keeps its MAC address when a link with a lower one joins the bridge', async () => {
+      const onNode = async (script: string): Promise<string> => {
+        const { exitCode, stdout, stderr } = await lab.node.box.run('sh', ['-ec', script]);
+        expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
+        return stdout.trim();
+      };
+      const bridge = await onNode(`ip route get ${await addressOf('photos-db')} | grep -o 'orion[^ ]*'`);
+      const readMac = `ip link show ${bridge} | grep link/ether`;
+      const before = await onNode(readMac);
+      const join = `ip link add lowest address 02:00:00:00:00:01 master ${bridge} type veth peer name other-end`;
+      expect(await onNode(`${join}; ${readMac}; ip link delete lowest`)).toBe(before);
+      expect(await outputOf('photos-db', 'wget -qO- photos-web')).toBe('hello');
+    });
+
     step(
       'a replaced container gets no traffic, and hooks and jobs join the network without taking a name',
       async () => {

@@ -1,6 +1,10 @@
-// Restores the address and the links of the bridges that replicas are on. `nmcli networking off` removes them, although NetworkManager
-// did not create them, and no engine notices.
+// Keeps the addresses and the links of the bridges that replicas are on.
+//
+// B1. `nmcli networking off` removes the IP address and the links, although NetworkManager did not create them, and no engine notices.
+// B2. Before version 1.9, Podman's netavark sets no MAC address, so the bridge borrows the lowest one of its links. When that container
+//     ends, the others lose their gateway and DNS until their ARP entries expire. An address that was set stays.
 
+import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { ip, outputOf } from '../tools.ts';
 import type { BridgePort } from './bridge-ports.ts';
@@ -9,6 +13,7 @@ import type { BridgePort } from './bridge-ports.ts';
 interface Device {
   readonly ifindex: number;
   readonly ifname: string;
+  readonly address?: string;
   readonly flags: readonly string[];
   readonly master?: string;
   readonly addr_info: readonly { readonly local: string; readonly prefixlen: number }[];
@@ -18,6 +23,8 @@ export class Bridges {
   readonly #log: Log;
   /** When nothing was missing. */
   #intact: readonly Device[] = [];
+  /** B2: by index. */
+  #pinned: ReadonlySet<number> = new Set();
 
   constructor(log: Log) {
     this.#log = log;
@@ -32,10 +39,27 @@ export class Bridges {
     else this.#log({ commands }, 'restoring the bridges of containers');
     // A device may have gone meanwhile. The probes report what stays broken.
     for (const command of commands) await ip(...command.split(' ')).catch(() => {});
+    await this.#pinMacAddresses(gateways, devices);
+  }
+
+  /** B2. After a failure, the next check tries again. */
+  async #pinMacAddresses(gateways: ReadonlySet<string>, devices: readonly Device[]): Promise<void> {
+    const pinned = new Set<number>();
+    for (const { ifindex, ifname, address = '', addr_info } of devices) {
+      if (!addr_info.some(({ local }) => gateways.has(local))) continue;
+      if (!devices.some((link) => link.master === ifname && link.address === address)) continue;
+      try {
+        if (!this.#pinned.has(ifindex)) await ip('link', 'set', 'dev', ifname, 'address', address);
+        pinned.add(ifindex);
+      } catch (error) {
+        this.#log({ bridge: ifname, error: messageOf(error) }, 'cannot pin the MAC address of a bridge');
+      }
+    }
+    this.#pinned = pinned;
   }
 }
 
-/** The arguments of `ip` that return the bridge with this address to its former state. */
+/** B1: the arguments of `ip` that return the bridge with this address to its former state. */
 function repairsOf(gateway: string, before: readonly Device[], now: readonly Device[]): readonly string[] {
   const bitsOn = ({ addr_info }: Device): number | undefined =>
     addr_info.find(({ local }) => local === gateway)?.prefixlen;
