@@ -275,7 +275,7 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await fleet.untilWrites();
       await onOwner('echo alone > note; sync note');
       await fleet.pullPlugs(owner);
-      await untilShown('get volumes', /is down/); // Or the mirror would begin a resync.
+      await untilShown('describe volume db', new RegExp(`its node ${owner.name} is down`)); // Or the mirror would begin a resync.
       await fleet.uncut();
       await untilShown(
         'describe volume db',
