@@ -205,6 +205,21 @@ test.each([
   expect(world.row().status.device).toMatchObject({ since: 2, keepsBefore: 2 });
 });
 
+test('a stale mirror begins no resync with an owner that has fallen silent', async () => {
+  const world = await start();
+  const peerOfMirror = (): unknown => ordersByNode(world.facts).get('n3')?.devices?.[0]?.peer;
+  world.kill('n3');
+  await world.pass(25);
+  expect(peerOfMirror()).toBeDefined();
+  world.control.sessionClosed('n1'); // Its last report stays, as after a pulled plug.
+  await world.pass(6);
+  expect(world.facts.states.current.has('n1')).toBe(true);
+  expect(peerOfMirror()).toBeUndefined();
+  for (const node of ['n1', 'n3']) world.connect(node);
+  await world.pass(6);
+  expect(roles(world)).toBe('n1, n3 current, n2');
+});
+
 test('an owner whose disk has failed is not released after a reboot, which has made it forget that', async () => {
   const world = await start({ volumes: [{ ...synchronous, failover: 'manual' }] });
   world.says['n1'] = { phase: 'failed', spoiledIn: world.row().status.device?.link };

@@ -1,6 +1,7 @@
 // Derives the orders about synchronous volumes (src/protocol/agent/device-orders.ts). Pure.
 //
-// O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves the volume.
+// O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves the volume. The last
+//     report of a dead owner lasts until its session times out, so no resync begins with an owner that is silent.
 // O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided about the owner.
 
 import type { Volume } from '../../../model/objects.ts';
@@ -44,7 +45,7 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
   const { node: owner } = group;
   const isCurrent = currentMirrorOf(volume) !== undefined;
   const hasRole = node === owner || node === mirror?.node;
-  const peer = hasRole ? peerOf(volume, node === owner ? mirror?.node : owner, facts) : undefined;
+  const peer = hasRole ? peerOf(volume, node, facts) : undefined;
   const isPlain =
     device === undefined && isServed(group, facts.states) && deviceOn(owner, volume, facts) === undefined;
   return {
@@ -70,7 +71,16 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
   };
 }
 
-function peerOf(volume: Volume, node: string | undefined, facts: VolumeFacts): DeviceOrder['peer'] {
+function peerOf(volume: Volume, node: string, facts: VolumeFacts): DeviceOrder['peer'] {
+  const { node: owner = '', mirror } = volume.status;
+  const mirrorSide = sideOn(volume, mirror?.node, facts);
+  if (node === owner) return mirrorSide;
+  const isSilent = facts.view.nodes.get(owner)?.status.state !== 'ready';
+  return isSilent && mirrorSide === undefined ? undefined : sideOn(volume, owner, facts); // O1
+}
+
+/** Undefined until the node is ready for the present link. */
+function sideOn(volume: Volume, node: string | undefined, facts: VolumeFacts): DeviceOrder['peer'] {
   const [phase, report] = [phaseOn(node, volume, facts), deviceOn(node, volume, facts)];
   const address = facts.view.nodes.get(node ?? '')?.status.address;
   const isReady = phase === 'ready' || phase === 'syncing' || phase === 'complete'; // O1
