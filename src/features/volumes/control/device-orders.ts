@@ -1,7 +1,8 @@
 // Derives the orders about synchronous volumes (src/protocol/agent/device-orders.ts). Pure.
 //
 // O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves the volume. The last
-//     report of a dead owner lasts until its session times out, so no resync begins with an owner that is silent.
+//     report of a dead owner lasts until its session times out, so a resync begins only while its node is `ready`, too. That still
+//     leaves the first seconds after its death.
 // O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided about the owner.
 
 import type { Volume } from '../../../model/objects.ts';
