@@ -59,11 +59,13 @@ describe.skipIf(!canRunApps || !postgresImage.isAvailable || haproxy === undefin
     const script = `require('http').createServer((q, r) => r.end(q.socket.remoteAddress)).listen(process.env.PORT, '::1')`;
     await runScript('six', script, { ports: [{ name: 'tcp', publish: 5_003 }] });
     const url = `http://${lab.node.box.address}:5003/`;
+    const outcomes = new Set<string>();
     // The proxy reports it only after a client has tried, and may not be listening yet.
     await lab.cluster.until('why explains it', async () => {
-      await lab.fetch(lab.stranger, url).catch(() => undefined);
+      outcomes.add(await lab.fetch(lab.stranger, url).catch(() => 'refused'));
       return (await lab.orion('why', 'six')).stdout.includes('only on ::1');
     });
+    expect([...outcomes]).toEqual(['refused']);
     await expect(lab.fetch(lab.stranger, url)).rejects.toThrow(url);
     await lab.node.box.run('ip', ['address', 'add', 'fd00::7/128', 'dev', 'lo']);
     expect(await get(url)).toBe('fd00::7');
