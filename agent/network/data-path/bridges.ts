@@ -23,8 +23,7 @@ export class Bridges {
   readonly #log: Log;
   /** When nothing was missing. */
   #intact: readonly Device[] = [];
-  /** B2: by index. */
-  #pinned: ReadonlySet<number> = new Set();
+  #pinnedIndexes: ReadonlySet<number> = new Set();
 
   constructor(log: Log) {
     this.#log = log;
@@ -49,13 +48,13 @@ export class Bridges {
       if (!addr_info.some(({ local }) => gateways.has(local))) continue;
       if (!devices.some((link) => link.master === ifname && link.address === address)) continue;
       try {
-        if (!this.#pinned.has(ifindex)) await ip('link', 'set', 'dev', ifname, 'address', address);
+        if (!this.#pinnedIndexes.has(ifindex)) await ip('link', 'set', 'dev', ifname, 'address', address);
         pinned.add(ifindex);
       } catch (error) {
         this.#log({ bridge: ifname, error: messageOf(error) }, 'cannot pin the MAC address of a bridge');
       }
     }
-    this.#pinned = pinned;
+    this.#pinnedIndexes = pinned;
   }
 }
 
