@@ -2,7 +2,8 @@
 
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { closeLoopback, readKernel } from '../../agent/volumes/devices/drbd.ts';
+import { closeLoopback, readKernel, readRequests } from '../../agent/volumes/devices/drbd.ts';
+import { LostRequests } from '../../agent/volumes/devices/lost-requests.ts';
 import { canHost } from '../hosts/hosts.ts';
 
 test.each([
@@ -17,6 +18,31 @@ test.each([
   const text = `version: 8.4.11 (api:1/proto:86-101)\n\n19000: cs:Unconfigured\n9001: cs:${line}\n`;
   expect(readKernel(9_001, text)).toEqual({ isPrimary, connection, disk, isFrozen });
   expect(readKernel(9_000, text)).toBeUndefined();
+});
+
+test('requests are counted for one minor, unless it is frozen', () => {
+  const text = `9000: cs:Unconfigured
+9001: cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   r----s
+    ns:0 nr:0 dw:629368 dr:107885 al:0 bm:0 lo:1 pe:2 ua:0 ap:4 ep:1 wo:f oos:536`;
+  expect(readRequests(9_001, text)).toEqual({ all: 4, local: 1, remote: 2 });
+  expect(readRequests(9_000, text).all).toBe(0);
+  expect(readRequests(9_001, text.replace('r----s', 's-----')).all).toBe(0);
+});
+
+// A sample every two seconds: no requests (.), all waiting for the disk (w), or one waiting for nothing (!).
+test.each([
+  ['wwwwwwwwwwww', 'fine'],
+  ['!ww', 'suspect'],
+  ['!www', 'fine'],
+  ['!!!!!!!!!!!!.', 'fine'],
+  ['!!!!!!.!!!!!', 'suspect'],
+  ['!!!w!!ww!!!!w', 'lost'],
+])('after the samples %s, requests are %s', (samples, verdict) => {
+  const requests = new LostRequests();
+  const verdicts = samples
+    .split('')
+    .map((sample, at) => requests.judge({ all: '.w!'.indexOf(sample), local: 1, remote: 0 }, at * 2_000));
+  expect(verdicts.at(-1)).toBe(verdict);
 });
 
 // The kernels of test/sync/ have only iptables.

@@ -63,7 +63,7 @@ const faults: Readonly<Record<string, Fault>> = {
   "the owner's agent is killed, and stays away": (fleet, { owner }) =>
     owner.stopAgent('KILL').then(() => untilLeft(fleet, owner)),
   async 'a tunnel is killed'(fleet, roles, prng) {
-    await eitherOf(roles, prng).run('kill -9 $(pgrep -f "devices/tunnel-mai[n]")');
+    await eitherOf(roles, prng).killTunnel();
     await untilAlone(fleet);
   },
   async 'a disk is full, and owner and mirror lose each other'(fleet, roles, prng) {

@@ -137,6 +137,15 @@ export class Guest {
     );
   }
 
+  async killTunnel(): Promise<void> {
+    await this.run('kill -9 $(pgrep -f "devices/tunnel-mai[n]")');
+  }
+
+  /** Lets this share of DRBD's writes to its disk fail. */
+  async failWrites(percent: number): Promise<void> {
+    await this.run(`cd /sys/module/drbd/parameters; echo 16 > enable_faults; echo ${percent} > fault_rate`);
+  }
+
   async startAgent(): Promise<void> {
     await this.run('rm -f /run/no-agent');
   }

@@ -18,6 +18,7 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       `orion ${command} shows ${pattern}`,
       async () => assert.match(await fleet.orion(command), pattern) === undefined,
     );
+  const linkOf = async (): Promise<unknown> => (await fleet.volume('notes')).status.device?.link;
   const settle = async (): Promise<void> => {
     await fleet.untilWrites();
     await fleet.untilCurrent();
@@ -26,6 +27,19 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
   const forgetRowsSince = (sinceMs: number): void => {
     for (const client of fleet.clients)
       client.acknowledged = client.acknowledged.filter(({ atMs }) => atMs < sinceMs);
+  };
+  /** Whether programs that repeat `perl` on the file F cannot be killed once `fault` has ended the link (K3 of drbd.ts). */
+  const hangsAfter = async (perl: string, fault: () => Promise<unknown>): Promise<boolean> => {
+    await fleet.untilCurrent();
+    const link = await linkOf();
+    await onOwner(`perl -MIO::Handle -e 'fork; fork; fork; open F, ">flushed"; for (;;) { ${perl} }' > /dev/null 2>&1 &
+      until [ -e flushed ]; do sleep 0.2; done; rm flushed`);
+    await fault();
+    await fleet.until('the link has ended', async () => (await linkOf()) !== link);
+    const survivors = await onOwner(
+      'pkill -9 -x perl; for _ in $(seq 20); do pgrep -x perl > /dev/null || exit 0; sleep 1; done; pgrep -x perl',
+    );
+    return survivors !== '';
   };
   return {
     async 'the app is shown to lose nothing'() {
@@ -183,7 +197,6 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
     },
 
     async 'a rollout keeps the data from before it, and the mirror stays current'() {
-      const linkOf = async (): Promise<unknown> => (await fleet.volume('notes')).status.device?.link;
       const link = await linkOf();
       await fleet.deploy(grown, {}, { VERSION: '2' });
       await fleet.orion('rollout status notes --timeout 6m');
@@ -221,11 +234,9 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
 
     async "the owner's disk fails, and the mirror takes over"() {
       const { owner } = await fleet.roles();
-      const inject = (percent: number) =>
-        owner.run(`cd /sys/module/drbd/parameters; echo 16 > enable_faults; echo ${percent} > fault_rate`);
-      await inject(100);
+      await owner.failWrites(100);
       await fleet.untilWrites((guest) => guest !== owner);
-      await inject(0);
+      await owner.failWrites(0);
       await settle();
       await fleet.compareImages();
     },
@@ -233,7 +244,7 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
     async 'with a manual failover, an owner whose disk has failed does not continue after its reboot'() {
       await fleet.deploy({ ...grown, failover: 'manual' });
       const { owner, mirror } = await fleet.roles();
-      await owner.run('cd /sys/module/drbd/parameters; echo 16 > enable_faults; echo 100 > fault_rate');
+      await owner.failWrites(100);
       await fleet.until('the log has the error', async () => (await fleet.volume()).status.device?.isSpoiled);
       await fleet.pullPlugs(owner);
       await fleet.heal();
@@ -242,6 +253,27 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       assert.equal(await fleet.untilWrites(), mirror);
       await fleet.deploy(grown);
       await settle();
+    },
+
+    async 'flushes end when the mirror hangs up, and when its disk fails'() {
+      const { mirror } = await fleet.spread();
+      const commitOnSlowDisk = 'syswrite F, "x"; $began = time; do { F->sync } while time == $began';
+      assert.equal(await hangsAfter(commitOnSlowDisk, () => mirror.killTunnel()), false);
+      assert.equal(await hangsAfter(commitOnSlowDisk, () => mirror.failWrites(100)), false);
+      await mirror.failWrites(0);
+      await settle();
+      await fleet.compareImages();
+    },
+
+    async 'flushes that the kernel has lost are reported, and a reboot ends that'() {
+      const { owner } = await fleet.roles();
+      await fleet.until('the kernel loses a flush', () => hangsAfter('F->sync', () => owner.killTunnel()));
+      await untilShown('describe volume notes', /lost a request.*reboot/);
+      await owner.stopAgent('USR2');
+      await fleet.pullPlugs(owner);
+      await fleet.heal();
+      await settle();
+      await fleet.compareImages();
     },
 
     async 'all machines shut down, and start again'() {

@@ -3,6 +3,8 @@
 // D1. A frozen device blocks whatever reads its files, and only these steps thaw it. So no step, and nothing else on the agent's
 //     event loop, waits for the files of a bound device.
 // D2. An owner that is frozen and has lost the leader may have been replaced. It closes the device, which ends its stale reads.
+// D3. Writes do not stall when only the mirror's disk has failed. So that owner first asks to continue alone, and freezes only if the
+//     answer is late (K3 of drbd.ts).
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -24,6 +26,8 @@ const retryMs = 2_000;
 const slowRetryMs = 60_000;
 /** D2. A new agent needs a moment to get its lease. */
 const frozenMsMax = 5_000;
+/** D3. */
+const releaseMs = 2_000;
 
 export interface DeviceHost extends ContentsHost {
   readonly nodeId: string;
@@ -44,6 +48,15 @@ export interface DeviceHost extends ContentsHost {
 type Phase = DeviceReport['phase'];
 type Step = readonly [name: string, run: () => Promise<unknown> | void];
 
+/** Returns a function that is told whether something holds, and says whether it has held for more than `durationMs`. */
+function lasting(durationMs: number): (holds: boolean) => boolean {
+  let sinceMs: number | undefined;
+  return (holds) => {
+    sinceMs = holds ? (sinceMs ?? performance.now()) : undefined;
+    return performance.now() - (sinceMs ?? Infinity) > durationMs;
+  };
+}
+
 export class Device {
   readonly volume: VolumeId;
   readonly image: Image;
@@ -62,7 +75,7 @@ export class Device {
   #running: Promise<void> | undefined;
   #background: Promise<void> | undefined;
   readonly #retryMs = { step: 0, background: 0 };
-  #frozenSinceMs: number | undefined;
+  readonly #stays = { frozen: lasting(frozenMsMax), unmirrored: lasting(releaseMs) };
   #isEnded = false;
 
   constructor(volume: VolumeId, host: DeviceHost) {
@@ -179,8 +192,7 @@ export class Device {
     const { name, uid } = this.volume;
     const [order, { kernel }] = [this.#order, this.image];
     const close: Step = ['close', () => this.image.close()];
-    this.#frozenSinceMs = kernel?.isFrozen === true ? (this.#frozenSinceMs ?? performance.now()) : undefined;
-    if (performance.now() - (this.#frozenSinceMs ?? Infinity) > frozenMsMax && isCutOff()) return close; // D2
+    if (this.#stays.frozen(kernel?.isFrozen === true) && isCutOff()) return close; // D2
     if (this.image.isHalfOpen) return close;
     if (order === undefined) return 'idle';
     if (isBarred(uid)) {
@@ -249,12 +261,15 @@ export class Device {
     const facts = this.#linker.factsOf(order);
     const step = ownerStep(facts);
     const { record, kernel } = image;
+    const wouldFreeze = 'action' in step && step.action === 'freeze';
+    const isReleaseLate = this.#stays.unmirrored(wouldFreeze) || this.#host.isCutOff();
     const hasGrown =
       record !== undefined && this.#background === undefined && image.reservedBytes > record.sizeBytes;
     if (kernel?.isPrimary === true && kernel.disk === 'good' && record?.isWhole === true) {
       if (this.#contents.isReadOnly) return ['close', () => image.close()]; // The next mount repairs it.
       if (isInLink(facts) && !isBound(facts) && !kernel.isFrozen) {
         if (!this.#contents.isMounted) return ['mount', () => this.#contents.mount()];
+        if (kernel.connection === 'none' && image.judgeRequests() !== 'fine') return 'idle'; // K3 of drbd.ts
         if (hasGrown) return ['grow', () => goAlone(this.image.minor).then(() => image.grow())];
       }
       this.#prepareWish(order);
@@ -263,6 +278,7 @@ export class Device {
       const needsLink = hasGrown || !this.#contents.isMounted;
       return step.phase === 'complete' && needsLink ? 'broken' : step.phase;
     }
+    if (wouldFreeze && !isReleaseLate) return 'broken'; // D3
     return [step.action, () => this.#linker.actions[step.action](order)];
   }
 

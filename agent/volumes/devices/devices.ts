@@ -10,6 +10,7 @@ import type { Staging } from '../orders/extension.ts';
 import { Device, type DeviceHost } from './device.ts';
 import { closeLoopback } from './drbd.ts';
 import { assertSpace } from './image.ts';
+import { lostRequestProblem } from './lost-requests.ts';
 import { readImageRecord } from './record.ts';
 import { script, tool } from './tools.ts';
 import { Tunnel, type TunnelConfig } from './tunnel.ts';
@@ -80,10 +81,12 @@ export class Devices {
     const lead = `${this.#host.nodeId} cannot update its synchronous device`;
     return {
       devices: devices.map((device) => Object.assign(device.report(), port !== undefined && { port })),
-      warnings: devices.flatMap(({ volume: { uid }, problems: { step, background }, passage }) =>
-        [step, background, problems[passage?.key ?? '']].flatMap((problem) =>
-          problem === undefined ? [] : { uid, message: `${lead}: ${problem}` },
-        ),
+      warnings: devices.flatMap(({ volume: { uid }, problems: { step, background }, passage, image }) =>
+        [
+          image.judgeRequests() === 'lost' ? lostRequestProblem : step,
+          background,
+          problems[passage?.key ?? ''],
+        ].flatMap((problem) => (problem === undefined ? [] : { uid, message: `${lead}: ${problem}` })),
       ),
       progress: devices.flatMap(({ volume: { uid }, progress }) =>
         progress === undefined ? [] : Object.assign({ uid }, progress),
@@ -166,6 +169,7 @@ export class Devices {
 }
 
 async function flushAndClose(device: Device): Promise<void> {
+  if (device.image.judgeRequests() === 'lost') throw new Error(lostRequestProblem); // `sync` might never end.
   if (device.image.kernel?.isPrimary === true) await tool('sync', '-f', device.image.pathOf('root'));
   await device.end();
   await device.image.close();

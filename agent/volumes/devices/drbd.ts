@@ -3,6 +3,9 @@
 // K1. With the policy `resource-and-stonith`, a primary that loses its peer freezes, and calls a helper. orion's helper decides
 //     nothing: the agent thaws the device once the log allows it. So no result of an earlier call can thaw it.
 // K2. DRBD has no TLS, and talks only to the tunnel, on loopback addresses that the firewall closes to all users but root.
+// K3. DRBD loses a flush that is on its way to the disk when the device freezes: a thaw completes only requests with data. The caller
+//     of that fsync then waits until the next boot, and so does whatever drains the device, such as a resync. So a device freezes
+//     only after its writes have stalled, wherever orion has a choice.
 
 import * as fs from 'node:fs';
 import { quote } from '../../../src/lib/shell.ts';
@@ -43,6 +46,16 @@ export function readKernel(minor: number, text = readOr('/proc/drbd')): KernelSt
     disk: disk === 'UpToDate' ? 'good' : flaw,
     isFrozen: io === 's',
   };
+}
+
+/** The open requests of a device, and how many wait for its disk and for its peer. */
+export type Requests = Readonly<Record<'all' | 'local' | 'remote', number>>;
+
+/** Those that a frozen device holds do not count. */
+export function readRequests(minor: number, text = readOr('/proc/drbd')): Requests {
+  const [, local = 0, remote = 0, all = 0] =
+    new RegExp(`^ *${minor}: .* r\\S+\\n.* lo:(\\d+) pe:(\\d+) .* ap:(\\d+)`, 'm').exec(text) ?? [];
+  return { all: Number(all), local: Number(local), remote: Number(remote) };
 }
 
 /** Loads the modules, and returns a minor that is free. */
@@ -122,14 +135,11 @@ export const freezeOnLoss = (minor: number): Promise<string> =>
 
 /** Disconnects, and thaws a primary. Writes that wait for the mirror succeed, if this node's disk has them. */
 export async function goAlone(minor: number): Promise<void> {
-  const { isPrimary = false, disk, connection } = readKernel(minor) ?? {};
-  if (!isPrimary) return disconnect(minor);
-  const lines = [
-    connection === 'none' ? '' : 'drbdsetup disconnect $2 $3 --force',
-    disk === 'failed' ? '' : 'drbdsetup disk-options $1 --fencing=dont-care',
-    'drbdsetup resume-io $1',
-  ];
-  await script(lines.join('\n'), minor, ...addressesOf(minor));
+  const { isPrimary = false, disk } = readKernel(minor) ?? {};
+  // K3: with the old policy, the disconnection would freeze it. `resume-io` drains a device that is not frozen.
+  if (isPrimary && disk !== 'failed') await tool('drbdsetup', 'disk-options', minor, '--fencing=dont-care');
+  await disconnect(minor);
+  if (readKernel(minor)?.isFrozen === true) await tool('drbdsetup', 'resume-io', minor);
 }
 
 /** False while something has it open. */

@@ -18,9 +18,19 @@ import { makePrivate } from '../../private-directory.ts';
 import { copierLimits } from '../copier/limits.ts';
 import { isOnBtrfs } from '../copier/subvolumes.ts';
 import { writeEvenIfFull } from '../places/disk-errors.ts';
-import { attach, createMinor, devicePathOf, disconnect, goAlone, readKernel, removeMinor } from './drbd.ts';
+import {
+  attach,
+  createMinor,
+  devicePathOf,
+  disconnect,
+  goAlone,
+  readKernel,
+  readRequests,
+  removeMinor,
+} from './drbd.ts';
 import { killUsersOf } from './eviction.ts';
 import type { KernelState } from './link.ts';
+import { lostRequestProblem, LostRequests, type Verdict } from './lost-requests.ts';
 import { type ImageRecord, readImageRecord, recordFileIn } from './record.ts';
 import { script, tool } from './tools.ts';
 
@@ -49,6 +59,11 @@ async function removeAbandoned(): Promise<void> {
   for (const minor of minors) if (!(await removeMinor(minor))) abandoned.add(minor);
 }
 
+/** Before a freeze (K3 of drbd.ts). It waits for two seconds at most, since the disk may be dead. */
+async function awaitFlushes(minor: number): Promise<void> {
+  for (let polls = 0; polls < 20 && readRequests(minor).local > 0; polls++) await sleep(100);
+}
+
 interface ImageOptions {
   readonly uid: string;
   /** A private directory that lasts until the next boot. */
@@ -61,6 +76,7 @@ interface ImageOptions {
 export class Image {
   readonly #options: ImageOptions;
   readonly #slotFile: string;
+  readonly #lostRequests = new LostRequests();
   #slot: z.infer<typeof slotSchema> | undefined;
   #record: ImageRecord | undefined;
 
@@ -77,6 +93,12 @@ export class Image {
 
   get kernel(): KernelState | undefined {
     return this.#slot?.loops && readKernel(this.#slot.minor);
+  }
+
+  /** Each call takes a sample. */
+  judgeRequests(): Verdict {
+    if (this.#slot === undefined) return 'fine';
+    return this.#lostRequests.judge(readRequests(this.#slot.minor), performance.now());
   }
 
   get isHalfOpen(): boolean {
@@ -222,14 +244,19 @@ export class Image {
     const { minor } = this.#slot ?? {};
     if (minor === undefined) return this.#unmount();
     this.#setSlot({ minor });
+    const wasUsed = readKernel(minor)?.isPrimary === true && this.#options.evict();
+    if (wasUsed) await awaitFlushes(minor);
     await disconnect(minor);
     const detach = (): Promise<string> => tool('drbdsetup', 'detach', minor, '--force');
     if (readKernel(minor)?.isPrimary === true) {
-      const wasUsed = this.#options.evict();
+      const isUsed = this.#options.evict();
       await killUsersOf(devicePathOf(minor)); // I1
-      if (wasUsed) await detach();
+      if (wasUsed || isUsed) await detach();
       await goAlone(minor);
-      while (this.#options.evict()) await sleep(100); // I3
+      while (this.#options.evict()) {
+        if (this.judgeRequests() === 'lost') throw new Error(lostRequestProblem);
+        await sleep(100); // I3
+      }
     }
     await this.#unmount(devicePathOf(minor));
     const hadDisk = (readKernel(minor)?.disk ?? 'failed') !== 'failed';

@@ -19,6 +19,8 @@ import type { Passage, TunnelConfig, TunnelStatus } from './tunnel.ts';
 const keyBytes = 256;
 const keyMs = 10_000;
 const idleMs = 60_000;
+/** About as long as DRBD waits for a silent peer. */
+const silenceMs = 3_000;
 
 const [path = ''] = process.argv.slice(2);
 let config: TunnelConfig | undefined;
@@ -42,18 +44,21 @@ const idle = setTimeout(() => {
   if (connections.size === 0 && config?.listens !== true && entrances.size === 0) process.exit(0);
 }, idleMs);
 
-function join(local: Socket, remote: Socket): void {
+/** To a bound owner, a mirror that hangs up falls silent. Its writes then stall, and its flushes end, before it freezes (K3 of drbd.ts). */
+function join(local: Socket, remote: Socket, isBound: () => boolean = () => false): void {
   connections.add(remote);
   remote.once('close', () => {
     connections.delete(remote);
     idle.refresh();
+    if (isBound()) setTimeout(() => local.destroy(), silenceMs);
+    else local.destroy();
   });
   for (const [from, to] of [
     [local, remote],
     [remote, local],
   ] as const) {
-    const end = (): void => void [from.destroy(), to.destroy()];
-    from.setNoDelay(true).on('error', end).on('end', end).on('close', end).pipe(to);
+    const end = (): void => void [from.destroy(), remote.destroy()];
+    from.setNoDelay(true).on('error', end).on('end', end).on('close', end).pipe(to, { end: false });
   }
 }
 
@@ -79,7 +84,7 @@ async function forward(local: Socket, key: string): Promise<void> {
     entrance.problem = undefined;
     if (local.destroyed || entrances.get(key) !== entrance) return void [local.destroy(), remote.destroy()];
     remote.write(key.padEnd(keyBytes));
-    join(local, remote);
+    join(local, remote, () => !entrances.has(key));
   } catch (error) {
     entrance.problem = messageOf(error);
     local.destroy();
