@@ -1,6 +1,9 @@
 // The faults of the scenario `alerts`. Each records the incident that it must cause, and lasts until the webhook has that message.
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
+import { MiB } from '../../../src/lib/limits.ts';
 import type { Daemon } from '../daemon.ts';
 import type { Fault, Injection, Stage } from '../faults/fault.ts';
 import { kill, processFaults } from '../faults/machine.ts';
@@ -57,6 +60,8 @@ const fillingDisk = (alert: string, choose: (stage: Stage) => Daemon): Fault => 
   ...causing(async (stage) => {
     const { fleet } = stage;
     const { id, host } = choose(stage);
+    // The disk shrinks to its content. An agent has so little that a few deleted files would free a tenth of it.
+    writeFileSync(join(fleet.machines.diskOf(host), 'ballast'), Buffer.alloc(4 * MiB));
     return {
       alert,
       subject: id,
