@@ -115,7 +115,16 @@ export class WholeCluster {
         }),
     );
     const nodes = boxes.map(({ name }) => name);
-    this.user = new User({ time, prng: fork(), peers, nodes, situations, note, onBroken });
+    this.user = new User({
+      time,
+      prng: fork(),
+      peers,
+      nodes,
+      lost: this.judge.lost,
+      situations,
+      note,
+      onBroken,
+    });
   }
 
   get founders(): readonly WholePeer[] {

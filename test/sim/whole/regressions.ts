@@ -30,6 +30,8 @@ export const wholeRegressionSeeds: readonly number[] = [
   312,
   // A wiped peer told an agent the founders, and the agent forgot the only member.
   1852,
+  // The checker expected a rollout to complete that had missed its deadline while its node was silent.
+  916682877,
 ];
 
 export const appRegressionSeeds: readonly number[] = [

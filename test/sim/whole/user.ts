@@ -33,6 +33,8 @@ export interface UserOptions {
   readonly prng: Prng;
   readonly peers: readonly WholePeer[];
   readonly nodes: readonly string[];
+  /** Replicas whose node went silent. */
+  readonly lost: ReadonlySet<string>;
   readonly situations: Situations;
   readonly note: (what: string, ...fields: (string | number | undefined)[]) => void;
   readonly onBroken: (error: unknown) => void;
@@ -144,7 +146,7 @@ export class User {
       .filter(({ status }) => status.rollout?.paused === true)
       .map(({ metadata: { name } }) => ({ kind: 'service.rollout', name, action: 'resume' }) as const);
     const names = view.level < 2 ? (['web'] as const) : serviceNames;
-    const hopeless = names.filter((name) => isHopeless(view.services.get(name), view));
+    const hopeless = names.filter((name) => isHopeless(view.services.get(name), view, this.#options.lost));
     return [...nodes, ...paused, ...hopeless.map((name) => this.#sound(name, view))];
   }
 
@@ -176,11 +178,13 @@ export class User {
   }
 }
 
-/** It is missing, or its version never serves and does not go back by itself. */
-function isHopeless(service: Service | undefined, view: View): boolean {
+/** It is missing, or its version never serves or has missed its deadline on a silent node, and does not go back by itself. */
+function isHopeless(service: Service | undefined, view: View, lost: ReadonlySet<string>): boolean {
   if (service === undefined) return true;
-  if (versionOf(service.spec) === 'good') return false;
   const { metadata, status, spec } = service;
+  const failure = status.fallback?.failure;
+  const wasUnlucky = failure?.reason === 'DeadlineExceeded' && lost.has(failure.replica);
+  if (versionOf(spec) === 'good' && !wasUnlucky) return false;
   const revision = view.revisionsOf(metadata.name).find((row) => row.revision === status.revision);
   const goesBack = view.level >= 2 && spec.rollout?.onFailure === 'revert' && revision?.result === undefined;
   return !goesBack || !view.revisionsOf(metadata.name).some(({ result }) => result === 'complete');
