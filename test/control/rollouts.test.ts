@@ -229,6 +229,20 @@ test('a version that never becomes ready is reverted after `deadlineSeconds`, ov
   expect(results(world)).toEqual(['1 complete', '2 failed', '3 complete']);
 });
 
+test("a rollout has its whole deadline while the log's time is ahead of the leader's clock", async () => {
+  const service = { ...checked, replicas: 3, rollout: { deadlineSeconds: 60 } };
+  const world = await worldWith(service);
+  world.readiness = ({ spec }) => spec.workload.args[0] !== 'deaf';
+  world.clockBehindMs = 86_400_000;
+  world.lab.time += world.clockBehindMs;
+  await pass(world, 90);
+  apply(world, { ...service, args: ['deaf'] });
+  await pass(world, 40);
+  expect(revisions(world)).toEqual([1, 1, 1, 2]);
+  await pass(world, 60);
+  expect(results(world)).toEqual(['1 complete', '2 failed', '3 complete']);
+});
+
 test('replicas that were replaced come back, and a revert that fails itself stops', async () => {
   const service = { ...checked, replicas: 3 };
   const world = await worldWith(service);

@@ -20,6 +20,8 @@ interface Proposal {
 }
 
 export class World {
+  /** How far the leader's clock is behind the log's time. */
+  clockBehindMs = 0;
   readonly lab = new Lab();
   readonly control: Control;
   readonly proposals: Proposal[] = [];
@@ -52,7 +54,7 @@ export class World {
       view: this.lab.state,
       propose: (term, body) => this.propose(term, body),
       nowMs: () => this.now,
-      wallMs: () => this.lab.time,
+      wallMs: () => this.lab.time - this.clockBehindMs,
       soon: (callback) => void setImmediate(callback),
       onError: (error) => this.errors.push(error),
       scores: new PluginScores({

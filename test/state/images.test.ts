@@ -171,7 +171,14 @@ test.each([
   start(lab, { hasCheck });
   const service = lab.service('web');
   const slots = slotsOf(service, lab.state.assignmentsOfService('web'));
-  const { rules } = progressOf({ service, slots, view: lab.state, wallMs: lab.time, ledSinceMs: 0 });
+  const { rules } = progressOf({
+    service,
+    slots,
+    view: lab.state,
+    wallMs: lab.time,
+    ledSinceMs: 0,
+    sightings: new Map(),
+  });
   expect(rules.onFailure).toBe(onFailure);
 });
 

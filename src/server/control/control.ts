@@ -43,6 +43,7 @@ import type { PluginScores } from './scheduler/plugin-scores.ts';
 import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler/scheduler.ts';
 import { type Claim, Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
+import type { Sightings } from './services/rollout-progress.ts';
 import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
 
 export interface VolumePlanner extends Evacuation {
@@ -83,6 +84,7 @@ interface Run {
   readonly retries: Map<string, { readonly attempt: number; readonly dueMs: number | undefined }>;
   /** Requeue time of each service (K9), on the monotonic clock. */
   readonly dueMs: Map<string, number>;
+  readonly sightings: Sightings;
   /** Services with a replica that fits no node. */
   readonly unplaced: Set<string>;
   /** The capacity that those are waiting for, by service. */
@@ -164,6 +166,7 @@ export class Control {
       nodesInFlight: new Set(),
       retries: new Map(),
       dueMs: new Map(),
+      sightings: new Map(),
       unplaced: new Set(),
       claims: new Map(),
       newCapacity: 'unseen',
@@ -433,7 +436,7 @@ export class Control {
     if (app !== undefined) return reconcileApp(app, { view: withJobs(view), state: view, pass });
     const job = jobNameOf(name);
     if (job !== undefined) return run.jobs.reconcile(job, pass, nowMs());
-    return reconcileService(name, { view, pass, ledSinceMs: run.wallMs });
+    return reconcileService(name, { view, pass, ledSinceMs: run.wallMs, sightings: run.sightings });
   }
 
   async #execute(run: Run, name: string, commands: readonly ControlCommand[]): Promise<void> {

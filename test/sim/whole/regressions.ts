@@ -32,6 +32,8 @@ export const wholeRegressionSeeds: readonly number[] = [
   1852,
   // The checker expected a rollout to complete that had missed its deadline while its node was silent.
   916682877,
+  // While the log's time was ahead of the leader's clock, each rollout missed its deadline at once.
+  496209965,
 ];
 
 export const appRegressionSeeds: readonly number[] = [

@@ -14,6 +14,8 @@
 //     still have reports.
 // P5. The clocks of leaders differ. A time that is in the future by this leader's clock counts as the moment
 //     at which it became leader.
+// P6. The log's time never goes back, so even this leader's own entries can be in its future. The deadline
+//     then counts from when it last saw the rollout change.
 
 import { limits } from '../../../lib/limits.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
@@ -42,6 +44,9 @@ export interface RolloutProgress {
   readonly timeOf: TimeOf;
 }
 
+/** P6. By service: how far its rollout is, and since when this leader has seen that. */
+export type Sightings = Map<string, { readonly stage: string; readonly wallMs: number }>;
+
 interface ProgressInput {
   readonly service: Service;
   readonly slots: readonly Slot[];
@@ -50,6 +55,7 @@ interface ProgressInput {
   readonly wallMs: number;
   /** When this peer became the leader, in milliseconds since 1970. */
   readonly ledSinceMs: number;
+  readonly sightings: Sightings;
 }
 
 /**
@@ -61,7 +67,8 @@ type TimeOf = (text: string | undefined) => number;
 /** Cached, because replicas placed by one entry share their timestamp. */
 const parseTime = rememberLast(Date.parse);
 
-export function progressOf({ service, slots, view, wallMs, ledSinceMs }: ProgressInput): RolloutProgress {
+export function progressOf(input: ProgressInput): RolloutProgress {
+  const { service, slots, view, wallMs, ledSinceMs } = input;
   const { metadata, spec, status } = service;
   const current = currentOf(slots);
   const rules = rolloutRules(spec, view.level, {
@@ -102,12 +109,14 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Progres
   const mayBeLate =
     !isOver && !isDone && hold !== 'paused' && (hold === undefined || !current.every(isReady));
   let delay: string | undefined;
+  if (!mayBeLate) input.sightings.delete(metadata.name);
   if (mayBeLate && Number.isFinite(rules.deadlineSeconds)) {
+    const seenMs = recordSighting(input, current); // P6
     const progressMs = lastProgressMs(service, current, {
       revision,
       healthySinceMs,
       wallMs,
-      timeOf,
+      timeOf: (text) => (text !== undefined && parseTime(text) > wallMs ? seenMs : timeOf(text)),
     });
     const dueMs = Math.max(
       progressMs + rules.deadlineSeconds * 1_000, // P3
@@ -119,6 +128,26 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Progres
   const next = Math.min(...times.filter((timeMs) => timeMs > wallMs));
   const requeueAtMs = Number.isFinite(next) ? next : undefined;
   return { rules, revision, isOver, isHealthy, isCanary, hold, delay, requeueAtMs, timeOf };
+}
+
+/** Returns since when the rollout has been at its present stage. */
+function recordSighting(
+  { service, sightings, wallMs }: ProgressInput,
+  current: readonly Assignment[],
+): number {
+  const { name, uid } = service.metadata;
+  const preparing = current.filter(({ status }) => status.preparation === 'progressing');
+  const stage = [
+    uid,
+    service.status.revision,
+    current.length,
+    preparing.length,
+    current.filter(isReady).length,
+  ].join();
+  const last = sightings.get(name);
+  if (last?.stage === stage && last.wallMs <= wallMs) return last.wallMs;
+  sightings.set(name, { stage, wallMs });
+  return wallMs;
 }
 
 const hasImageCheck = ({ spec, status }: Assignment): boolean =>

@@ -39,7 +39,7 @@ import { hookSteps } from './hooks.ts';
 import { waitForTurn } from './model-queue.ts';
 import { idleOf, isMisplaced, relocate, replacedOf } from './relocation.ts';
 import { awaitsReport, endOverlaps } from './returns.ts';
-import { progressOf } from './rollout-progress.ts';
+import { progressOf, type Sightings } from './rollout-progress.ts';
 import { type Situation, type Steps, stepsFor } from './rollout-steps.ts';
 import { failureBefore, turnOf } from './rollout-turn.ts';
 import { type Findings, reportOn, reportQueued, reportStop, reportWait } from './service-conditions.ts';
@@ -69,10 +69,19 @@ export function reconcileService(
     view,
     pass,
     ledSinceMs,
-  }: { readonly view: View; readonly pass: SchedulingPass; readonly ledSinceMs: number },
+    sightings,
+  }: {
+    readonly view: View;
+    readonly pass: SchedulingPass;
+    readonly ledSinceMs: number;
+    readonly sightings: Sightings;
+  },
 ): ServicePlan {
   const service = view.services.get(name);
-  if (service === undefined) return { commands: [], unplaced: false };
+  if (service === undefined) {
+    sightings.delete(name);
+    return { commands: [], unplaced: false };
+  }
   const assignments = view.assignmentsOfService(name);
   const slots = slotsOf(service, assignments);
   const unwanted = (): readonly ControlCommand[] =>
@@ -91,7 +100,7 @@ export function reconcileService(
   const overlaps = endOverlaps(service, assignments, view);
   if (overlaps.length > 0) return { commands: overlaps, unplaced: false };
   const excess = isAsleep(service.spec) ? [] : unwanted(); // Z3 of scale-to-zero.ts
-  const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs });
+  const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs, sightings });
   const situation = { service, slots, rollout, view, pass };
   const wait = planWait(situation);
   if (wait !== undefined) return { ...wait, commands: [...excess, ...wait.commands] };
