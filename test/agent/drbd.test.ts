@@ -37,12 +37,12 @@ test.each([
   ['!!!!!!!!!!!!.', 'fine'],
   ['!!!!!!.!!!!!', 'suspect'],
   ['!!!w!!ww!!!!w', 'lost'],
-])('after the samples %s, requests are %s', (samples, verdict) => {
+])('after the samples %s, requests are %s', (samples, result) => {
   const requests = new LostRequests();
-  const verdicts = samples
+  const results = samples
     .split('')
-    .map((sample, at) => requests.judge({ all: '.w!'.indexOf(sample), local: 1, remote: 0 }, at * 2_000));
-  expect(verdicts.at(-1)).toBe(verdict);
+    .map((sample, at) => requests.sample({ all: '.w!'.indexOf(sample), local: 1, remote: 0 }, at * 2_000));
+  expect(results.at(-1)).toBe(result);
 });
 
 // The kernels of test/sync/ have only iptables.

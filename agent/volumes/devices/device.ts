@@ -269,7 +269,7 @@ export class Device {
       if (this.#contents.isReadOnly) return ['close', () => image.close()]; // The next mount repairs it.
       if (isInLink(facts) && !isBound(facts) && !kernel.isFrozen) {
         if (!this.#contents.isMounted) return ['mount', () => this.#contents.mount()];
-        if (kernel.connection === 'none' && image.judgeRequests() !== 'fine') return 'idle'; // K3 of drbd.ts
+        if (kernel.connection === 'none' && image.sampleRequests() !== 'fine') return 'idle'; // K3 of drbd.ts
         if (hasGrown) return ['grow', () => goAlone(this.image.minor).then(() => image.grow())];
       }
       this.#prepareWish(order);

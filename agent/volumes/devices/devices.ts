@@ -83,7 +83,7 @@ export class Devices {
       devices: devices.map((device) => Object.assign(device.report(), port !== undefined && { port })),
       warnings: devices.flatMap(({ volume: { uid }, problems: { step, background }, passage, image }) =>
         [
-          image.judgeRequests() === 'lost' ? lostRequestProblem : step,
+          image.sampleRequests() === 'lost' ? lostRequestProblem : step,
           background,
           problems[passage?.key ?? ''],
         ].flatMap((problem) => (problem === undefined ? [] : { uid, message: `${lead}: ${problem}` })),
@@ -169,7 +169,7 @@ export class Devices {
 }
 
 async function flushAndClose(device: Device): Promise<void> {
-  if (device.image.judgeRequests() === 'lost') throw new Error(lostRequestProblem); // `sync` might never end.
+  if (device.image.sampleRequests() === 'lost') throw new Error(lostRequestProblem); // `sync` might never end.
   if (device.image.kernel?.isPrimary === true) await tool('sync', '-f', device.image.pathOf('root'));
   await device.end();
   await device.image.close();

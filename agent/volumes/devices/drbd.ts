@@ -136,7 +136,7 @@ export const freezeOnLoss = (minor: number): Promise<string> =>
 /** Disconnects, and thaws a primary. Writes that wait for the mirror succeed, if this node's disk has them. */
 export async function goAlone(minor: number): Promise<void> {
   const { isPrimary = false, disk } = readKernel(minor) ?? {};
-  // K3: with the old policy, the disconnection would freeze it. `resume-io` drains a device that is not frozen.
+  // K3: with the policy of K1, the disconnection would freeze it. `resume-io` drains a device that is not frozen.
   if (isPrimary && disk !== 'failed') await tool('drbdsetup', 'disk-options', minor, '--fencing=dont-care');
   await disconnect(minor);
   if (readKernel(minor)?.isFrozen === true) await tool('drbdsetup', 'resume-io', minor);

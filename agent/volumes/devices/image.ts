@@ -30,7 +30,7 @@ import {
 } from './drbd.ts';
 import { killUsersOf } from './eviction.ts';
 import type { KernelState } from './link.ts';
-import { lostRequestProblem, LostRequests, type Verdict } from './lost-requests.ts';
+import { lostRequestProblem, LostRequests, type RequestHealth } from './lost-requests.ts';
 import { type ImageRecord, readImageRecord, recordFileIn } from './record.ts';
 import { script, tool } from './tools.ts';
 
@@ -95,10 +95,9 @@ export class Image {
     return this.#slot?.loops && readKernel(this.#slot.minor);
   }
 
-  /** Each call takes a sample. */
-  judgeRequests(): Verdict {
+  sampleRequests(): RequestHealth {
     if (this.#slot === undefined) return 'fine';
-    return this.#lostRequests.judge(readRequests(this.#slot.minor), performance.now());
+    return this.#lostRequests.sample(readRequests(this.#slot.minor), performance.now());
   }
 
   get isHalfOpen(): boolean {
@@ -254,7 +253,7 @@ export class Image {
       if (wasUsed || isUsed) await detach();
       await goAlone(minor);
       while (this.#options.evict()) {
-        if (this.judgeRequests() === 'lost') throw new Error(lostRequestProblem);
+        if (this.sampleRequests() === 'lost') throw new Error(lostRequestProblem);
         await sleep(100); // I3
       }
     }

@@ -9,7 +9,7 @@ import type { Requests } from './drbd.ts';
 const forgetMs = 5_000;
 const certainMs = 20_000;
 
-export type Verdict = 'fine' | 'suspect' | 'lost';
+export type RequestHealth = 'fine' | 'suspect' | 'lost';
 
 export const lostRequestProblem =
   "the kernel's DRBD has lost a request, so a service may hang: reboot this machine";
@@ -17,7 +17,7 @@ export const lostRequestProblem =
 export class LostRequests {
   #seen: { readonly firstMs: number; readonly lastMs: number } | undefined;
 
-  judge({ all, local, remote }: Requests, nowMs: number): Verdict {
+  sample({ all, local, remote }: Requests, nowMs: number): RequestHealth {
     if (all > local + remote) this.#seen = { firstMs: this.#seen?.firstMs ?? nowMs, lastMs: nowMs };
     else if (all === 0 || nowMs - (this.#seen?.lastMs ?? nowMs) > forgetMs) this.#seen = undefined;
     if (this.#seen === undefined) return 'fine';

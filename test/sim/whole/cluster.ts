@@ -120,7 +120,7 @@ export class WholeCluster {
       prng: fork(),
       peers,
       nodes,
-      lost: this.judge.lost,
+      lostReplicas: this.judge.lostReplicas,
       situations,
       note,
       onBroken,

@@ -44,8 +44,7 @@ import type { Situations } from './situations.ts';
 import type { WholePeer } from './whole-peer.ts';
 
 export class WholeJudge {
-  /** Replicas whose node went silent. */
-  readonly lost = new Set<string>();
+  readonly lostReplicas = new Set<string>();
   readonly ledger = new Ledger();
   readonly answers = new MemberAnswers();
   /** What broke, first. */
@@ -215,7 +214,7 @@ export class WholeJudge {
     // A replica that was stopping is then deleted, and never has the state `lost`.
     const losesNode = changes.some(({ after }) => after?.kind === 'Node' && after.status.state === 'down');
     for (const { before, after } of changes) {
-      if (losesNode && before?.kind === 'Assignment') this.lost.add(before.metadata.name);
+      if (losesNode && before?.kind === 'Assignment') this.lostReplicas.add(before.metadata.name);
       if (after?.kind !== 'Assignment') continue;
       if (before === undefined) this.#situations.add('replicas placed');
       else if (after.status.state === 'lost') this.#situations.add('replicas lost with their node');

@@ -33,8 +33,7 @@ export interface UserOptions {
   readonly prng: Prng;
   readonly peers: readonly WholePeer[];
   readonly nodes: readonly string[];
-  /** Replicas whose node went silent. */
-  readonly lost: ReadonlySet<string>;
+  readonly lostReplicas: ReadonlySet<string>;
   readonly situations: Situations;
   readonly note: (what: string, ...fields: (string | number | undefined)[]) => void;
   readonly onBroken: (error: unknown) => void;
@@ -146,7 +145,9 @@ export class User {
       .filter(({ status }) => status.rollout?.paused === true)
       .map(({ metadata: { name } }) => ({ kind: 'service.rollout', name, action: 'resume' }) as const);
     const names = view.level < 2 ? (['web'] as const) : serviceNames;
-    const hopeless = names.filter((name) => isHopeless(view.services.get(name), view, this.#options.lost));
+    const hopeless = names.filter((name) =>
+      isHopeless(view.services.get(name), view, this.#options.lostReplicas),
+    );
     return [...nodes, ...paused, ...hopeless.map((name) => this.#sound(name, view))];
   }
 
@@ -179,11 +180,11 @@ export class User {
 }
 
 /** It is missing, or its version never serves or has missed its deadline on a silent node, and does not go back by itself. */
-function isHopeless(service: Service | undefined, view: View, lost: ReadonlySet<string>): boolean {
+function isHopeless(service: Service | undefined, view: View, lostReplicas: ReadonlySet<string>): boolean {
   if (service === undefined) return true;
   const { metadata, status, spec } = service;
   const failure = status.fallback?.failure;
-  const wasUnlucky = failure?.reason === 'DeadlineExceeded' && lost.has(failure.replica);
+  const wasUnlucky = failure?.reason === 'DeadlineExceeded' && lostReplicas.has(failure.replica);
   if (versionOf(spec) === 'good' && !wasUnlucky) return false;
   const revision = view.revisionsOf(metadata.name).find((row) => row.revision === status.revision);
   const goesBack = view.level >= 2 && spec.rollout?.onFailure === 'revert' && revision?.result === undefined;
