@@ -12,7 +12,7 @@ const certainMs = 20_000;
 export type RequestHealth = 'fine' | 'suspect' | 'lost';
 
 export const lostRequestProblem =
-  "the kernel's DRBD has lost a request, so a service may hang: reboot this machine";
+  "the kernel's DRBD has lost a request, so a service may hang: reboot that node";
 
 export class LostRequests {
   #seen: { readonly firstMs: number; readonly lastMs: number } | undefined;
