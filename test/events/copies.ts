@@ -26,13 +26,11 @@ export function copiesOf(agentIds: ReadonlySet<string>): readonly Copy[] {
   );
 }
 
-/** Replicas of which more than one runs, as `web-0 (12 of web-0-a, 13 of web-0-b)`. */
-export function doubled(copies: readonly Copy[], by: (copy: Copy) => string): readonly string[] {
-  const found = new Map<string, string[]>();
-  for (const copy of copies) {
-    found.set(by(copy), [...(found.get(by(copy)) ?? []), `${copy.pid} of ${copy.assignment}`]);
-  }
-  return [...found].filter(([, all]) => all.length > 1).map(([name, all]) => `${name} (${all.join(', ')})`);
+/** The groups of copies that share a key. */
+export function doubled(copies: readonly Copy[], by: (copy: Copy) => string): readonly (readonly Copy[])[] {
+  const found = new Map<string, Copy[]>();
+  for (const copy of copies) found.set(by(copy), [...(found.get(by(copy)) ?? []), copy]);
+  return [...found.values()].filter((all) => all.length > 1);
 }
 
 function environmentOf(pid: number): ReadonlyMap<string, string> {

@@ -1,5 +1,5 @@
 // Twenty services of all runtimes that this machine has, with the files that they run.
-// Every other one is recreated instead of rolled: never may two processes of one of its replicas run, whatever happens.
+// Every other one is recreated instead of rolled: its replicas run twice only after their node was declared down.
 
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

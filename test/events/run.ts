@@ -9,7 +9,7 @@ import { sourceLimits } from '../../agent/sources/limits.ts';
 import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Node, Service } from '../../src/model/objects.ts';
+import type { Event, Node, Service } from '../../src/model/objects.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';
@@ -74,6 +74,8 @@ class World {
   readonly #prng: Prng;
   readonly #failures: string[] = [];
   readonly #counts: Record<string, number> = {};
+  /** Copies that ran at once since the fleet last settled, by their description. */
+  readonly #overlaps = new Map<string, readonly Copy[]>();
   #fleet: Fleet | undefined;
   #agentIds: ReadonlySet<string> = new Set();
   #looks = 0;
@@ -134,6 +136,7 @@ class World {
       await this.#rebootAlone(cluster.agents);
       await this.#settle();
       await this.#removeAll();
+      await this.#judgeOverlaps();
       return {
         events: this.#counts,
         runtimes: [...runtimes],
@@ -150,7 +153,7 @@ class World {
   async #round(count: number): Promise<void> {
     const isDiskFull = canMountTmpfs && this.#prng.chance(0.05);
     const release = isDiskFull ? this.#cluster.agents.map(({ dataDir }) => fillUp(dataDir, 0)) : [];
-    if (isDiskFull) this.#counts['disk full'] = (this.#counts['disk full'] ?? 0) + 1;
+    if (isDiskFull) this.#count('disk full');
     const killsBefore = this.#counts['agent killed'];
     await Promise.all(Array.from({ length: count }, () => this.#draw()));
     for (const free of release) free();
@@ -170,7 +173,7 @@ class World {
       this.#events.find(([weight]) => (left -= weight) < 0),
       'the weights add up',
     );
-    this.#counts[name] = (this.#counts[name] ?? 0) + 1;
+    this.#count(name);
     try {
       await event();
     } catch (error) {
@@ -243,7 +246,7 @@ class World {
   /** The power is back, and no peer answers: each node runs what it ran, and nothing twice. */
   async #rebootAlone(agents: readonly Program[]): Promise<void> {
     await this.#settle();
-    this.#counts['reboot without peers'] = (this.#counts['reboot without peers'] ?? 0) + 1;
+    this.#count('reboot without peers');
     const before = idsOf(copiesOf(this.#agentIds));
     await Promise.all(this.#cluster.peers.map((peer) => peer.kill()));
     await Promise.all(agents.map((agent) => agent.kill()));
@@ -283,6 +286,7 @@ class World {
       },
       300_000,
     );
+    await this.#judgeOverlaps();
   }
 
   #look(): void {
@@ -295,7 +299,32 @@ class World {
       ...doubled(sole, ({ replica }) => replica),
     ];
     this.#looks += 1;
-    for (const one of found) this.#failures.push(`twice at once: ${one}`);
+    for (const all of found) {
+      this.#overlaps.set(all.map(({ pid, assignment }) => `${pid} of ${assignment}`).join(', '), all);
+    }
+  }
+
+  /** An agent that needs over 10 s to restart loses its replicas, which run on beside their replacements. Nothing else may. */
+  async #judgeOverlaps(): Promise<void> {
+    for (const [description, copies] of this.#overlaps) {
+      this.#overlaps.delete(description);
+      const ids = new Set(idsOf(copies));
+      const events = (await this.#cluster.list<Event>('events')).filter(
+        ({ spec: { regarding } }) => ids.has(regarding.name) || regarding.kind === 'Node',
+      );
+      if (ids.size === copies.length && ids.size - lostIn(events).size <= 1) {
+        this.#count('overlap with a lost replica');
+      } else {
+        const history = events
+          .map(({ spec, status }) => `${status.lastSeen} ${spec.regarding.name} ${spec.reason}`)
+          .join(', ');
+        this.#failures.push(`twice at once: ${description}; events: ${history}`);
+      }
+    }
+  }
+
+  #count(name: string): void {
+    this.#counts[name] = (this.#counts[name] ?? 0) + 1;
   }
 
   async #removeAll(): Promise<void> {
@@ -328,6 +357,16 @@ class World {
 
 const idsOf = (copies: readonly Copy[]): readonly string[] =>
   copies.map(({ assignment }) => assignment).toSorted();
+
+/** The assignments that were given up with their node. One that was already stopping is reported as stopped at that moment. */
+function lostIn(events: readonly Event[]): ReadonlySet<string> {
+  const downs = events.filter(({ spec }) => spec.reason === 'NodeDown').map(({ status }) => status.lastSeen);
+  const lost = events.filter(
+    ({ spec, status }) =>
+      spec.reason === 'Lost' || (spec.reason === 'Stopped' && downs.includes(status.lastSeen)),
+  );
+  return new Set(lost.map(({ spec }) => spec.regarding.name));
+}
 
 function signal(pid: number): void {
   try {
