@@ -121,14 +121,21 @@ journey('a cluster grows, loses disks and is restored', (step) => {
     const agent = cluster.agents[2];
     if (peer === undefined || agent === undefined) throw new Error('there are three boxes');
     const box = { name: 'pi-3', peer, agent };
+    const lost = present(
+      (await client.cluster()).peers.find(({ id }) => id === box.name),
+      'it is a member',
+    );
     await Promise.all([peer.kill(), agent.kill()]);
     for (const { dataDir } of [peer, agent]) rmSync(dataDir, { recursive: true });
     const { token: invitation } = await client.invite({ role: 'peer' });
     // Refused while the box may be there.
     await cluster.until('it joins again', async () => (await joinMachine(box, invitation)) !== '');
     await cluster.until('three peers vote again', async () => {
-      const { peers } = await client.cluster();
-      return peers.length === 3 && peers.every(({ voter, lastContactMs }) => voter && lastContactMs !== null);
+      const { peers } = (await client.stats()).cluster; // Only the leader has contact with all.
+      expect(peers.map(({ storeId }) => storeId)).not.toContain(lost.storeId);
+      if (peers.length === 3 && peers.every(({ voter, lastContactMs }) => voter && lastContactMs !== null))
+        return true;
+      throw new Error(JSON.stringify(peers));
     });
     await cluster.until('its node is ready again', async () => (await readyNodes()) === 3);
   });
