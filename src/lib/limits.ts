@@ -141,8 +141,11 @@ export const limits = {
   clusterSecretsMax: 8,
   /** How long an invitation is valid, in seconds. */
   inviteSeconds: 900,
-  /** For one try to renew a certificate, in milliseconds: a small board signs slowly. */
-  renewMs: 15_000,
+  /**
+   * For one try to renew a certificate, in milliseconds. It is as long as one issuing process may run: an earlier retry would start
+   * another one, and slow down a busy peer until none finishes in time.
+   */
+  renewMs: 120_000,
   /** For one try to join a cluster, which needs two certificates. */
   joinMs: 45_000,
   /** Timeout of a CA rotation, which signs twice and reseals the keys of all secrets. */

@@ -9,6 +9,7 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { type Founded, foundCluster } from '../../src/platform/pki/bootstrap.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import type { Issue } from '../../src/platform/pki/issuing.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { ClusterSecurity } from '../../src/server/security/cluster-security.ts';
@@ -34,7 +35,7 @@ export interface LabCluster {
   wallMs: number;
 }
 
-export async function labCluster(): Promise<LabCluster> {
+export async function labCluster(issue: Issue = issueHere): Promise<LabCluster> {
   const directories = { peer: await tempDirectory(), agent: await tempDirectory() };
   const server = createServer({ minVersion: 'TLSv1.3', requestCert: true, rejectUnauthorized: false });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -67,7 +68,7 @@ export async function labCluster(): Promise<LabCluster> {
     security,
     wallMs: () => cluster.wallMs,
     renewOwn: async () => {},
-    issue: issueHere,
+    issue,
   });
   const cluster: LabCluster = {
     lab,

@@ -9,6 +9,7 @@ import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { AgentRenewal } from '../../src/platform/pki/agent-renewal.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { identityOf } from '../../src/platform/pki/identity.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { askForRenewal, requestRenewal } from '../../src/platform/pki/renewal-call.ts';
@@ -60,6 +61,23 @@ test('a proxy gets a key of its own, which belongs to its node and renews nothin
     code: 'FORBIDDEN',
   });
   expect(await ask(cluster, { proxyCertificate: first.certificates[0] })).toBeUndefined();
+});
+
+test('a busy peer may take a minute to issue it', async () => {
+  const deadlines: { ms: number; controller: AbortController }[] = [];
+  const cluster = await labCluster((order) => {
+    for (const { ms, controller } of deadlines) if (ms <= 60_000) controller.abort();
+    return issueHere(order);
+  });
+  cluster.lab.raiseLevel(4);
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+    const controller = new AbortController();
+    deadlines.push({ ms, controller });
+    return controller.signal;
+  });
+  onTestFinished(() => timeout.mockRestore());
+  expect(await ask(cluster)).toContain('BEGIN CERTIFICATE');
+  expect(deadlines).not.toEqual([]);
 });
 
 test('a proxy of 0.3.0 finds exactly one name that it knows in that certificate', async () => {

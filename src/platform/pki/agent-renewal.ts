@@ -33,7 +33,7 @@ export class AgentRenewal {
   #isAsking = false;
   #isHurried = false;
   #askedMs = -Infinity;
-  /** The last problem, so that it is logged once. */
+  /** The last problem that was logged. Unreachable peers count only while something waits for a certificate. */
   #problem = '';
 
   constructor(options: AgentRenewalOptions) {
@@ -73,10 +73,10 @@ export class AgentRenewal {
       if (isOrionError(error, 'REMOVED') && !this.#isStopped) onRemoved();
       if (isOrionError(error, 'FORBIDDEN')) this.#isHurried = false;
       const problem = messageOf(error);
-      if (problem !== this.#problem && !isOrionError(error, 'UNREACHABLE')) {
+      if (problem !== this.#problem && (this.#isHurried || !isOrionError(error, 'UNREACHABLE'))) {
         log({ error: problem }, 'cannot renew the certificate of this agent');
+        this.#problem = problem;
       }
-      this.#problem = problem;
     }
     this.#isAsking = false;
     this.#askedMs = performance.now();

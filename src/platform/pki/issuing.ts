@@ -1,5 +1,6 @@
 // Issues a cluster's CA, peer, agent and proxy certificates. Keys are ECDSA P-256, which browsers accept, too.
 
+import { limits } from '../../lib/limits.ts';
 import { callHelper } from '../process/call-helper.ts';
 import { quickTool } from '../process/run.ts';
 import { hostNameOf, type Identity, proxyNamesOf } from './identity.ts';
@@ -138,6 +139,7 @@ export const validity = (nowMs: number, forMs: number): Pick<OrderCommon, 'fromM
 export function issueElsewhere(order: CertificateOrder): Promise<string> {
   return callHelper('certificateIssuer', order, {
     ...quickTool,
+    timeoutMs: limits.renewMs,
     toError: ({ reason }) => new Error(`no certificate was issued for ${order.commonName}: ${reason}`),
   });
 }

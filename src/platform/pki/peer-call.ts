@@ -6,7 +6,7 @@
 import { connect, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { limits, MiB } from '../../lib/limits.ts';
+import { MiB } from '../../lib/limits.ts';
 import { request } from '../net/request.ts';
 import type { Credentials } from './credentials.ts';
 import { presentedBy } from './presented.ts';
@@ -31,6 +31,7 @@ export interface PeerResponse {
 
 /** A response holds a few certificates, or a token. */
 const responseBytesMax = 4 * MiB;
+const responseMs = 15_000;
 /** A machine that is off, or behind a firewall, must not take as long as a slow response may. */
 const connectMs = 10_000;
 
@@ -42,7 +43,7 @@ export async function callPeer({
   headers,
   credentials,
   refusalOf,
-  timeoutMs = limits.renewMs,
+  timeoutMs = responseMs,
 }: PeerCall): Promise<PeerResponse> {
   const signal = AbortSignal.timeout(timeoutMs);
   const socket = await secureConnection(

@@ -2,6 +2,7 @@
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
 import {
   type AgentRenewalBody,
   type RenewResponse,
@@ -54,7 +55,7 @@ async function post(
   url: string,
   credentials: Credentials,
   request: { readonly addresses: readonly string[]; readonly agent?: AgentRenewalBody | undefined },
-  timeoutMs?: number,
+  timeoutMs: number = limits.renewMs,
 ): Promise<RenewResponse> {
   const trust = new Trust(credentials.authorities);
   const { status, body } = await callPeer({
