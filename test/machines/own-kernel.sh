@@ -38,10 +38,12 @@ END
 
 # Runs as PID 1 of the new namespaces, so all processes of the kernel end with it.
 boot_kernel() {
-  local n=$1 files=$dir/$1 cpu
+  local n=$1 files=$dir/$1 cpus cpu
   ip -n "$lan" tuntap add "pi$n" mode tap vnet_hdr; ip -n "$lan" link set "pi$n" master br0 up
   mkdir -p "$dir/share"; mount -t tmpfs tmpfs /dev/shm # The machine's memory is a file there.
-  cpu=$(cut -d' ' -f39 /proc/self/stat) # The kernel traces its processes, which is faster on the same CPU.
+  # The kernel traces its processes, which is faster on the same CPU. The first machine gets the first one, and the others the last.
+  cpus=$(sed -n 's/^Cpus_allowed_list:\s*//p' /proc/self/status)
+  if [ "$n" = 1 ]; then cpu=${cpus%%[,-]*}; else cpu=${cpus##*[,-]}; fi
   TMPDIR=/dev/shm nsenter "--net=/run/netns/$lan" taskset -c "$cpu" "$uml/usr/bin/linux.uml" mem=1536M "ubd0=$files/disk.img" root=/dev/ubda rw \
     "hostfs=$dir/share" uml_dir=/dev/shm "vec0:transport=tap,ifname=pi$n,mac=$(mac_of "$n")" con=null con0=null,fd:1
 }
