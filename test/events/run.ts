@@ -360,10 +360,11 @@ const idsOf = (copies: readonly Copy[]): readonly string[] =>
 
 /** The assignments that were given up with their node. One that was already stopping is reported as stopped at that moment. */
 function lostIn(events: readonly Event[]): ReadonlySet<string> {
-  const downs = events.filter(({ spec }) => spec.reason === 'NodeDown').map(({ status }) => status.lastSeen);
+  const downs = new Set(
+    events.filter(({ spec }) => spec.reason === 'NodeDown').map(({ status }) => status.lastSeen),
+  );
   const lost = events.filter(
-    ({ spec, status }) =>
-      spec.reason === 'Lost' || (spec.reason === 'Stopped' && downs.includes(status.lastSeen)),
+    ({ spec, status }) => spec.reason === 'Lost' || (spec.reason === 'Stopped' && downs.has(status.lastSeen)),
   );
   return new Set(lost.map(({ spec }) => spec.regarding.name));
 }
