@@ -36,6 +36,8 @@ export interface CheckedProcess extends Running {
   readonly startedAt: string;
   /** An earlier agent started it. */
   readonly isAdopted: boolean;
+  /** Clients may use it already, even if no result was saved. That is not so if its agent died during the launch. */
+  readonly mayServe: boolean;
 }
 
 export class HealthChecks {
@@ -49,7 +51,7 @@ export class HealthChecks {
   begin(checked: CheckedProcess): void {
     const { files, clock, fraction, isWaking, modelNamesOf, pausedTimeOf, onReport, onUnhealthy } =
       this.#options;
-    const { assigned, process, startedAt, isAdopted } = checked;
+    const { assigned, process, startedAt, isAdopted, mayServe } = checked;
     const { assignmentId, health } = assigned;
     this.end(assignmentId);
     const saved = isAdopted ? files.load(assignmentId) : undefined;
@@ -67,7 +69,7 @@ export class HealthChecks {
       modelProbe: patient(modelProbeOf(checked, () => modelNamesOf(assigned.service))),
       imageCheck: checked.runtime.healthcheckOf?.(assigned),
       ageMs: isAdopted ? Math.max(0, clock.wallMs() - Date.parse(startedAt)) : 0,
-      known: { ready: isAdopted ? known?.ready : false, hasLived: known?.hasLived ?? false },
+      known: { ready: known?.ready ?? (mayServe ? undefined : false), hasLived: known?.hasLived ?? false },
       onReport: () => onReport(assignmentId),
       onKnown: ({ ready, hasLived }) =>
         files.save(assignmentId, { format: 1, process, ...(ready !== undefined && { ready }), hasLived }),

@@ -427,7 +427,7 @@ export class Supervisor {
         this.#launcher.teardown(replica.assigned, 'startFailed');
       }
     }
-    this.#checkWhileLive(unit);
+    this.#checkWhileLive(unit, before);
     if (replica.phase.kind === 'stopping') this.#pollStoppingSoon();
     // V1: a launch saves the record with its ports, so an end with an immediate retry is not saved separately. An agent that
     // finds the older record learns of the exit from the runtime.
@@ -584,14 +584,15 @@ export class Supervisor {
   }
 
   /** Runs health checks from the start of a process until it exits or is asked to stop (V7). */
-  #checkWhileLive({ replica, ports, adopted }: Unit): void {
+  #checkWhileLive({ replica, ports, adopted }: Unit, before: Replica): void {
     const { assigned, phase } = replica;
     const { assignmentId } = assigned;
     if (phase.kind !== 'starting' && phase.kind !== 'running') return this.#checks.end(assignmentId);
     if (isAttempt(assigned) || this.#checks.reportOf(assignmentId) !== undefined) return;
     const { process, startedAt } = phase;
     const runtime = this.#options.runtimes[assigned.workload.runtime];
-    this.#checks.begin({ assigned, ports, runtime, process, startedAt, isAdopted: adopted });
+    const mayServe = adopted && before.phase.kind !== 'launching';
+    this.#checks.begin({ assigned, ports, runtime, process, startedAt, isAdopted: adopted, mayServe });
   }
 
   /** Health checks change in place. A changed workload is a new assignment. */

@@ -1,7 +1,7 @@
 // Workloads outlive their agent, and the next agent finds them: the same processes, each once.
 
 import { spawn } from 'node:child_process';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readRun } from '../../agent/runtimes/process/shim.ts';
@@ -194,6 +194,22 @@ test('an agent that died between a start and its record finds the process by its
   const found = [];
   for (const id of ['a', 'b']) found.push((await leader.status(id, { state: 'running' }, before)).pid);
   expect(found).toEqual(pids);
+});
+
+test('a process whose agent died during its launch is not ready before its check has passed', async () => {
+  const leader = await gateway();
+  leader.release = 2;
+  const dataDir = temporaryDirectory();
+  leader.desire({ ...assigned('a', script(forever)), health: { ready: { command: ['false'] } } });
+  const [pid] = await runAndKill(leader, dataDir, 'a');
+  const path = join(dataDir, 'replicas', 'a.json');
+  const record = JSON.parse(readFileSync(path, 'utf8'));
+  record.replica.phase = { kind: 'launching' };
+  writeFileSync(path, JSON.stringify(record));
+  rmSync(join(dataDir, 'replicas', 'a.health'));
+  const before = leader.statuses.length;
+  await agentFor(leader, { dataDir });
+  expect(await leader.status('a', { state: 'running' }, before)).toMatchObject({ pid, ready: false });
 });
 
 test('a pid that another process has by now is not adopted', async () => {
