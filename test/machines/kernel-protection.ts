@@ -10,14 +10,15 @@ const daemons = (): Promise<string> => first.root('systemctl show --value -p Mai
 const describe = (pid: string): string => `cat /proc/${pid}/oom_score_adj /proc/${pid}/cgroup`;
 
 export async function assertOnlyDaemonsAreProtected(): Promise<void> {
-  for (const pid of (await daemons()).split(/\s+/)) assert.match(await first.root(describe(pid)), /^-900\n/);
+  for (const one of (await daemons()).split(/\s+/)) assert.match(await first.root(describe(one)), /^-900\n/);
   const settings = await first.root(
     'cd /sys/fs/cgroup/system.slice; cat memory.min orion-peer.service/memory.min orion-peer.service/cpu.weight',
   );
   assert.deepEqual(settings.split('\n').map(Number), [2 ** 28, 2 ** 27, 1_000]);
   const plain = { name: 'plain', command: ['sleep', '86400'] };
   await apply(plain);
-  const replica = await first.root(describe(await first.root(`pgrep -xf 'sleep 86400'`)));
+  const pid = await until('its shell has started the program', () => first.root(`pgrep -xf 'sleep 86400'`));
+  const replica = await first.root(describe(pid));
   assert.match(replica, /^0\n.*orion-replicas\.service.*plain/);
   assert.match(await first.type(`orion exec plain -- ${describe('self')}`), /^0\n.*orion-replicas\.service/);
 }
