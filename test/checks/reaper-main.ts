@@ -6,9 +6,10 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { proxyLimits } from '../../src/lib/limits.ts';
 
-/** A proxy or a helper exits by itself some seconds after its agent's directory is gone. */
-const graceMs = Number(process.env['ORION_CHECK_GRACE_MS'] ?? 30_000);
+/** A proxy or a helper exits by itself some seconds after its agent's directory is gone. A proxy that no agent has reached waits longest. */
+const graceMs = Number(process.env['ORION_CHECK_GRACE_MS'] ?? proxyLimits.firstAgentMs + 10_000);
 const pollMs = 100;
 
 function read(pid: number, file: string): string {
