@@ -260,6 +260,16 @@ describe('sessions', () => {
     expect((await get(path)).statusCode).toBe(401);
   });
 
+  test.each(['db/file?', 'db/file?#path=a', '../file?path=a', 'db#/file?path=a'])(
+    'there is no grant for /api/volumes/%s, which a browser does not send as a download',
+    async (rest) => {
+      const payload = { path: `/api/volumes/${rest}` };
+      const { ticket: headers } = await logIn();
+      const response = await app.inject({ method: 'POST', url: '/api/session/downloads', headers, payload });
+      expect([response.statusCode, response.body]).toEqual([422, expect.stringContaining('"path"')]);
+    },
+  );
+
   test('a link is refused when another request used it first, and after its time', async () => {
     const link = { authorization: `Link ${await linkCode()}` };
     peer.answer = () => ({ kind: 'refused', code: 'CONFLICT', message: '', issues: [] });

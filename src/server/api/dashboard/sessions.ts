@@ -4,7 +4,9 @@ import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../../../lib/clock.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { randomId } from '../../../lib/hash.ts';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { loginFragment, type Session } from '../../../model/security/sessions.ts';
+import { downloadLinkSchema } from '../../../model/volumes/files-schema.ts';
 import type { LoginLink } from '../../../protocol/api/tokens.ts';
 import { callerOf, invalidSession } from '../callers.ts';
 import { isForwarded } from '../client-address.ts';
@@ -124,7 +126,7 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
 
     handle(sessionSpec.grantDownload, async ({ request, reply, readBody }) => {
       const { pathname, search } = new URL((await readBody()).path, 'https://peer'); // As a browser will send it.
-      const path = pathname + search;
+      const { path } = parseFields(downloadLinkSchema, { path: pathname + search });
       const token = tokenOf(request);
       const grant = token === undefined ? '' : `&grant=${credentials.issue('grant', token, path)}`;
       return sendJson(reply, 200, { path: path + grant });
