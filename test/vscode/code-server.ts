@@ -30,6 +30,7 @@ const settings = {
   'security.workspace.trust.startupPrompt': 'never',
   'terminal.integrated.gpuAcceleration': 'off', // puts the terminal's text into the page
   'terminal.integrated.localEchoEnabled': 'off',
+  'workbench.editor.enablePreview': false, // the next file would replace one whose double click was missed
   'workbench.hover.delay': 3_600_000, // a tooltip could cover the next click
   'workbench.reduceMotion': 'on',
   'workbench.secondarySideBar.defaultVisibility': 'hidden',

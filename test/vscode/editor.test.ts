@@ -128,6 +128,7 @@ journey(
       await page.locator('.activitybar').getByRole('tab', { name: 'orion' }).click();
       await code.row('home: selected · 1 node · 0 services').waitFor();
       await code.row(`${home.cluster.agents[0]?.id}: ready`).waitFor();
+      await page.locator('.monaco-editor[data-uri$="/orion.yaml"]').waitFor();
       await code.lens('Plan on home').click();
       await see(code.terminal, 'service/storefront: replica 0 on');
       await code.screenshot('plan');
