@@ -79,7 +79,8 @@ journey(
     afterAll(async () => {
       registry?.close();
       // An agent that was killed in a trial leaves these until its next start.
-      for (const point of mountsWithin(lab?.directory ?? '/none').filter((one) => one.includes('/.scratch/')))
+      const points = (lab?.nodes ?? []).flatMap(({ agent }) => mountsWithin(agent.dataDir));
+      for (const point of points.filter((one) => one.includes('/.scratch/')))
         execFileSync('umount', ['--lazy', point]);
       await lab?.close();
     });
@@ -107,8 +108,12 @@ journey(
       (await lab.cluster.get<Service>('/api/services/notes-web')).body;
     const photos = async (): Promise<Volume> =>
       (await lab.cluster.get<Volume>('/api/volumes/notes-photos')).body;
+    /** An agent also sees the mounts of other tests on this host. */
     const overlaysOn = ({ agent }: LabNode): string[] =>
-      fs.readFileSync(`/proc/${agent.pid}/mountinfo`, 'utf8').match(/\S+\/\.scratch\/\S+/g) ?? [];
+      fs
+        .readFileSync(`/proc/${agent.pid}/mountinfo`, 'utf8')
+        .split(' ')
+        .filter((field) => field.startsWith(`${agent.dataDir}/`) && field.includes('/.scratch/'));
     const untilCopied = () =>
       lab.cluster.until(
         'the holder has a current copy',
