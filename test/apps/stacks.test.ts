@@ -231,8 +231,12 @@ journey(
 
     step('a Traefik that orion runs gets the line that frees its port, and then finds the app', async () => {
       const container = second.engine.cli('ps', '-q', '--filter', 'label=orion.service=wiki-app').trim();
-      second.engine.cli('network', 'disconnect', 'edge', container);
-      second.engine.cli('network', 'rm', 'edge'); // So that the agent has to create it.
+      // The agent connects the container again at its next scan, which may come between the two commands.
+      await lab.cluster.until('the network is gone, so that the agent has to create it', () => {
+        second.engine.cli('network', 'disconnect', 'edge', container);
+        second.engine.cli('network', 'rm', 'edge');
+        return true;
+      });
       const project = { services: { traefik: traefik(['80:80']) }, networks: { edge: { name: 'edge' } } };
       const refusal = await start('gate', project).catch((error: Error) => error.message);
       const command = /free it with: orion (.*)/.exec(refusal)?.[1] ?? refusal;
