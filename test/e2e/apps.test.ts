@@ -82,6 +82,7 @@ test('an app waits for its step, and moves as one at a drain and after the loss 
   await agent.kill();
   await nodeOfStart(3);
   expect(seen().slice(4)).toEqual([`db@${second}`, `web@${second}`, `db@${third}`, `web@${third}`]);
+  await cluster.untilRuns('web', 1); // Until then, the app would move back to a node that returns.
   agent.start();
   await cluster.until(
     'the lost node has stopped its replicas',
