@@ -5,7 +5,6 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
-import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import type { Service, Volume } from '../../src/model/objects.ts';
 import type { VolumeHistory } from '../../src/model/volumes/history-schema.ts';
 import { journey } from '../journey.ts';
@@ -78,10 +77,6 @@ journey(
     });
     afterAll(async () => {
       registry?.close();
-      // An agent that was killed in a trial leaves these until its next start.
-      const points = (lab?.nodes ?? []).flatMap(({ agent }) => mountsWithin(agent.dataDir));
-      for (const point of points.filter((one) => one.includes('/.scratch/')))
-        execFileSync('umount', ['--lazy', point]);
       await lab?.close();
     });
 

@@ -10,9 +10,11 @@
 // H1. What is started in a box ends with `close`, or with this process, however it ends.
 // H2. Several processes can have such networks with the same addresses at the same time.
 
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import { bootId, identify, isAlive } from '../../agent/runtimes/process/process-table.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import { killHard, pidsWritingBelow, removeTestDirectory } from '../e2e/leftovers.ts';
@@ -135,5 +137,8 @@ async function remove(directory: string): Promise<void> {
     for (const pid of pids) killHard(pid);
     return pids.length === 0;
   });
+  // An agent that was killed in a trial leaves its overlays until its next start.
+  for (const point of mountsWithin(directory).filter((one) => one.includes('/.scratch/')))
+    spawnSync('umount', ['--lazy', point]);
   await removeTestDirectory(directory);
 }
