@@ -40,7 +40,7 @@ test.each(['inspect/get', 'inspect/logs', 'services/delete', 'services/scale'])(
     const loaded = loadedBy(`src/cli/commands/${command}.ts`);
     expect(loaded).toContain('src/client/index.ts');
     const heavy = loaded.filter((name) =>
-      /^(src\/server\/|agent\/|raft\/|fastify|pino|classic-level|msgpackr|zod|yaml)/.test(name),
+      /^(src\/server\/|agent\/|raft\/|fastify|pino|(classic-)?level|msgpackr|zod|yaml)/.test(name),
     );
     expect(heavy).toEqual([]);
   },

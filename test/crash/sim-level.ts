@@ -10,9 +10,14 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { byCodeUnits } from '../../src/server/state/row.ts';
 import { type Disk, type DiskFile, readWhole } from '../../src/server/storage/disk.ts';
-import type { Level, LevelAt, LevelBatch, LevelIterator } from '../../src/server/storage/state-database.ts';
+import type {
+  LevelAt,
+  LevelBatch,
+  LevelDatabase,
+  LevelIterator,
+} from '../../src/server/storage/state-database.ts';
 
-type View = ReturnType<Level['snapshot']>;
+type View = ReturnType<LevelDatabase['snapshot']>;
 type Change = readonly [key: string, value: Buffer | undefined];
 
 const headerBytes = 8;
@@ -24,7 +29,7 @@ export const simLevelAt =
   (path) =>
     new SimLevel(disk, path);
 
-class SimLevel implements Level {
+class SimLevel implements LevelDatabase {
   readonly #disk: Disk;
   readonly #path: string;
   #rows = new Map<string, Buffer>();
@@ -79,7 +84,7 @@ class SimLevel implements Level {
     };
   }
 
-  iterator({ gt, gte, snapshot }: Parameters<Level['iterator']>[0]): LevelIterator {
+  iterator({ gt, gte, snapshot }: Parameters<LevelDatabase['iterator']>[0]): LevelIterator {
     const isWithin = ([key]: [string, Buffer]): boolean =>
       (gt === undefined || key > gt) && (gte === undefined || key >= gte);
     const rows = [...this.#rowsOf(snapshot)].filter(isWithin).toSorted(([a], [b]) => byCodeUnits(a, b));

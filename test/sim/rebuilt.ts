@@ -16,7 +16,7 @@ export const root = ((): string => {
 })();
 
 /** A library that cannot be built into a module, nor is needed by what is simulated. */
-const native = 'classic-level';
+const native = 'level';
 
 /** `path` is relative to the root; answers with the text that is built in the place of `source`. */
 export type Change = (path: string, source: string) => string;
@@ -27,7 +27,7 @@ export async function rebuild(entry: string, change: Change): Promise<unknown> {
     name: 'change',
     enforce: 'pre',
     resolveId: (id) => (id === native ? `\0${native}` : undefined),
-    load: (id) => (id === `\0${native}` ? 'export class ClassicLevel {}' : undefined),
+    load: (id) => (id === `\0${native}` ? 'export class Level {}' : undefined),
     transform: (source, id) => change(relative(root, id), source),
   };
   const built = await build({

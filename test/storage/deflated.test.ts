@@ -1,6 +1,6 @@
 // Texts of some size are stored deflated.
 
-import { ClassicLevel } from 'classic-level';
+import { Level } from 'level';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openStateStore } from '../../src/server/storage/state-store.ts';
@@ -20,7 +20,7 @@ test('a text of some size is deflated and comes back as it was, and one bit of i
   await store.flush({ snapshot: pointAt(1), rows });
   await store.close();
 
-  const level = new ClassicLevel<string, Buffer>(join(directory, '0000000001'), { valueEncoding: 'buffer' });
+  const level = new Level<string, Buffer>(join(directory, '0000000001'), { valueEncoding: 'buffer' });
   const stored = await level.getMany(keys);
   await level.close();
   const areSmaller = stored.map((value, i) => value !== undefined && value.length < (sizes[i] ?? 0));

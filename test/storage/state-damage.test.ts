@@ -1,6 +1,6 @@
 // Rotten bits in every kind of file that a state consists of: what was flushed is served whole, or not at all.
 
-import { ClassicLevel } from 'classic-level';
+import { Level } from 'level';
 import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { present } from '../../src/lib/assert.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import type { Row, RowKey } from '../../src/server/state/row.ts';
 import { storageLimits } from '../../src/server/storage/limits.ts';
-import { classicLevelAt, type LevelAt } from '../../src/server/storage/state-database.ts';
+import { levelOnDisk, type LevelAt } from '../../src/server/storage/state-database.ts';
 import { openStateStore } from '../../src/server/storage/state-store.ts';
 import { builtFile } from '../lib/built.ts';
 import { pointAt, setting, settingKey } from './state-store-suite.ts';
@@ -131,9 +131,9 @@ test.each([
 /** Lets `change` meddle with the rows of a state behind its back. */
 async function meddle(
   directory: string,
-  change: (level: ClassicLevel<string, Buffer>) => Promise<void>,
+  change: (level: Level<string, Buffer>) => Promise<void>,
 ): Promise<void> {
-  const level = new ClassicLevel<string, Buffer>(join(directory, inUse), { valueEncoding: 'buffer' });
+  const level = new Level<string, Buffer>(join(directory, inUse), { valueEncoding: 'buffer' });
   await change(level);
   await level.close();
 }
@@ -146,19 +146,19 @@ function sealed(key: string, text: string): Buffer {
 }
 
 test.each([
-  ['is gone', (level: ClassicLevel<string, Buffer>) => level.del('setting/row-1')],
+  ['is gone', (level: Level<string, Buffer>) => level.del('setting/row-1')],
   [
     'is of another time',
-    (level: ClassicLevel<string, Buffer>) =>
+    (level: Level<string, Buffer>) =>
       level.put('setting/row-1', sealed('setting/row-1', encodeRow(setting('row-1', 'older')))),
   ],
   [
     'stands at the key of another',
-    async (level: ClassicLevel<string, Buffer>) =>
+    async (level: Level<string, Buffer>) =>
       level.put('setting/row-1', present(await level.get('setting/row-2'), 'a row')),
   ],
-  ['is no row', (level: ClassicLevel<string, Buffer>) => level.put('setting/row-1', Buffer.from('row'))],
-  ['says what they are and is gone', (level: ClassicLevel<string, Buffer>) => level.del('!meta')],
+  ['is no row', (level: Level<string, Buffer>) => level.put('setting/row-1', Buffer.from('row'))],
+  ['says what they are and is gone', (level: Level<string, Buffer>) => level.del('!meta')],
 ])('a row that %s is noticed when the state is loaded', async (_, change) => {
   const sound = await soundState();
   await meddle(sound.directory, change);
@@ -168,7 +168,7 @@ test.each([
 /** LevelDB, whose iterators show the rows as `lie` changes them. */
 function lyingLevel(lie: (rows: [key: string, value: Buffer][]) => [key: string, value: Buffer][]): LevelAt {
   return (path) => {
-    const level = classicLevelAt(path);
+    const level = levelOnDisk(path);
     return {
       open: () => level.open(),
       close: () => level.close(),

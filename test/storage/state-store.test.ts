@@ -1,4 +1,4 @@
-import { ClassicLevel } from 'classic-level';
+import { Level } from 'level';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { StateStore } from '../../src/server/peer/ports.ts';
@@ -41,7 +41,7 @@ test('the format on disk is that of the first release until the level rises', as
   await store.load();
   const formatOnDisk = async (): Promise<unknown> => {
     await store.close();
-    const level = new ClassicLevel<string, Buffer>(join(directory, '0000000001'), {
+    const level = new Level<string, Buffer>(join(directory, '0000000001'), {
       valueEncoding: 'buffer',
     });
     const value = await level.get('!meta');

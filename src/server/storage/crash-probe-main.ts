@@ -2,13 +2,13 @@
 // parent, because LevelDB allows only one process per state.
 
 import { nodeDisk } from './node-disk.ts';
-import { classicLevelAt, StateDatabase } from './state-database.ts';
+import { levelOnDisk, StateDatabase } from './state-database.ts';
 
 process.on('disconnect', () => process.exit(0));
 
 try {
   const path = process.argv[2] ?? '';
-  const database = await StateDatabase.open({ path, disk: nodeDisk, levelAt: classicLevelAt });
+  const database = await StateDatabase.open({ path, disk: nodeDisk, levelAt: levelOnDisk });
   await database.record();
   for await (const rows of database.rows()) void rows;
 } catch {

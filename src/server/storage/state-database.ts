@@ -17,7 +17,8 @@
 // B5. The record contains the hash of the rows (state-hash.ts), so a missing row is not mistaken for a
 //     deleted one. The rows and record of one batch can vanish together, which leaves a complete older state.
 
-import { ClassicLevel, type Snapshot as LevelSnapshot } from 'classic-level';
+import type { Snapshot as LevelSnapshot } from 'classic-level';
+import { Level } from 'level';
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Snapshot } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
@@ -74,7 +75,7 @@ export interface StateView {
 }
 
 /** The part of LevelDB that a state uses. Tests substitute a model on a simulated disk. */
-export interface Level {
+export interface LevelDatabase {
   open(): Promise<void>;
   close(): Promise<void>;
   get(key: string, options: { readonly snapshot?: LevelSnapshot }): Promise<Buffer | undefined>;
@@ -104,19 +105,18 @@ export interface LevelIterator {
 }
 
 /** The database at a path, not open yet. */
-export type LevelAt = (path: string) => Level;
+export type LevelAt = (path: string) => LevelDatabase;
 
-export const classicLevelAt: LevelAt = (path) =>
-  new ClassicLevel<string, Buffer>(path, { valueEncoding: 'buffer' });
+export const levelOnDisk: LevelAt = (path) => new Level<string, Buffer>(path, { valueEncoding: 'buffer' });
 
 export class StateDatabase {
   readonly path: string;
-  readonly #level: Level;
+  readonly #level: LevelDatabase;
   readonly #disk: Disk;
   /** The format of the stored state. */
   #format = firstFormat;
 
-  private constructor(path: string, level: Level, disk: Disk) {
+  private constructor(path: string, level: LevelDatabase, disk: Disk) {
     this.path = path;
     this.#level = level;
     this.#disk = disk;

@@ -27,7 +27,7 @@ import { nodeDisk } from './node-disk.ts';
 import { LevelSnapshotSource } from './snapshot-source.ts';
 import { isSameState, StagedState } from './staged-state.ts';
 import {
-  classicLevelAt,
+  levelOnDisk,
   type LevelAt,
   RowDigests,
   type StateDatabase,
@@ -61,7 +61,7 @@ export async function openStateStore(options: {
   readonly logger?: Log;
 }): Promise<StateStore> {
   const { directory, chunkBytes = storageLimits.snapshotChunkBytes } = options;
-  const { disk = nodeDisk, levelAt = classicLevelAt, logger = () => undefined } = options;
+  const { disk = nodeDisk, levelAt = levelOnDisk, logger = () => undefined } = options;
   const layout = await StateLayout.open({
     directory,
     disk,
