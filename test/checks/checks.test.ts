@@ -1,4 +1,4 @@
-// The runner of the checks: counting, skip rules, stages, the record, scheduling and the table of suites.
+// The runner of the checks: counting, skip rules, isolation, the record, scheduling and the table of suites.
 
 import { execFileSync } from 'node:child_process';
 import {
@@ -13,35 +13,38 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { findProgram } from '../agent/containers/engine.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { canHost } from '../hosts/hosts.ts';
 import { countPrinted, countVitest, resultOf } from './counting.ts';
-import { cleanCommit, type Pass, readPasses, recordFile, recordPass, statusLines } from './record.ts';
-import { suiteLines, timeLine, totals } from './report.ts';
-import { runStage, type StageOutcome, type StageRun } from './run-stage.ts';
+import { cleanCommit, type Entry, readRecord, recordAttempt, recordFile, statusLines } from './record.ts';
+import { summaryLines, totals } from './report.ts';
+import { type QueueRun, runQueue } from './run-queue.ts';
 import { runSuite } from './run-suite.ts';
-import { schedule } from './schedule.ts';
-import { type Suite, withSizes } from './suite.ts';
+import { packed, schedule } from './schedule.ts';
+import { allCores, type Suite, withSizes } from './suite.ts';
 import { groups, landingTier } from './suites.ts';
 
 const builtPath = (path: string): string => join(projectRoot, 'dist', path);
 
+const reaper = `tini -s -- node ${builtPath('test/checks/reaper-main.js')}`;
+
 const shellSuite = (name: string, script: string, report: Suite['report'] = 'status'): Suite => ({
   name,
-  slots: 1,
+  cores: 1,
   report,
   command: `sh -c '${script}'`,
 });
 
-const runIn = (logDirectory: string): StageRun => ({
+const runIn = (logDirectory: string): QueueRun => ({
+  cores: 2,
   logDirectory,
   env: process.env,
   signal: new AbortController().signal,
   isFull: false,
-  reaper: 'env',
+  wrapper: 'env',
   watchHost: () => () => [],
   print: () => undefined,
   onOutcome: () => undefined,
@@ -49,7 +52,11 @@ const runIn = (logDirectory: string): StageRun => ({
 
 function temporaryDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'orion-checks-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  vi.stubEnv('TMPDIR', directory); // A failed suite keeps its temporary files.
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(directory, { recursive: true });
+  });
   return directory;
 }
 
@@ -124,7 +131,7 @@ describe('what a suite leaves on the machine', () => {
     const outcome = await runSuite(shellSuite('a', `${daemon} ${started}`), {
       ...run,
       env: { ...process.env, ORION_CHECK_GRACE_MS: '0' },
-      reaper: `tini -s -- node ${builtPath('test/checks/reaper-main.js')}`,
+      wrapper: reaper,
     });
     expect(outcome).toMatchObject({ failed: 1, problems: [`left behind: sleep 600 (in ${projectRoot})`] });
     await until('it is gone', () => !existsSync(`/proc/${readFileSync(pidFile, 'utf8').trim()}`));
@@ -174,80 +181,174 @@ describe('what a suite leaves on the machine', () => {
   );
 });
 
-describe('a stage', () => {
-  /** `once` fails only in its first run. */
-  async function runFailing(repeatsFailures: boolean): Promise<StageOutcome> {
+describe.skipIf(!canHost)('an isolated suite', () => {
+  const wrapper = `test/checks/isolate.sh ${reaper}`;
+
+  test('shares neither mounts, temporary files nor engine state with one that runs beside it', async () => {
+    const run = { ...runIn(temporaryDirectory()), wrapper };
+    const [first, second, point] = ['first', 'second', 'point'].map((name) => join(run.logDirectory, name));
+    const files = ['/tmp', '/run', '/dev/shm', '/var/lib/containers', point].map(
+      (one) => `${one}/orion-mark`,
+    );
+    const waitFor = (path = ''): string => `until test -e ${path}; do sleep 0.01; done`;
+    const writes = `mkdir ${point} && mount -t tmpfs none ${point} && touch ${files.join(' ')}; status=$?`;
+    const attempts = await runQueue(
+      [
+        shellSuite('writer', `${writes}; touch ${first}; ${waitFor(second)}; exit $status`),
+        shellSuite('reader', `${waitFor(first)}; ls ${files.join(' ')} 2>/dev/null; touch ${second}`),
+      ],
+      run,
+    );
+    expect(totals(attempts)).toMatchObject({ passed: 2, failed: 0 });
+    expect([...attempts.values()].flat().map(({ output }) => output.includes('orion-mark'))).toEqual([
+      false,
+      false,
+    ]);
+    expect(files.filter((file) => existsSync(file))).toEqual([]);
+  });
+
+  test.each([
+    ['true', false],
+    ['false', true],
+  ])('that ends with `%s` keeps its /tmp: %s', async (command, isKept) => {
+    const suite = shellSuite('a', `touch /tmp/evidence; ${command}`);
+    const { scratch } = await runSuite(suite, { ...runIn(temporaryDirectory()), wrapper });
+    expect(existsSync(join(scratch, 'evidence'))).toBe(isKept);
+  });
+
+  test('is charged the CPU time of a daemon, as the daemon itself counts it', async () => {
+    const run = { ...runIn(temporaryDirectory()), wrapper };
+    const spin = 'while (Object.values(process.cpuUsage()).reduce((a, b) => a + b) < 1e6);';
+    const { cpuSeconds } = await runSuite(shellSuite('a', `setsid -f node -e "${spin}"`), run);
+    expect(cpuSeconds).toBeGreaterThanOrEqual(0.95);
+  });
+});
+
+describe('the queue', () => {
+  /** `once` fails only in its first attempt. */
+  async function runFailing(more: Partial<Suite>) {
     const run = runIn(temporaryDirectory());
     const mark = join(run.logDirectory, 'mark');
     const suites = [
       shellSuite('once', `test -e ${mark} || { touch ${mark}; echo first log; exit 1; }`),
       shellSuite('always', 'false'),
       shellSuite('never', 'true'),
-    ];
-    return runStage({ name: 'a', budgetMinutes: 0, repeatsFailures, suites }, run);
+    ].map((suite) => Object.assign(suite, more));
+    const recorded: string[] = [];
+    const onOutcome: QueueRun['onOutcome'] = ({ name }, { failed }) =>
+      void recorded.push(`${name} ${failed}`);
+    const attempts = await runQueue(suites, { ...run, onOutcome });
+    return { ...totals(attempts), recorded, lines: summaryLines(attempts, ({ name }) => `check ${name}`) };
   }
 
-  test('of journeys passes a suite that fails once, and reports it with the first log', async () => {
-    const outcome = await runFailing(true);
-    expect(totals([outcome])).toEqual({ passed: 2, failed: 1 });
-    expect(suiteLines(outcome).filter((line) => line.startsWith('flaky'))).toEqual(['flaky: once']);
-    expect(suiteLines(outcome)).toContain('   first log');
-    expect(timeLine(outcome)).toContain('over its budget');
+  test('passes a journey that fails once, and reports and records both attempts', async () => {
+    const { passed, failed, recorded, lines } = await runFailing({ repeatsFailure: true, budgetMinutes: 0 });
+    expect({ passed, failed }).toEqual({ passed: 2, failed: 1 });
+    expect(recorded.toSorted()).toEqual(['always 1', 'always 1', 'never 0', 'once 0', 'once 1']);
+    expect(lines.filter((line) => line.startsWith('flaky'))).toEqual(['flaky: once']);
+    expect(lines).toContain('   first log');
+    expect(lines[0]).toContain('over its budget');
   });
 
-  test('of deterministic suites repeats nothing', async () => {
-    expect(totals([await runFailing(false)])).toEqual({ passed: 1, failed: 2 });
+  test('repeats no other suite, and says how to repeat each failure', async () => {
+    const { passed, failed, lines } = await runFailing({});
+    expect({ passed, failed }).toEqual({ passed: 1, failed: 2 });
+    expect(lines.flatMap((line) => /check \w+$/.exec(line) ?? [])).toEqual(['check once', 'check always']);
   });
 
   test('that is interrupted fails the suites that did not start', async () => {
     const run = { ...runIn(temporaryDirectory()), signal: AbortSignal.abort() };
-    const outcome = await runStage({ name: 'a', suites: [shellSuite('a', 'true')] }, run);
-    expect(totals([outcome])).toEqual({ passed: 0, failed: 1 });
+    expect(totals(await runQueue([shellSuite('a', 'true')], run))).toMatchObject({ passed: 0, failed: 1 });
+  });
+
+  test('gives a suite the seed of the run, unless it has its own', async () => {
+    const run = { ...runIn(temporaryDirectory()), env: { ...process.env, ORION_TEST_SEED: '3' } };
+    const suite = shellSuite('a', 'echo $ORION_TEST_SEED passed, 0 failed', 'printed');
+    expect(await runSuite(suite, run)).toMatchObject({ passed: 3 });
+    expect(await runSuite({ ...suite, seed: 7 }, run)).toMatchObject({ passed: 7 });
+  });
+
+  /** The names of the running jobs, as each one starts. Jobs end in the order in which they have started. */
+  async function startsOf(jobs: readonly Pick<Suite, 'name' | 'cores' | 'lock'>[]): Promise<string[]> {
+    const [running, starts] = [new Set<string>(), [] as string[]];
+    await schedule(jobs, 2, async ({ name }) => {
+      starts.push([...running.add(name)].join(''));
+      await setImmediate();
+      running.delete(name);
+    });
+    return starts;
+  }
+
+  test('starts no more than the cores can carry, and fills a gap with a later suite', async () => {
+    const jobs = Object.entries({ a: allCores, b: 1.3, c: 1, d: 0.65, e: 1 }).map(([name, cores]) => ({
+      name,
+      cores,
+    }));
+    expect(await startsOf(jobs)).toEqual(['a', 'b', 'bd', 'dc', 'ce']);
+  });
+
+  test('runs suites with the same lock one at a time', async () => {
+    const [a, b] = ['a', 'b'].map((name) => ({ name, cores: 0.5, lock: 'machines' }));
+    expect(await startsOf([a!, b!, { name: 'c', cores: 0.5 }])).toEqual(['a', 'ac', 'cb']);
+  });
+
+  test('begins with the largest suites, those with a lock, and the longest', () => {
+    const sizes = { short: 1, long: 1, locked: 1, small: 0.5, alone: allCores, lonelier: allCores };
+    const suites = Object.entries(sizes).map(([name, cores]) =>
+      Object.assign(shellSuite(name, 'true'), { cores }, name === 'locked' ? { lock: 'machines' } : {}),
+    );
+    const order = packed(suites, ({ name }) => (name.startsWith('lon') ? Infinity : 1));
+    expect(order.map(({ name }) => name).join(' ')).toBe('lonelier alone locked long short small');
   });
 });
 
 describe('the record', () => {
-  const stages = [['a', 'b'], ['c'], ['d']].map((names) => ({
+  const someGroups = [['a', 'b'], ['c'], ['d']].map((names) => ({
     name: `group-${names.join('')}`,
     suites: names.map((name) => shellSuite(name, 'true')),
   }));
-  const pass = (suite: string, day: string): Pass => ({
+  const entry = (suite: string, day: number, result = 'passed'): Entry => ({
     suite,
-    date: `2026-01-${day}T00:00Z`,
+    date: `2026-01-0${day}T00:00Z`,
     commit: 'abc',
-    seed: '1',
+    seed: `10${day}`,
     seconds: '2',
+    cpu: '1',
+    result,
   });
-  function project(): string {
+  function project(...entries: readonly Entry[]): string {
     const root = temporaryDirectory();
     mkdirSync(join(root, '.ci'));
+    for (const one of entries) recordAttempt(root, someGroups, one);
     return root;
   }
 
   test('keeps the last pass of each suite, and lists the oldest group first', () => {
-    const root = project();
-    for (const one of [
-      pass('c', '02'),
-      pass('a', '01'),
-      pass('b', '04'),
-      pass('a', '03'),
-      pass('gone', '05'),
-    ])
-      recordPass(root, stages, one);
-    const passes = readPasses(root);
-    expect([...passes.values()]).toEqual([pass('a', '03'), pass('b', '04'), pass('c', '02')]);
-    expect(statusLines(stages, passes).flatMap((line) => /^group-\w+/.exec(line) ?? [])).toEqual([
+    const record = readRecord(
+      project(entry('c', 2), entry('a', 1), entry('b', 4), entry('a', 3), entry('gone', 5)),
+    );
+    expect(record).toEqual([entry('c', 2), entry('a', 3), entry('b', 4)]);
+    expect(statusLines(someGroups, record).flatMap((line) => /^group-\w+/.exec(line) ?? [])).toEqual([
       'group-d',
       'group-c',
       'group-ab',
     ]);
   });
 
-  test('is read after a merge that kept both lines, and with lines that are no passes', () => {
+  test('keeps the last five failed attempts with their seeds, also after a pass', () => {
+    const failures = [1, 2, 3, 4, 5, 6].map((day) => entry('a', day, 'failed'));
+    const record = readRecord(project(...failures, entry('a', 7), entry('c', 8, 'failed')));
+    expect(record).toEqual([...failures.slice(1), entry('a', 7), entry('c', 8, 'failed')]);
+    const lines = statusLines(someGroups, record);
+    expect(lines).toContainEqual(expect.stringMatching(/^ {2}a .*01-07.* 1 s of CPU .*failed: 5.*seed 106$/));
+    expect(lines).toContainEqual(expect.stringMatching(/^ {2}c .*never passed/));
+  });
+
+  test('is read after a merge that kept the lines of both sides, and with lines that are no entries', () => {
     const root = project();
-    const lines = [pass('a', '03'), pass('a', '01')].map((one) => Object.values(one).join('\t'));
+    const lines = [entry('a', 3), entry('a', 1), entry('a', 3)].map((one) => Object.values(one).join('\t'));
     writeFileSync(join(root, recordFile), ['=======', ...lines].join('\r\n'));
-    expect([...readPasses(root).values()]).toEqual([pass('a', '03')]);
+    expect(readRecord(root)).toEqual([entry('a', 1), entry('a', 3)]);
   });
 
   test('names a commit only if nothing else has changed', () => {
@@ -259,33 +360,21 @@ describe('the record', () => {
       });
     git('init', '-q');
     git('commit', '-qm', 'empty', '--allow-empty');
-    recordPass(root, stages, pass('a', '01'));
+    recordAttempt(root, someGroups, entry('a', 1));
     expect(cleanCommit(root)).toBe(git('rev-parse', 'HEAD').slice(0, 8));
     writeFileSync(join(root, 'new'), '');
     expect(cleanCommit(root)).toBeUndefined();
   });
 });
 
-test('jobs start in order and share the slots', async () => {
-  const loads: number[] = [];
-  let load = 0;
-  await schedule([1, 1, 3, 1, 1, 1], 3, Number, async (slots) => {
-    loads.push((load += slots));
-    await setImmediate();
-    load -= slots;
-  });
-  expect(loads).toEqual([1, 2, 3, 1, 2, 3]);
-  expect(load).toBe(0);
-});
-
 describe('the table of suites', () => {
   const inGroups = groups.flatMap((group) => group.suites);
-  const suites = [...landingTier.flatMap((stage) => stage.suites), ...inGroups];
+  const suites = [...landingTier, ...inGroups];
   const covers = (pattern: string, path: string): boolean =>
     pattern.endsWith('/') ? path.startsWith(pattern) : path === pattern;
 
   test('has unique names, and only files and programs that exist', () => {
-    const names = [...groups, ...inGroups].map(({ name }) => name);
+    const names = ['all', ...[...groups, ...suites].map(({ name }) => name)];
     expect(names).toEqual([...new Set(names)]);
     const paths = suites.flatMap(({ files = [] }) => files);
     expect(paths.filter((path) => !existsSync(join(projectRoot, path)))).toEqual([]);
@@ -306,7 +395,7 @@ describe('the table of suites', () => {
             ? suites
                 .filter(({ files }) => files?.some((pattern) => covers(pattern, path)))
                 .map(({ name }) => name)
-            : ['short'],
+            : [projectName],
         );
     const testFiles = readdirSync(join(projectRoot, 'test'), { recursive: true, encoding: 'utf8' })
       .filter((file) => /\.test\.\w+$/.test(file))

@@ -59,6 +59,11 @@ export function leftBehind(output: string): readonly string[] {
   return output.match(/^left behind: .*$/gm) ?? [];
 }
 
+/** The last line of reaper-main.ts. It is missing if the reaper was killed. */
+export function cpuSecondsIn(output: string): number {
+  return Number([...output.matchAll(/^CPU seconds: ([\d.]+)$/gm)].at(-1)?.[1] ?? 0);
+}
+
 /** `exit` is the suite's exit status, or the signal that killed it. `traces` are what it left on the machine. */
 export function resultOf(
   counts: Counts | undefined,

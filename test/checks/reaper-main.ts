@@ -1,4 +1,5 @@
-// Runs a command, and then reports and kills the processes that it left behind: `tini -s -- node reaper-main.js COMMAND...`.
+// Runs a command, reports and kills the processes that it left behind, and prints the CPU time of all:
+// `tini -s -- node reaper-main.js COMMAND...`.
 // tini is a subreaper, so every process that the command started stays below it, also one that became a daemon.
 
 import { spawn } from 'node:child_process';
@@ -7,6 +8,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { proxyLimits } from '../../src/lib/limits.ts';
+import { meterCpu } from './cpu-meter.ts';
 
 /** A proxy or a helper exits by itself some seconds after its agent's directory is gone. A proxy that no agent has reached waits longest. */
 const graceMs = Number(process.env['ORION_CHECK_GRACE_MS'] ?? proxyLimits.firstAgentMs + 10_000);
@@ -37,6 +39,7 @@ const orphans = (): number[] =>
     .filter((pid) => pid !== process.pid && read(pid, 'status').includes(`\nPPid:\t${process.ppid}\n`));
 
 const [program = '', ...args] = process.argv.slice(2);
+const stopMeter = meterCpu(process.ppid);
 const child = spawn(program, args, { stdio: 'inherit' });
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill());
 const [status, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
@@ -58,4 +61,5 @@ for (let pids = survivors(); pids.length > 0; pids = survivors()) {
   }
   await sleep(pollMs);
 }
+process.stdout.write(`\nCPU seconds: ${stopMeter()}\n`);
 process.exitCode = status ?? 128 + constants.signals[signal];

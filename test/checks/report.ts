@@ -1,8 +1,9 @@
 // The summary of a run. It repeats the causes of failures, because CI systems often keep only the end of a log.
 
-import type { StageOutcome } from './run-stage.ts';
+import type { Attempts } from './run-queue.ts';
 import type { Outcome } from './run-suite.ts';
 import { skipReason } from './skips.ts';
+import type { Suite } from './suite.ts';
 
 const excerptLinesMax = 30;
 const excerptLineCharsMax = 700;
@@ -14,10 +15,16 @@ export function duration(seconds: number): string {
 
 const indented = (line: string): string => `   ${line.slice(0, excerptLineCharsMax)}`;
 
+export function overBudget(seconds: number, budgetMinutes = Infinity): string {
+  return seconds > budgetMinutes * 60 ? `, over its budget of ${budgetMinutes} min` : '';
+}
+
 /** With the failures that the suite's own output does not show. */
-export function headline(name: string, { passed, failed, skipped, seconds, problems }: Outcome): string {
+export function headline({ name, budgetMinutes }: Suite, outcome: Outcome): string {
+  const { passed, failed, skipped, seconds, cpuSeconds, problems } = outcome;
   const counts = `${passed} passed, ${failed} failed, ${skipped.length} skipped`;
-  return [`── ${name}: ${counts} in ${duration(seconds)}`, ...problems.map(indented)].join('\n');
+  const times = `${duration(seconds)} (${duration(cpuSeconds)} of CPU)${overBudget(seconds, budgetMinutes)}`;
+  return [`── ${name}: ${counts} in ${times}`, ...problems.map(indented)].join('\n');
 }
 
 function causes({ output }: Outcome): readonly string[] {
@@ -27,34 +34,33 @@ function causes({ output }: Outcome): readonly string[] {
   return excerpt.map(indented);
 }
 
-export function suiteLines({ stage, outcomes, flaky }: StageOutcome): readonly string[] {
-  return stage.suites.flatMap(({ name }) => {
-    const outcome = outcomes.get(name);
-    if (outcome === undefined) return [`── ${name}: interrupted before it started`];
-    const skips = outcome.skipped.flatMap((test) => {
-      const reason = skipReason(test);
-      return reason === undefined ? [] : [`   allowed skip: ${test} (${reason})`];
-    });
-    const first = flaky.get(name);
-    return [
-      headline(name, outcome),
-      ...skips,
-      ...(outcome.failed > 0 ? causes(outcome) : []),
-      ...(first === undefined ? [] : [`flaky: ${name}`, ...first.problems.map(indented), ...causes(first)]),
-    ];
+function suiteLines(suite: Suite, outcomes: readonly Outcome[], repeat: string): readonly string[] {
+  const [first, last] = [outcomes[0], outcomes.at(-1)];
+  if (first === undefined || last === undefined) return [`── ${suite.name}: interrupted before it started`];
+  const skips = last.skipped.flatMap((test) => {
+    const reason = skipReason(test);
+    return reason === undefined ? [] : [`   allowed skip: ${test} (${reason})`];
   });
+  const lines = [headline(suite, last), ...skips];
+  if (first.failed === 0) return lines;
+  const failure =
+    last.failed > 0
+      ? causes(last)
+      : [`flaky: ${suite.name}`, ...first.problems.map(indented), ...causes(first)];
+  return [...lines, ...failure, `   its /tmp is in ${first.scratch}`, `   to repeat it: ${repeat}`];
 }
 
-export function timeLine({ stage: { name, budgetMinutes }, seconds }: StageOutcome): string {
-  const isLate = budgetMinutes !== undefined && seconds > budgetMinutes * 60;
-  return `   ${name.padEnd(16)}${duration(seconds)}${isLate ? `, over its budget of ${budgetMinutes} min` : ''}`;
+/** `repeat` gives the command that runs a suite again with the same inputs. */
+export function summaryLines(attempts: Attempts, repeat: (suite: Suite) => string): readonly string[] {
+  return [...attempts].flatMap(([suite, outcomes]) => suiteLines(suite, outcomes, repeat(suite)));
 }
 
 /** A suite that never started counts as one failure. */
-export function totals(stages: readonly StageOutcome[]): { passed: number; failed: number } {
-  const all = stages.flatMap(({ stage, outcomes }) => stage.suites.map(({ name }) => outcomes.get(name)));
+export function totals(attempts: Attempts): { passed: number; failed: number; cpuSeconds: number } {
+  const all = [...attempts.values()];
   return {
-    passed: all.reduce((sum, outcome) => sum + (outcome?.passed ?? 0), 0),
-    failed: all.reduce((sum, outcome) => sum + (outcome?.failed ?? 1), 0),
+    passed: all.reduce((sum, outcomes) => sum + (outcomes.at(-1)?.passed ?? 0), 0),
+    failed: all.reduce((sum, outcomes) => sum + (outcomes.at(-1)?.failed ?? 1), 0),
+    cpuSeconds: all.flat().reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0),
   };
 }

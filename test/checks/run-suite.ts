@@ -1,11 +1,21 @@
 // Runs one suite as a child process, with a time limit and its output in a log file.
 
 import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withoutAuthorities } from '../authorities.ts';
 import { projectRoot } from '../e2e/program.ts';
-import { countPrinted, type Counts, countVitest, leftBehind, type Result, resultOf } from './counting.ts';
+import {
+  countPrinted,
+  type Counts,
+  countVitest,
+  cpuSecondsIn,
+  leftBehind,
+  type Result,
+  resultOf,
+} from './counting.ts';
 import type { Suite } from './suite.ts';
 
 export interface Run {
@@ -13,8 +23,8 @@ export interface Run {
   readonly env: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
   readonly isFull: boolean;
-  /** A command that runs the rest of its arguments, and reports the processes that they leave behind. */
-  readonly reaper: string;
+  /** A command that runs the rest of its arguments. It reports their CPU time, and the processes that they leave behind. */
+  readonly wrapper: string;
   /** Starts to watch the machine. The returned function stops, and gives what has changed. */
   readonly watchHost: () => () => readonly string[];
 }
@@ -22,20 +32,19 @@ export interface Run {
 export interface Outcome extends Result {
   readonly output: string;
   readonly seconds: number;
+  readonly cpuSeconds: number;
+  /** Its temporary directory, which is kept only after a failure. */
+  readonly scratch: string;
 }
 
-/** These only stop a suite that hangs. Background suites get little CPU time until the others have finished. */
-const limits = { foreground: '45m', background: '180m' };
+/** It only stops a suite that hangs. */
+const defaultTimeout = '45m';
 
 /**
  * Resolves with the exit status, or the name of a signal. It starts no session, unlike `detached`: Linux may share the
- * CPU evenly between sessions, whatever their priority.
+ * CPU evenly between sessions, however many processes each has.
  */
-export function execute(
-  command: string,
-  logName: string,
-  run: Pick<Run, 'logDirectory' | 'env' | 'signal'>,
-): Promise<number | string> {
+function execute(command: string, logName: string, run: Run): Promise<number | string> {
   const log = openSync(join(run.logDirectory, `${logName}.log`), 'w');
   const child = spawn('sh', ['-c', `exec ${command}`], {
     cwd: projectRoot,
@@ -51,30 +60,28 @@ export function execute(
   }).finally(() => run.signal.removeEventListener('abort', stop));
 }
 
-/** timeout(1) signals the command's whole process group. */
-export function withTimeLimit(command: string, { slots, timeout }: Pick<Suite, 'slots' | 'timeout'>): string {
-  return slots === 'background'
-    ? `nice -n 19 timeout -k 30 ${limits.background} ${command}`
-    : `timeout -k 30 ${timeout ?? limits.foreground} ${command}`;
-}
-
 export async function runSuite(suite: Suite, run: Run, logName = suite.name): Promise<Outcome> {
   const startedMs = performance.now();
   const json = join(run.logDirectory, `${logName}.json`);
   rmSync(json, { force: true });
   const reporters = ' --reporter=default --reporter=json --outputFile.json="$ORION_CHECK_REPORT"';
-  const command = withTimeLimit(suite.command + (suite.report === 'vitest' ? reporters : ''), suite);
+  // timeout(1) signals the command's whole process group.
+  const limit = `timeout -k 30 ${suite.timeout ?? defaultTimeout}`;
+  const command = `${limit} ${suite.command}${suite.report === 'vitest' ? reporters : ''}`;
   const sizes = Object.entries(suite.sizes ?? {}).map(
     ([name, [usual, full]]) => [name, String(run.isFull ? full : usual)] as const,
   );
+  const scratch = mkdtempSync(join(tmpdir(), `orion-suite-${logName}-`));
   const env = {
     ...Object.fromEntries(sizes),
     ...run.env,
     ...(suite.usesRegistry ? {} : withoutAuthorities),
+    ...(suite.seed === undefined ? {} : { ORION_TEST_SEED: String(suite.seed) }),
+    TMPDIR: scratch,
     ORION_CHECK_REPORT: json,
   };
   const stopWatching = run.watchHost();
-  const exit = await execute(`${run.reaper} ${command}`, logName, { ...run, env });
+  const exit = await execute(`${run.wrapper} ${command}`, logName, { ...run, env });
   const hostChanges = stopWatching().map((change) => `this machine changed during the suite: ${change}`);
   const output = readFileSync(join(run.logDirectory, `${logName}.log`), 'utf8');
   const count: Record<Suite['report'], () => Counts | undefined> = {
@@ -82,9 +89,13 @@ export async function runSuite(suite: Suite, run: Run, logName = suite.name): Pr
     vitest: () => (existsSync(json) ? countVitest(readFileSync(json, 'utf8')) : undefined),
     printed: () => countPrinted(output),
   };
+  const result = resultOf(count[suite.report](), exit, [...leftBehind(output), ...hostChanges]);
+  if (result.failed === 0) await rm(scratch, { recursive: true });
   return {
-    ...resultOf(count[suite.report](), exit, [...leftBehind(output), ...hostChanges]),
+    ...result,
+    scratch,
     output,
     seconds: (performance.now() - startedMs) / 1_000,
+    cpuSeconds: cpuSecondsIn(output),
   };
 }

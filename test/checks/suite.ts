@@ -1,12 +1,12 @@
-// What a suite and a stage are, and the builders that the table in suites.ts uses.
+// What a suite and a group are, and the builders that the table in suites.ts uses.
 
 /** By the name of a variable: its usual value, and the one for `--full`. The caller's own variables come first. */
 type Sizes = Readonly<Record<string, readonly [usual: number, full: number]>>;
 
 export interface Suite {
   readonly name: string;
-  /** How many of the runner's slots it occupies. A `background` suite takes none, and must not depend on time. */
-  readonly slots: number | 'background';
+  /** The cores that it keeps busy, on average. The record has its CPU seconds and its duration, to check this against. */
+  readonly cores: number;
   /** The source of its counts: the exit status, vitest's JSON report, or a printed line `N passed, N failed`. */
   readonly report: 'status' | 'vitest' | 'printed';
   /** A shell command. `$ORION_TEST_SEED` is the seed of the run. */
@@ -17,46 +17,53 @@ export interface Suite {
   readonly sizes?: Sizes;
   /** The arguments of `.ci/install`, besides `base`. */
   readonly programs?: readonly string[];
-  /** A shell command that starts with the stage, and must finish before the suite starts. */
-  readonly prepare?: string;
+  /** Suites that name the same lock run one at a time. */
+  readonly lock?: string;
   /** Replaces the runner's time limit, in the format of timeout(1). */
   readonly timeout?: string;
+  /** The runner reports a suite that takes longer, but does not fail it. */
+  readonly budgetMinutes?: number;
+  /** Replaces the seed of the run. */
+  readonly seed?: number;
+  /** If it fails, it runs once more, alone. Only for suites that depend on the timing of real processes. */
+  readonly repeatsFailure?: true;
   /** Keeps NODE_EXTRA_CA_CERTS, which slows every start of Node (test/authorities.ts). */
   readonly usesRegistry?: true;
 }
 
-/** Suites that run side by side: a stage of the landing tier, or a group. */
-export interface Stage {
+export interface Group {
   readonly name: string;
-  /** The runner reports a stage that takes longer, but does not fail it. */
-  readonly budgetMinutes?: number;
-  /** A suite that fails runs once more, alone. Only for suites that depend on the timing of real processes. */
-  readonly repeatsFailures?: boolean;
   readonly suites: readonly Suite[];
 }
 
-/** Real clusters wait for up to half of their time, so four at once keep two cores busy. */
-export const slotsMax = 4;
-/** The test files of one suite that run at once. */
-const workersMax = 3;
+/** A real cluster waits for a third of its time, so three of them keep two cores busy. */
+const clusterCores = 0.65;
+/** For a suite that needs the whole machine, however large that is. */
+export const allCores = Infinity;
 
 export function staticCheck(name: string, script: string): Suite {
-  return { name, slots: 1, report: 'status', command: `npm run -s ${script}` };
+  return { name, cores: 1, report: 'status', command: `npm run -s ${script}` };
 }
 
-export function tests(name: string, files: readonly string[], slots = 1): Suite {
+/** `workers` of its files run at once. */
+export function tests(name: string, files: readonly string[], workers = 1): Suite {
   // The flag --maxWorkers does not override the setting of a project.
-  const workers = `env VITEST_MAX_WORKERS=${Math.min(slots, workersMax)}`;
-  const vitest = `${workers} node_modules/.bin/vitest run --config test/vitest.config.ts --project long`;
-  return { name, slots, report: 'vitest', command: `${vitest} ${files.join(' ')}`, files };
+  const vitest = `env VITEST_MAX_WORKERS=${workers} node_modules/.bin/vitest run --config test/vitest.config.ts`;
+  const command = `${vitest} --project long ${files.join(' ')}`;
+  return { name, cores: workers * clusterCores, report: 'vitest', command, files };
 }
 
-export function program(name: string, main: string, slots: Suite['slots'] = 1): Suite {
-  return { name, slots, report: 'printed', command: `node dist/test/${main}` };
+export function program(name: string, main: string, cores = clusterCores): Suite {
+  return { name, cores, report: 'printed', command: `node dist/test/${main}` };
 }
 
+/** A program that never waits, such as a simulator. */
 export function search(name: string, main: string): Suite {
-  return program(name, main, 'background');
+  return program(name, main, 1);
+}
+
+export function withCores(cores: number, suite: Suite): Suite {
+  return { ...suite, cores };
 }
 
 export function withSizes(sizes: Sizes, suite: Suite): Suite {

@@ -1,14 +1,16 @@
-// Every suite of the checks: the stages of the landing tier, and the six groups. See docs/internals/testing.md.
+// Every suite of the checks: those of the landing tier, and the six groups. See docs/internals/testing.md.
 
 import {
+  allCores,
   filesIn,
+  type Group,
   needing,
   program,
   search,
-  slotsMax,
   staticCheck,
-  type Stage,
+  type Suite,
   tests,
+  withCores,
   withSizes,
 } from './suite.ts';
 
@@ -21,78 +23,60 @@ const simVolumes = (seeds: number | string) =>
 const simMirrors = (seeds: number) => search('sim-mirrors', `sim/whole/mirrors/main.js --seeds ${seeds}`);
 const crash = (size: string) => search('crash', `crash/main.js ${size} --seed $ORION_TEST_SEED`);
 
-/** Two run at once. */
-const journey = (name: string) => tests(`journey-${name}`, filesIn('journeys', name), slotsMax / 2);
+/** The seed is arbitrary, but the same in every run: a change must not fail to land because a search found an unrelated bug. */
+const brief = (suite: Suite): Suite => ({ ...suite, name: `brief-${suite.name}`, seed: 2_830_216_581 });
 
-/** The budget of `.ci/run` for `npm ci`, the build and the programs of the landing tier. */
-export const installBudgetMinutes = 3;
+const journey = (name: string): Suite => ({
+  ...withCores(1, tests(`journey-${name}`, filesIn('journeys', name))),
+  repeatsFailure: true,
+});
 
-/** One stage starts when the one before it has ended. A new feature adds a step to a journey, not a suite. */
-export const landingTier: readonly Stage[] = [
-  {
-    name: 'static',
-    budgetMinutes: 2,
-    suites: [
-      staticCheck('lint', 'lint'),
-      staticCheck('types', 'types'),
-      staticCheck('dead-code', 'dead'),
-      staticCheck('format', 'format:check'),
-    ],
-  },
-  {
-    name: 'npm test',
-    budgetMinutes: 5,
-    suites: [
-      needing('acme delay podman promtool runtimes venv', {
-        name: 'short',
-        slots: slotsMax,
-        report: 'vitest',
-        command: 'npm test --',
-      }),
-    ],
-  },
-  {
-    name: 'searches',
-    budgetMinutes: 2,
-    suites: [simVolumes(50), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')],
-  },
-  {
-    name: 'journeys',
-    budgetMinutes: 5,
-    repeatsFailures: true,
-    suites: [
-      needing('podman postgres restic', journey('data')),
-      journey('control'),
-      needing('chromium podman', journey('delivery')),
-    ],
-  },
-  {
-    name: 'upgrade',
-    budgetMinutes: 3,
-    repeatsFailures: true,
-    suites: [needing('podman restic', program('upgrade', 'upgrade/main.js', slotsMax))],
-  },
+/** vitest runs three files at once, and some tests of real processes fail without CPU time. */
+const npmTests = (name: string, script: string, budgetMinutes: number): Suite => ({
+  name,
+  cores: allCores,
+  report: 'vitest',
+  command: `npm ${script} --`,
+  budgetMinutes,
+});
+
+/** With `npm ci`, the build and the installation of programs. */
+export const landingBudgetMinutes = 20;
+
+/** In the order of the queue. A new feature adds a step to a journey, not a suite. */
+export const landingTier: readonly Suite[] = [
+  needing('acme promtool', npmTests('short', 'test', 3)),
+  needing('acme delay podman promtool runtimes venv', npmTests('integration', 'run test:integration', 5)),
+  needing('podman restic', { ...program('upgrade', 'upgrade/main.js', allCores), repeatsFailure: true }),
+  needing('podman postgres restic', journey('data')),
+  needing('chromium podman', journey('delivery')),
+  journey('control'),
+  staticCheck('lint', 'lint'),
+  staticCheck('types', 'types'),
+  staticCheck('dead-code', 'dead'),
+  staticCheck('format', 'format:check'),
+  ...[simVolumes(50), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')].map(brief),
 ];
 
-const group = (name: string, suites: Stage['suites']): Stage => ({ name, budgetMinutes: 25, suites });
+const group = (name: string, suites: readonly Suite[]): Group => ({ name, suites });
 
-const machines = (name: string, scenarios: string) =>
+/** These suites share the disks of their machines. */
+const machines = (name: string, scenarios: string, cores = 1) =>
   needing('debootstrap podman postgres redis restic', {
-    ...program(name, `machines/main.js ${scenarios}`, slotsMax),
-    prepare: 'test/machines/machines.sh build',
+    ...program(name, `machines/main.js ${scenarios}`, cores),
+    lock: 'machines',
     usesRegistry: true,
   });
 
-/** Repeats a directory on Docker (test/apps/engine-name.ts), without the file that starts no container. Its files belong to Podman's suite. */
-function onDocker(engine: string, directory: string, slots: number) {
-  // The flag --exclude does not override the setting of a project.
-  const files = `$(ls test/${directory}/*.test.ts test/apps/engine.test.ts | grep -v /processes)`;
-  const suite = tests(`${directory}-${engine}`, [files], slots);
+/** Repeats tests of Podman's suites, to which their files belong, on Docker (test/apps/engine-name.ts). */
+function onDocker(engine: string, name: string, files: readonly string[], workers = 1): Suite {
+  const suite = tests(`${name}-${engine}`, [...files, ...filesIn('apps', 'engine')], workers);
   return { ...suite, command: `env ORION_TEST_ENGINE=${engine} ${suite.command}`, files: [] };
 }
 
-/** Suites start in this order, so long ones come before short ones of the same size. */
-export const groups: readonly Stage[] = [
+const appPrograms = 'caddy compose gitea haproxy podman postgres redis registry restic traefik';
+
+export const groups: readonly Group[] = [
   group('consensus', [
     needing('delay', program('chaos-broken', 'chaos/main.js --broken all')),
     needing('delay', program('chaos', 'chaos/main.js --seconds 240')),
@@ -104,11 +88,14 @@ export const groups: readonly Stage[] = [
       ),
     ),
     tests('peers', filesIn('e2e', 'failover idle joining members restored-machine snapshots')),
-    tests('simulators', [
-      ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
-      ...filesIn('sim', 'exhaustive mutations sim'),
-      ...filesIn('sim/whole', 'alerts apps failover mutations schedules survival whole'),
-    ]),
+    withCores(
+      1,
+      tests('simulators', [
+        ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
+        ...filesIn('sim', 'exhaustive mutations sim'),
+        ...filesIn('sim/whole', 'alerts apps failover mutations schedules survival whole'),
+      ]),
+    ),
     search('mutants-whole', 'sim/gate-main.js --only whole:'),
     search('mutants-core', 'sim/gate-main.js --without whole:'),
     sim(500),
@@ -118,12 +105,12 @@ export const groups: readonly Stage[] = [
   group('data', [
     needing(
       'drbd podman postgres restic restic-current uml',
-      program('sync', 'sync/main.js --life', slotsMax),
+      program('sync', 'sync/main.js --life', allCores),
     ),
     needing('drbd podman postgres uml', {
       ...withSizes(
         { FAULTS: [13, 52] },
-        program('sync-faults', 'sync/main.js --faults $FAULTS --seed $ORION_TEST_SEED', slotsMax),
+        program('sync-faults', 'sync/main.js --faults $FAULTS --seed $ORION_TEST_SEED', allCores),
       ),
       timeout: '75m',
     }),
@@ -138,7 +125,10 @@ export const groups: readonly Stage[] = [
     ),
     needing('file-systems restic restic-current', tests('volumes', ['test/volumes/'], 2)),
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
-    tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
+    withCores(
+      1,
+      tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
+    ),
     withSizes({ SEEDS: [275, 675] }, simVolumes('$SEEDS')),
     simMirrors(100),
     search('bitflip', 'bitflip/main.js --seed $ORION_TEST_SEED'),
@@ -146,19 +136,24 @@ export const groups: readonly Stage[] = [
   ]),
 
   group('apps', [
-    needing('caddy compose gitea haproxy podman postgres redis registry restic traefik', {
-      ...tests('apps-podman', ['test/apps/'], 2),
+    needing(appPrograms, { ...tests('apps-podman', ['test/apps/'], 2), timeout: '75m' }),
+    needing(`docker ${appPrograms}`, {
+      // Without the file that starts no container. The flag --exclude does not override the setting of a project.
+      ...onDocker('docker', 'apps', ['$(ls test/apps/*.test.ts | grep -v /processes)'], 2),
       timeout: '75m',
     }),
-    ...['docker', 'docker-containerd'].map((engine) =>
-      needing('caddy compose docker gitea haproxy podman postgres redis registry restic traefik', {
-        ...onDocker(engine, 'apps', 2),
-        timeout: '75m',
-      }),
+    // Docker's second image store differs only in how it keeps images.
+    needing(
+      `docker ${appPrograms}`,
+      onDocker(
+        'docker-containerd',
+        'images',
+        filesIn('apps', 'git-push pushed-images revisions unused-images updates'),
+      ),
     ),
     needing('podman', tests('builds-podman', ['test/builds/'])),
     ...['docker', 'docker-containerd'].map((engine) =>
-      needing('docker podman', onDocker(engine, 'builds', 1)),
+      needing('docker podman', onDocker(engine, 'builds', ['test/builds/'])),
     ),
     needing('podman runtimes', program('events', 'events/main.js --events 400')),
     needing(
@@ -177,7 +172,7 @@ export const groups: readonly Stage[] = [
   ]),
 
   group('network', [
-    // It takes no slot: the other suites are its load.
+    // It counts as no core: the other suites are its load.
     {
       ...program('soak', 'hosts/soak-main.js --minutes $SOAK_MINUTES --seed $ORION_TEST_SEED', 0),
       sizes: { SOAK_MINUTES: [5, 60] },
@@ -242,16 +237,17 @@ export const groups: readonly Stage[] = [
     needing('restic', tests('releases', filesIn('e2e', 'released-installed releases upgrades'))),
     // Alone: next to other suites, an agent may need over 10 s to restart, and loses its replicas.
     needing('podman', {
-      ...program('upgrade-older', 'upgrade/main.js --older', slotsMax),
+      ...program('upgrade-older', 'upgrade/main.js --older', allCores),
       usesRegistry: true,
     }),
     machines('machines', 'fresh upgrade'),
     machines('machines-release', 'release'),
-    machines('machines-previous', 'previous'),
+    // This one and `kernel` fail if an agent gets no CPU for a few seconds.
+    machines('machines-previous', 'previous', allCores),
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('machines-networks', 'networks'),
     machines('getting-started', 'getting-started'),
-    needing('debootstrap docker postgres uml', machines('kernel', 'kernel')),
+    needing('debootstrap docker postgres uml', machines('kernel', 'kernel', allCores)),
   ]),
 ];
