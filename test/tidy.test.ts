@@ -284,6 +284,35 @@ test('no file holds what the house forbids', () => {
   expect(found).toEqual([]);
 });
 
+/** The variables that an `afterEach` uses, although no `beforeEach` or `beforeAll` assigns them. It relies on the formatter's indentation. */
+function leftToAfterEach(text: string): string[] {
+  const callsOf = (hook: string): string =>
+    text.match(new RegExp(`^( *)${hook}\\(.*(\\n(\\1 .*)?)*`, 'gm'))?.join('\n') ?? '';
+  const [before, after] = [callsOf('before(?:Each|All)'), callsOf('afterEach')];
+  return [...new Set(text.match(/(?<=\blet )\w+(?=:| =|;)/g))].filter(
+    (name) =>
+      new RegExp(`(?<![.\\w])${name}\\b`).test(after) &&
+      !new RegExp(`\\b${name}\\b.* = `).test(before) &&
+      !after.includes(`let ${name}`),
+  );
+}
+
+test('a test releases what it has made itself', () => {
+  const found = files
+    .filter((file) => file.startsWith('test/') && file !== 'test/tidy.test.ts')
+    .flatMap((file) => leftToAfterEach(textOf(file)).map((name) => `${file}: ${name}`));
+  expect(found, 'afterEach would meet the value of an earlier test, or none. Use onTestFinished').toEqual([]);
+});
+
+test.each([
+  ['let rig: Rig;\nafterEach(() => rig.stop());\ntest("a", () => {\n  rig = new Rig();\n});', ['rig']],
+  ['  let rig;\n  afterEach(() => {\n    clear();\n\n    rig?.stop();\n  });', ['rig']],
+  ['let rig: Rig;\nbeforeEach(() => {\n  rig = new Rig();\n});\nafterEach(() => rig.stop());', []],
+  ['let rig: Rig;\nafterEach(clear);\ntest("a", () => {\n  rig = new Rig();\n});', []],
+])('%j leaves %j to afterEach', (text, names) => {
+  expect(leftToAfterEach(text)).toEqual(names);
+});
+
 test('a file begins with why it exists', () => {
   const bad: string[] = [];
   for (const file of files) {

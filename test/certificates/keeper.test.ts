@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { certificateIdOf } from '../../src/features/certificates/certificate-id.ts';
 import { CertificateController } from '../../src/features/certificates/controller.ts';
 import { explained } from '../../src/features/certificates/failures.ts';
@@ -88,6 +88,7 @@ class Rig {
 
   constructor() {
     this.lead();
+    onTestFinished(() => this.stop());
   }
 
   lead(): void {
@@ -144,6 +145,10 @@ class Rig {
     return this.lab.state.table('certificate').get(name);
   }
 
+  chainOf(name: string): string | undefined {
+    return this.certificate(name)?.status.chain;
+  }
+
   /** Lets the keeper work until `isDone`. */
   async until(isDone: () => boolean): Promise<void> {
     await expect.poll(() => (this.#keeper?.tick(), isDone()), { interval: 5, timeout: 20_000 }).toBe(true);
@@ -165,47 +170,43 @@ class Rig {
   }
 }
 
-let rig: Rig;
-afterEach(() => rig.stop());
-
 const choose = (text = 'email: me@example.org'): CommandBody => ({
   kind: 'setting.put',
   name: 'orion-acme',
   data: text,
 });
 
-const chainOf = (name: string): string | undefined => rig.certificate(name)?.status.chain;
-
 test('a host gets one certificate for all its routes, renewed after a third of its lifetime', async () => {
-  rig = new Rig();
+  const rig = new Rig();
   rig.run(choose());
   rig.run(routeTo('shop.example.org'));
   rig.run(routeTo('shop.example.org', '/api'));
-  await rig.until(() => chainOf('shop-example-org') !== undefined);
+  await rig.until(() => rig.chainOf('shop-example-org') !== undefined);
   expect(rig.authority.orders).toMatchObject([{ host: 'shop.example.org', challenge: 'http-01' }]);
   expect(rig.texts.get('certificate/shop-example-org')).toContain('PRIVATE KEY');
   expect(rig.certificate('shop-example-org')?.status.challenges).toBeUndefined();
-  const first = chainOf('shop-example-org');
+  const first = rig.chainOf('shop-example-org');
   rig.nowMs += 29 * dayMs;
   await rig.expectQuiet();
-  await rig.after(3 * dayMs, () => chainOf('shop-example-org') !== first);
+  await rig.after(3 * dayMs, () => rig.chainOf('shop-example-org') !== first);
   expect(rig.authority.orders).toHaveLength(2);
   expect(rig.authority.orders[1]?.accountKey).toBe(rig.authority.orders[0]?.accountKey);
 });
 
-async function issueWith(window: Authority['window'], level = 3): Promise<void> {
-  rig = new Rig();
+async function issueWith(window: Authority['window'], level = 3): Promise<Rig> {
+  const rig = new Rig();
   if (level === 3) rig.lab.raiseLevel(level);
   rig.authority.window = window;
   rig.run(choose());
   rig.run(routeTo('a.org'));
-  await rig.until(() => chainOf('a-org') !== undefined);
+  await rig.until(() => rig.chainOf('a-org') !== undefined);
   await rig.expectQuiet();
+  return rig;
 }
 
 test("a certificate is renewed in its CA's window, and further checks write nothing", async () => {
-  await issueWith([59, 61]);
-  const first = chainOf('a-org') ?? '';
+  const rig = await issueWith([59, 61]);
+  const first = rig.chainOf('a-org') ?? '';
   const { appliedIndex } = rig.lab.state;
   rig.nowMs += 9 * minuteMs;
   await rig.expectQuiet();
@@ -216,15 +217,15 @@ test("a certificate is renewed in its CA's window, and further checks write noth
   await rig.expectQuiet();
   expect(rig.lab.state.appliedIndex).toBe(appliedIndex);
   rig.authority.window = [120, 122];
-  await rig.after(3 * dayMs, () => chainOf('a-org') !== first);
+  await rig.after(3 * dayMs, () => rig.chainOf('a-org') !== first);
   expect(rig.authority.orders.map(({ replaces }) => replaces)).toEqual([undefined, certificateIdOf(first)]);
 });
 
 test('a window in the past renews a certificate at once, but not in a loop or during a back-off', async () => {
-  await issueWith([59, 61]);
-  const first = chainOf('a-org');
+  const rig = await issueWith([59, 61]);
+  const first = rig.chainOf('a-org');
   rig.authority.window = [-2, -1];
-  await rig.after(10 * minuteMs, () => chainOf('a-org') !== first);
+  await rig.after(10 * minuteMs, () => rig.chainOf('a-org') !== first);
   rig.nowMs += 59 * minuteMs;
   await rig.expectQuiet();
   rig.authority.refuse = new OrderError({ message: 'too many orders', retryAfterSeconds: 86_400 });
@@ -240,7 +241,7 @@ test.each([
   ['checks that fail', 31, new Error('status 500'), 3],
   ['feature level 2', 31, [59, 61], 2],
 ] as const)('with %s, a certificate is renewed by day %i', async (_, day, window, level) => {
-  await issueWith(window, level);
+  const rig = await issueWith(window, level);
   rig.nowMs += (day - 1) * dayMs;
   await rig.expectQuiet();
   expect(rig.authority.orders).toHaveLength(1);
@@ -251,19 +252,19 @@ test.each([
   ['{}', 'for *.a.org'],
   ['dnsSeconds: 7', 7_000],
 ])('dns-01 waits for the record, or for a configured time: %s', async (options, wait) => {
-  rig = new Rig();
+  const rig = new Rig();
   rig.run(choose(options));
   rig.run(routeTo('*.a.org'));
-  await rig.until(() => chainOf('wildcard-a-org') !== undefined);
+  await rig.until(() => rig.chainOf('wildcard-a-org') !== undefined);
   expect(rig.waits).toEqual([wait]);
 });
 
 test('a failed renewal leaves the certificate in use, and waits longer each time', async () => {
-  rig = new Rig();
+  const rig = new Rig();
   rig.run(choose());
   rig.run(routeTo('a.org'));
-  await rig.until(() => chainOf('a-org') !== undefined);
-  const chain = chainOf('a-org');
+  await rig.until(() => rig.chainOf('a-org') !== undefined);
+  const chain = rig.chainOf('a-org');
   rig.authority.refuse = new OrderError({ message: 'Timeout during connect', type: 'connection' });
   await rig.after(31 * dayMs, () => rig.certificate('a-org')?.status.attempts === 1);
   expect(rig.certificate('a-org')).toMatchObject({
@@ -298,7 +299,7 @@ test('a failed renewal leaves the certificate in use, and waits longer each time
   rig.nowMs += dayMs - minuteMs;
   await rig.expectQuiet();
   rig.authority.refuse = undefined;
-  await rig.after(minuteMs, () => chainOf('a-org') !== chain);
+  await rig.after(minuteMs, () => rig.chainOf('a-org') !== chain);
   expect(rig.certificate('a-org')?.status.attempts).toBeUndefined();
 });
 
@@ -308,17 +309,17 @@ test('of a long refusal, only the beginning goes into the state', () => {
 });
 
 test('without a public authority the certificate says how to choose one, and the choice ends the wait', async () => {
-  rig = new Rig();
+  const rig = new Rig();
   rig.run(routeTo('a.org'));
   await rig.until(() => rig.certificate('a-org')?.status.attempts === 1);
   expect(rig.certificate('a-org')?.status.conditions[0]?.message).toContain('orion setting set orion-acme');
   expect(rig.authority.orders).toEqual([]);
   rig.run(choose());
-  await rig.until(() => chainOf('a-org') !== undefined);
+  await rig.until(() => rig.chainOf('a-org') !== undefined);
 });
 
 test('the next leader finishes what the last one left, and removes its DNS record', async () => {
-  rig = new Rig();
+  const rig = new Rig();
   rig.run(choose());
   rig.run(routeTo('*.a.org'));
   let goOn = (): void => {};
@@ -327,17 +328,17 @@ test('the next leader finishes what the last one left, and removes its DNS recor
   rig.stop(); // its connections to the DNS provider are gone, too
   rig.authority.onServed = async () => expect(rig.records).toEqual(new Set(['*.a.org for *.a.org']));
   rig.lead();
-  await rig.until(() => chainOf('wildcard-a-org') !== undefined);
+  await rig.until(() => rig.chainOf('wildcard-a-org') !== undefined);
   goOn();
   expect(rig.records.size).toBe(0);
   expect(rig.certificate('wildcard-a-org')?.status.record).toBeUndefined();
 });
 
 test('local hosts get certificates of an authority that the cluster makes once', async () => {
-  rig = new Rig();
+  const rig = new Rig();
   for (const host of ['nas.lan', 'tv.lan', '10.0.0.7', 'nas']) rig.run(routeTo(host));
   await rig.until(() =>
-    ['nas-lan', 'tv-lan', '10-0-0-7', 'nas'].every((name) => chainOf(name) !== undefined),
+    ['nas-lan', 'tv-lan', '10-0-0-7', 'nas'].every((name) => rig.chainOf(name) !== undefined),
   );
   const authorities = JSON.parse(rig.texts.get('authorities/local') ?? '[]') as unknown[];
   expect(authorities).toHaveLength(2); // one for nas alone
@@ -345,10 +346,10 @@ test('local hosts get certificates of an authority that the cluster makes once',
 });
 
 test('a certificate that no route needs stays for a week, and is not renewed', async () => {
-  rig = new Rig();
+  const rig = new Rig();
   rig.run(choose());
   rig.run(routeTo('a.org'));
-  await rig.until(() => chainOf('a-org') !== undefined);
+  await rig.until(() => rig.chainOf('a-org') !== undefined);
   const [route] = [...rig.lab.state.table('route').values()] as [Route];
   rig.run({ kind: 'route.delete', name: route.metadata.name });
   await rig.until(() => rig.certificate('a-org')?.status.unusedSince !== undefined);

@@ -2,19 +2,13 @@
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { credentialsFor, keepCredentials } from '../../src/cli/connection/credentials.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeApi } from './fake-api.ts';
 import { setting } from './objects.ts';
 import { orion } from './terminal.ts';
-
-let api: FakeApi | undefined;
-afterEach(() => {
-  api?.stop();
-  api = undefined;
-});
 
 const object: Token = {
   ...setting('ci', ''),
@@ -23,7 +17,7 @@ const object: Token = {
 };
 
 test('`token create` prints the token alone, so that a script can keep it', async () => {
-  api = await FakeApi.start({ 'POST /api/tokens': { status: 201, body: { token: 'a.b.c', object } } });
+  const api = await FakeApi.start({ 'POST /api/tokens': { status: 201, body: { token: 'a.b.c', object } } });
   const args = ['token', 'create', '--role', 'developer', '--name', 'ci', '--ttl', '30d'];
   const outcome = await orion(args, { ORION_PEERS: api.url });
   expect(outcome).toEqual({ exitCode: 0, stdout: 'a.b.c\n', stderr: '' });
@@ -39,7 +33,7 @@ test.each([
   [['--role', 'admin', '--ttl', '3 weeks'], /--ttl .*duration.* 12h/],
   [['--role', 'admin', '--ttl', '999y'], 'up to 100y'],
 ])('`token create` refuses %j before it asks the cluster', async (options, message) => {
-  api = await FakeApi.start({});
+  const api = await FakeApi.start({});
   const outcome = await orion(['token', 'create', ...options], { ORION_PEERS: api.url });
   expect(outcome).toMatchObject({ exitCode: 2, stdout: '' });
   expect(outcome.stderr).toMatch(message);
@@ -47,7 +41,7 @@ test.each([
 });
 
 test('tokens are listed with role and end, and revoked by name', async () => {
-  api = await FakeApi.start({
+  const api = await FakeApi.start({
     'GET /api/tokens': { body: { items: [object], resourceVersion: '7' } },
     'DELETE /api/tokens/ci': { status: 204, body: '' },
     'GET /api/whoami': { body: { name: 'ci', role: 'developer' } },

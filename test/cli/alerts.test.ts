@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { type Canned, FakeApi } from './fake-api.ts';
 import { setting } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -54,7 +54,6 @@ const responses: Record<string, Canned> = {
 
 async function run(line: string, more: Record<string, Canned> = {}) {
   const api = await FakeApi.start({ ...responses, ...more });
-  onTestFinished(() => api.stop());
   return { api, ...(await orion([...line.split(' '), '--peers', api.url])) };
 }
 

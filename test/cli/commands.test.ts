@@ -1,21 +1,15 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { like } from '../wording.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { assignment, node, service, setting } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 async function against(
   answers: Readonly<Record<string, Canned>>,
   args: readonly string[],
 ): Promise<Outcome & { api: FakeApi }> {
   const api = await FakeApi.start({ 'GET /api/assignments': listOf(), ...answers });
-  apis.push(api);
   return { api, ...(await orion([...args, '--peers', api.url])) };
 }
 

@@ -2,16 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service } from './objects.ts';
 import { orion } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 /** What is offered for the last of `words`, with a cluster of two services, a node and a peer. */
 async function offered(...words: string[]): Promise<readonly string[]> {
@@ -21,7 +16,6 @@ async function offered(...words: string[]): Promise<readonly string[]> {
     'GET /api/nodes?limit=500&consistency=stale': list(node('pi-1', '10.0.0.1')),
     'GET /api/cluster': { body: { peers: [{ id: 'peer-1', api: '' }] } },
   });
-  apis.push(api);
   const { stdout, stderr, exitCode } = await orion(['__complete', '--', ...words], { ORION_PEERS: api.url });
   expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
   return stdout

@@ -12,7 +12,6 @@ import { orion, type Outcome } from './terminal.ts';
 
 let directory = '';
 const cwd = process.cwd();
-const apis: FakeApi[] = [];
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'orion-contexts-'));
@@ -22,7 +21,6 @@ beforeEach(() => {
 afterEach(() => {
   process.chdir(cwd);
   rmSync(directory, { recursive: true });
-  for (const api of apis.splice(0)) api.stop();
 });
 
 const env = (): Record<string, string> => ({ XDG_CONFIG_HOME: join(directory, 'config') });
@@ -157,7 +155,6 @@ test('whoever uses a context brings its peers up to date', async () => {
     'GET /api/cluster': { body: { peers: others.map((url) => ({ api: url })) } },
     'GET /api/nodes': { body: { items: [], resourceVersion: '7' } },
   });
-  apis.push(api);
   await context('add', 'home', `${api.url},${left}`);
   const { exitCode, stderr } = await orion(['get', 'nodes', '-o', 'name', '--context', 'home'], env());
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });

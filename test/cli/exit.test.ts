@@ -1,17 +1,12 @@
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { exitCodeOf } from '../../src/cli/exit.ts';
 import { OrionError, type ErrorCode } from '../../src/lib/errors.ts';
 import { version } from '../../src/model/version.ts';
 import { like } from '../wording.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 test.each<[number, ErrorCode, number]>([
   [404, 'NOT_FOUND', 1],
@@ -21,7 +16,6 @@ test.each<[number, ErrorCode, number]>([
   [403, 'FORBIDDEN', 6],
 ])('an answer %i %s exits with %i', async (status, code, exitCode) => {
   const api = await FakeApi.start({ 'DELETE /api/services/hello': problem(status, code, 'why it failed') });
-  apis.push(api);
   const outcome = await orion(['delete', 'service', 'hello', '--peers', api.url]);
   expect(outcome.exitCode).toBe(exitCode);
   expect(outcome.stderr).toMatch(/^error: why it failed/);
@@ -39,7 +33,6 @@ test('a refusal is told in words of a command line, and what a later peer may sa
     }),
     'DELETE /api/services/c': problem(400, 'TEAPOT' as ErrorCode, 'No coffee'),
   });
-  apis.push(api);
   const told = async (name: string): Promise<string> =>
     (await orion(['delete', 'service', name, '--peers', api.url])).stderr;
   const refusal = await told('a');
@@ -149,7 +142,6 @@ test('every problem that the API names is told, with its place', async () => {
   const api = await FakeApi.start({
     'POST /api/services/hello/scale': problem(422, 'INVALID', 'the request is not valid', { errors }),
   });
-  apis.push(api);
   const { stderr } = await orion(['scale', 'hello', '2', '--peers', api.url]);
   expect(stderr).toContain('  replicas: must be a whole number\n');
   expect(stderr).toContain('  line 7: spec.env: too large\n');

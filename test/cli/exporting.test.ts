@@ -1,16 +1,11 @@
 // `orion export`: what it prints can be applied again, and asks for the same.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Route, Service } from '../../src/model/objects.ts';
 import { FakeApi } from './fake-api.ts';
 import { service } from './objects.ts';
 import { orion } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 async function exported(
   services: readonly Service[],
@@ -29,7 +24,6 @@ async function exported(
     ...(alerts && { 'GET /api/alerts': list(alerts) }),
     ...(channels && { 'GET /api/channels': list(channels) }),
   });
-  apis.push(api);
   const { stdout, stderr } = await orion(['export', ...names, '--peers', api.url]);
   expect(stderr).toBe('');
   return stdout;

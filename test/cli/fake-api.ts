@@ -3,6 +3,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import type { Problem } from '../../src/protocol/api/api.ts';
 
@@ -28,13 +29,14 @@ export class FakeApi {
     this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  /** Answers `METHOD /path` from `answers`, anything else with 404. */
+  /** Answers `METHOD /path` from `answers`, anything else with 404, until the test ends. */
   static async start(answers: Readonly<Record<string, Canned>>): Promise<FakeApi> {
     const server = createServer();
     await new Promise<void>((resolve) => {
       server.listen(0, '127.0.0.1', resolve);
     });
     const api = new FakeApi(server);
+    onTestFinished(() => api.#stop());
     server.on('request', (request, response) => {
       void text(request).then((body) => {
         const { method = '' } = request;
@@ -56,7 +58,7 @@ export class FakeApi {
     return api;
   }
 
-  stop(): void {
+  #stop(): void {
     this.#server.close();
     this.#server.closeAllConnections();
   }

@@ -1,6 +1,6 @@
 // `--cluster` and `--all-clusters`, against a hub with canned responses.
 
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { commands } from '../../src/cli/commands.ts';
 import { OrionCli } from '../../src/cli/orion-cli.ts';
 import { OrionClient } from '../../src/client/index.ts';
@@ -35,7 +35,6 @@ async function startHub(responses: Readonly<Record<string, Canned>> = {}): Promi
     },
     ...responses,
   });
-  onTestFinished(() => api.stop());
   return {
     url: api.url,
     run: (line) => orion(line.split(' '), { ORION_PEERS: api.url }, {}, { input }),
@@ -68,7 +67,6 @@ test('a member that is away does not settle an unknown outcome', async () => {
       return responses.shift() ?? away;
     },
   });
-  onTestFinished(() => api.stop());
   await new OrionClient({ peers: [api.url], cluster: 'cabin', deadlineMs: 60_000 }).delete('jobs', 'tidy');
   expect(responses).toEqual([]);
 });

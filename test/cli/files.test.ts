@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Writable } from 'node:stream';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { manifestFor, sampleProgram } from '../../src/cli/project/starters/project-manifest.ts';
 import type { Manifest } from '../../src/model/command.ts';
@@ -161,7 +161,6 @@ test('init writes nothing into a project that it does not know, and says what to
 
 async function initTemplate(name: string, mode: string, ...flags: readonly string[]): Promise<number> {
   const api = await FakeApi.start({ 'GET /api/security': { body: { mode } } });
-  onTestFinished(() => api.stop());
   return (await orion(['init', '--template', name, ...flags], { ORION_PEERS: api.url })).exitCode;
 }
 
@@ -206,7 +205,6 @@ test.each([
   ['--template gitea --failover yes', 'manual or auto'],
 ])('init %s is refused in an insecure cluster, and writes nothing', async (flags, hint) => {
   const api = await FakeApi.start({ 'GET /api/security': { body: { mode: 'open' } } });
-  onTestFinished(() => api.stop());
   const { stderr } = await orion(['init', ...flags.split(' ')], { ORION_PEERS: api.url });
   expect(stderr).toContain(hint);
   expect(readdirSync('.')).toEqual([]);
@@ -307,7 +305,6 @@ test('apply resolves paths against the file, not the working directory', async (
     },
   });
   const { stdout, exitCode } = await orion(['apply', '-f', 'app/orion.yaml', '--peers', api.url]);
-  api.stop();
   const sent = JSON.parse(api.asked[0]?.body ?? '') as { spec: { services: { path: string }[] } };
   expect(sent.spec.services.map((service) => service.path)).toEqual([
     join(directory, 'app'),
@@ -324,7 +321,6 @@ test('apply passes --dry-run and --prune on, and says that nothing was changed',
     'POST /api/apply?dryRun=true&prune=true': { body: { status: 'dryRun', resourceVersion: '9', changes } },
   });
   const { stdout } = await orion(['apply', '-f', 'orion.yaml', '--dry-run', '--prune', '--peers', api.url]);
-  api.stop();
   expect(stdout).toBe('service/old deleted (dry run)\n');
 });
 
@@ -355,7 +351,6 @@ test('apply sends the files of a folder, by name, and standard input as one requ
   const api = await FakeApi.start({ 'POST /api/apply': applied('a1') });
   const args = ['apply', '-f', 'services', '-f', '-', '--peers', api.url];
   const { exitCode } = await orion(args, {}, {}, { input: owned('c', 'c1') });
-  api.stop();
   expect(exitCode).toBe(0);
   const sent = JSON.parse(api.asked[0]?.body ?? '') as {
     metadata: { name: string };
@@ -413,7 +408,6 @@ test.each([
   });
   const args = ['apply', '-f', 'orion.yaml', ...flags, '--peers', api.url];
   const { exitCode, stdout, stderr } = await orion(args, { NO_COLOR: '1' }, {}, { isTerminal });
-  api.stop();
   expect([exitCode, stdout]).toEqual([0, 'service/web created\n']);
   expect(stderr).toMatch(follows ? /^service\/web revision 4: complete: 0\/3 updated, 1 ready/ : /^$/);
 });
@@ -455,7 +449,6 @@ test('of a folder, a *.json without an apiVersion is none of ours; one that is b
   expect((await apply('-f', 'app/package.json')).stderr).toContain('apiVersion: it is required: "orion/v1"');
   writeFileSync('app/other.json', '{');
   expect((await apply('-f', 'app')).stderr).toContain('app/other.json: The text is not valid JSON.');
-  api.stop();
 });
 
 test('what is empty is told as that, and standard input by its name', async () => {
@@ -479,7 +472,6 @@ test('what a peer finds wrong is told with the file and line where it stands', a
   const errors = [{ path: '[1].spec.services[0].name', message: '"b" lists "web" again' }];
   const api = await FakeApi.start({ 'POST /api/apply': problem(409, 'CONFLICT', 'No.', { errors }) });
   const { exitCode, stderr } = await orion(['apply', '-f', 'a.yaml', '-f', 'b.yaml', '--peers', api.url]);
-  api.stop();
   expect(exitCode).toBe(5);
   expect(stderr).toBe('error: No.\nb.yaml:8: [1].spec.services[0].name: "b" lists "web" again\n');
 });
@@ -488,7 +480,6 @@ test('yaml that get prints is what the API gave', async () => {
   const list = { items: [], resourceVersion: '3' };
   const api = await FakeApi.start({ 'GET /api/nodes': { body: list } });
   const { stdout } = await orion(['get', 'nodes', '-o', 'yaml', '--peers', api.url]);
-  api.stop();
   expect(parse(stdout)).toEqual(list);
 });
 
@@ -562,7 +553,6 @@ test('apply warns of likely mistakes with their places, dry run or not, whatever
   expect((await apply('--dry-run')).stdout).toBe(
     `service/web created (dry run)\nwarning: no node fits\nwarning: orion.yaml:9: ${warning}\n`,
   );
-  api.stop();
 });
 
 test('apply in a script exits with status 1 if it sees a rollout fail', async () => {
@@ -592,7 +582,6 @@ test('apply in a script exits with status 1 if it sees a rollout fail', async ()
   expect(stderr).toContain('\n    no database\n');
   expect(stderr).toMatch(/^warning: service\/hello .*\(1 of 3\): replica 2 failed/m);
   expect(stderr).toContain('error: not rolled out: hello\n  logs: orion logs hello; why: orion why hello');
-  api.stop();
 });
 
 test('a path leads through the links by which the shell came here', async () => {
@@ -632,7 +621,6 @@ test('services that share a large anchor are sent with it: written out, they wou
   writeFileSync('orion.yaml', manifest(services.join('')));
   const api = await FakeApi.start({ 'POST /api/apply': applied('s0') });
   const { exitCode } = await orion(['apply', '-f', 'orion.yaml', '--peers', api.url]);
-  api.stop();
   const body = api.asked[0]?.body ?? '';
   expect([exitCode, body.length < 100_000]).toEqual([0, true]);
   expect(parseManifests(body, 'yaml')[0]?.services.at(-1)?.spec.env).toEqual({ A: text });

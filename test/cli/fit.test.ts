@@ -131,7 +131,6 @@ test.each(Object.keys(lists).flatMap((kind) => [80, 60, 40].map((width) => [kind
     const narrow = await get(true);
     const full = await get(false);
     const wide = await get(true, '-o', 'wide');
-    api.stop();
     expect(narrow).toMatch(stays);
     for (const line of narrow.split('\n')) expect(widthOf(line)).toBeLessThanOrEqual(columnsOfTerminal);
     if (kind === 'services')

@@ -1,6 +1,6 @@
 // `orion get apps`: the URLs of an app, and the protection of its data.
 
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service, volume } from './objects.ts';
@@ -25,7 +25,6 @@ async function appOf(
       ]),
     ),
   );
-  onTestFinished(() => api.stop());
   const { stdout } = await orion(['get', 'apps', '-o', 'json', '--peers', api.url]);
   return (JSON.parse(stdout) as { items: unknown[] }).items[0];
 }

@@ -1,6 +1,6 @@
 // Markup and terminal escapes in data reach a terminal as text, and a pipe unchanged.
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { collectionOf, firstKinds } from '../../src/model/kinds.ts';
 import { markedObjects, markup, obeyed, tags } from '../tui/markup.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
@@ -8,7 +8,7 @@ import { orion } from './terminal.ts';
 
 let api: FakeApi;
 
-beforeAll(async () => {
+beforeEach(async () => {
   const line = { index: 0, time: 'now', line: `\u001b[31m${markup}\u001b[0m` };
   const answers: Record<string, Canned> = {
     'GET /api/services/one/logs': { body: `${JSON.stringify(line)}\n` },
@@ -22,8 +22,6 @@ beforeAll(async () => {
   }
   api = await FakeApi.start(answers);
 });
-
-afterAll(() => api.stop());
 
 const run = (command: string, isTerminal = true) =>
   orion([...command.split(' '), '--peers', api.url], { NO_COLOR: '1' }, {}, { isTerminal, columns: 400 });

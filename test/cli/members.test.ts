@@ -1,16 +1,11 @@
 // `orion cluster add|remove|promote`: what is asked first, what is sent, and what is said afterwards.
 
 import { PassThrough } from 'node:stream';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { confirm } from '../../src/cli/confirm.ts';
 import { like } from '../wording.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 const peerView = (id: string, voter: boolean): object => ({ id, voter });
 const view: Canned = {
@@ -32,7 +27,6 @@ async function against(
   args: readonly string[],
 ): Promise<Outcome & { api: FakeApi }> {
   const api = await FakeApi.start({ 'GET /api/cluster': view, ...answers });
-  apis.push(api);
   return { api, ...(await orion(['cluster', ...args, '--peers', api.url])) };
 }
 

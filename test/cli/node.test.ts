@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { followDrain } from '../../src/cli/commands/cluster/drain-follow.ts';
 import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
 import type { Condition } from '../../src/model/metadata.ts';
@@ -9,11 +9,6 @@ import { like } from '../wording.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { node } from './objects.ts';
 import { orion } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 const pi = node('pi-1', '10.0.0.1');
 
@@ -39,7 +34,6 @@ test.each([
     [`POST /api/nodes/pi-1/${route}`]: { body: pi },
     'GET /api/services': { body: { items: [], resourceVersion: '1' } },
   });
-  apis.push(api);
   const { stdout, exitCode } = await orion(['node', ...args, '--peers', api.url]);
   expect([exitCode, stdout]).toEqual([0, said]);
   expect(JSON.parse(api.asked.at(-1)?.body ?? '')).toEqual(body);
@@ -56,7 +50,6 @@ test('node drain names the services that are bound to the node, and the way out'
     'POST /api/nodes/pi-1/drain': { body: pi },
     'GET /api/services': { body: { items, resourceVersion: '1' } },
   });
-  apis.push(api);
   const { stderr } = await orion(['node', 'drain', 'pi-1', '--peers', api.url]);
   expect(stderr).toMatch(/^service\/db does not move.*orion unbind db[^\n]*\n$/);
 });
@@ -66,7 +59,6 @@ test('node remove forgets a node, or tells why not', async () => {
     'DELETE /api/nodes/pi-1': { status: 204, body: '' },
     'DELETE /api/nodes/pi-2': problem(409, 'CONFLICT', 'The node "pi-2" is not down.'),
   });
-  apis.push(api);
   const removed = await orion(['node', 'remove', 'pi-1', '--peers', api.url]);
   expect([removed.exitCode, removed.stdout]).toEqual([0, 'node/pi-1 removed\n']);
   const refused = await orion(['node', 'remove', 'pi-2', '--peers', api.url]);
@@ -89,7 +81,6 @@ test.each([
       'DELETE /api/nodes/pi-1?force=true': { status: 204, body: '' },
       'GET /api/nodes/pi-1': problem(404, 'NOT_FOUND', 'There is no such node.'),
     });
-    apis.push(api);
     const { exitCode } = await orion(['node', 'remove', 'pi-1', '--force', ...flags, '--peers', api.url]);
     expect([exitCode, api.asked.some(({ method }) => method === 'DELETE')]).toEqual([code, code === 0]);
   },
@@ -115,7 +106,6 @@ test('a maintained node shows it where its state stands', async () => {
   const drained = { ...pi, spec: { schedulable: false, drain: { since: pi.metadata.createdAt } } };
   const items = [pi, { ...pi, spec: { schedulable: false } }, drained];
   const api = await FakeApi.start({ 'GET /api/nodes': { body: { items, resourceVersion: '7' } } });
-  apis.push(api);
   const { stdout } = await orion(['get', 'nodes', '--peers', api.url]);
   const states = stdout.split('\n').map((line) => line.split(/ +/)[1]);
   expect(states.slice(0, 4)).toEqual(['STATE', 'ready', 'cordoned', 'draining']);

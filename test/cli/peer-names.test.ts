@@ -30,7 +30,6 @@ async function useScript(): Promise<void> {
 test('a command succeeds while another process still looks up the name of its first peer', async () => {
   await useScript();
   const api = await FakeApi.start({ 'GET /api/nodes': { body: { items: [], resourceVersion: '7' } } });
-  onTestFinished(() => api.stop());
   const peers = ['off.test', 'on.test'].map((name) => api.url.replace('127.0.0.1', name)).join(',');
   expect(await orion(['get', 'nodes', '-o', 'name', '--peers', peers])).toMatchObject({
     exitCode: 0,

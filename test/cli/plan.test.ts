@@ -1,18 +1,12 @@
 // `orion plan --lose NODE`: what the loss of a node would mean.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 async function losing(placement: LossResponse['placement'], ...args: readonly string[]) {
   const api = await FakeApi.start({ 'GET /api/nodes/pi-2/loss': { body: { placement } } });
-  apis.push(api);
   return orion(['plan', '--lose', 'pi-2', ...args, '--peers', api.url]);
 }
 
@@ -43,7 +37,6 @@ test.each([
 ])('a volume with the outcome %s is listed, and the exit code is %i', async (outcome, exitCode, verdict) => {
   const body = { placement: [], volumes: [{ name: 'db', outcome, text: 'has this fate' }] };
   const api = await FakeApi.start({ 'GET /api/nodes/pi-2/loss': { body } });
-  apis.push(api);
   expect(await orion(['plan', '--lose', 'pi-2', '--peers', api.url])).toMatchObject({
     exitCode,
     stdout: `volume/db has this fate\nwithout pi-2, every replica has a node${verdict}\n`,
@@ -59,7 +52,6 @@ test('programs get the answer as JSON or as names', async () => {
 test('a node that there is not is an error', async () => {
   const detail = 'There is no node "pi-2".';
   const api = await FakeApi.start({ 'GET /api/nodes/pi-2/loss': problem(404, 'NOT_FOUND', detail) });
-  apis.push(api);
   const { exitCode, stderr } = await orion(['plan', '--lose', 'pi-2', '--peers', api.url]);
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining(detail)]);
 });

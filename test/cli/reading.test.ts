@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { paintFor } from '../../src/cli/output/colour.ts';
 import { renderTable } from '../../src/cli/output/table.ts';
 import { version as ownVersion } from '../../src/model/version.ts';
@@ -12,17 +12,11 @@ import { FakeApi, type Canned } from './fake-api.ts';
 import { service, setting } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 async function against(
   answers: Readonly<Record<string, Canned>>,
   ...args: string[]
 ): Promise<Outcome & { api: FakeApi }> {
   const api = await FakeApi.start(answers);
-  apis.push(api);
   return { api, ...(await orion([...args, '--peers', api.url])) };
 }
 

@@ -1,20 +1,14 @@
 // `orion rebalance`: what would move, the moves one after another, and why it ends early.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { assignment, service } from './objects.ts';
 import { orion } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 async function ask(answers: Readonly<Record<string, Canned>>, ...args: readonly string[]) {
   const api = await FakeApi.start(answers);
-  apis.push(api);
   return { api, ...(await orion(['rebalance', ...args, '--peers', api.url])) };
 }
 

@@ -1,7 +1,7 @@
 // `orion rehearse`: when it refuses, and how it measures. test/e2e/rehearse.test.ts runs the faults.
 
 import { setImmediate as turn } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { startProbe } from '../../src/cli/commands/cluster/rehearsal/probe.ts';
 import { ManualClock } from '../transport/manual-clock.ts';
 import { FakeApi } from './fake-api.ts';
@@ -25,7 +25,6 @@ test.each([
   const api = await FakeApi.start({
     'GET /api/cluster/stats': { body: { cluster: { ...healthy, ...difference } } },
   });
-  onTestFinished(() => api.stop());
   const { stderr, exitCode } = await orion(['rehearse', ...flags.split(' '), '--peers', api.url]);
   expect(stderr).toContain(message);
   expect(exitCode).toBe(code);

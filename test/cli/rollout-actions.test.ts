@@ -1,18 +1,12 @@
 // `orion rollout promote|pause|resume|abort`.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { FakeApi, problem } from './fake-api.ts';
 import { service } from './objects.ts';
 import { orion } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 test.each(['promote', 'pause', 'resume', 'abort'])('rollout %s sends what was asked', async (action) => {
   const api = await FakeApi.start({ 'POST /api/services/hello/rollout': { body: service('hello') } });
-  apis.push(api);
   const { exitCode, stdout } = await orion(['rollout', action, 'hello', '--peers', api.url]);
   expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^service\/hello .*\n$/)]);
   expect(api.asked.map(({ body }) => JSON.parse(body))).toEqual([{ action }]);
@@ -25,7 +19,6 @@ test('without a rollout under way, the answer of the cluster is told', async () 
   const api = await FakeApi.start({
     'POST /api/services/hello/rollout': problem(409, 'CONFLICT', detail),
   });
-  apis.push(api);
   const { exitCode, stderr } = await orion(['rollout', 'promote', 'hello', '--peers', api.url]);
   expect([exitCode, stderr]).toEqual([5, expect.stringContaining(detail)]);
 });

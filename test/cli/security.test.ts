@@ -1,20 +1,14 @@
 // `orion cert …` and `orion cluster invite`: what is sent, and what people read.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 async function apiWith(answers: Parameters<typeof FakeApi.start>[0]): Promise<FakeApi> {
   const api = await FakeApi.start(answers);
-  apis.push(api);
   return api;
 }
 

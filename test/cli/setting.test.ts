@@ -1,14 +1,8 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { setting } from './objects.ts';
 import { orion } from './terminal.ts';
-
-let api: FakeApi | undefined;
-afterEach(() => {
-  api?.stop();
-  api = undefined;
-});
 
 test.each([
   ['a password\n', 'a password'],
@@ -18,7 +12,7 @@ test.each([
   ['two\nlines\n', 'two\nlines\n'],
   ['one\n\n', 'one\n\n'],
 ])('from standard input %j is taken as %j', async (input, data) => {
-  api = await FakeApi.start({ 'PUT /api/settings/pw': { body: setting('pw', data) } });
+  const api = await FakeApi.start({ 'PUT /api/settings/pw': { body: setting('pw', data) } });
   const env = { ORION_PEERS: api.url };
   const outcome = await orion(['setting', 'set', 'pw', '-f', '-'], env, {}, { input });
   expect(outcome).toMatchObject({ exitCode: 0, stdout: 'setting/pw set\n' });
@@ -26,15 +20,10 @@ test.each([
 });
 
 const given = async (bytes: Uint8Array): Promise<[number, string, readonly unknown[]]> => {
-  api ??= await FakeApi.start({ 'PUT /api/settings/pw': { body: setting('pw', '') } });
-  const asked = api.asked.length;
+  const api = await FakeApi.start({ 'PUT /api/settings/pw': { body: setting('pw', '') } });
   const args = ['setting', 'set', 'pw', '-f', '-'];
   const { exitCode, stderr } = await orion(args, { ORION_PEERS: api.url }, {}, { input: bytes });
-  return [
-    exitCode,
-    stderr,
-    api.asked.slice(asked).map(({ body }) => (JSON.parse(body) as { data: unknown }).data),
-  ];
+  return [exitCode, stderr, api.asked.map(({ body }) => (JSON.parse(body) as { data: unknown }).data)];
 };
 
 test('a byte-order mark is not stored, and UTF-16 is stored as UTF-8', async () => {

@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { hasSameOrigin } from '../../src/project/detect/origin.ts';
@@ -12,11 +12,6 @@ import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service } from './objects.ts';
 import { orion } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 const withContainers = node('pi-1', '10.0.0.1');
 withContainers.status.runtimes.push('container');
@@ -33,19 +28,23 @@ const applied = {
 async function started(
   args: readonly string[],
   answers: Parameters<typeof FakeApi.start>[0] = {},
-): Promise<{ readonly exitCode: number; readonly stderr: string; readonly specs: readonly unknown[] }> {
+): Promise<{
+  readonly exitCode: number;
+  readonly stderr: string;
+  readonly specs: readonly unknown[];
+  readonly api: FakeApi;
+}> {
   const api = await FakeApi.start({
     'GET /api/nodes': nodes([withContainers]),
     'POST /api/apply': applied,
     ...answers,
   });
-  apis.push(api);
   const { exitCode, stderr } = await orion(['start', ...args, '--no-wait', '--peers', api.url]);
   const requests = api.asked.filter(({ url }) => url === '/api/apply');
   const specs = requests.flatMap(({ body }) =>
     parseManifests(body, 'json').flatMap(({ services }) => services.map(({ spec }) => spec)),
   );
-  return { exitCode, stderr, specs };
+  return { exitCode, stderr, specs, api };
 }
 
 test('an image runs under its name, at the port that is asked for', async () => {
@@ -75,12 +74,12 @@ test('started again, it keeps what is not said anew, and runs even if it was sto
   const spec = { ...web.spec, image: 'me/web:3', replicas: 5, env: { A: '1', B: '1' }, stopped: true };
   const existing = { body: { ...web, spec } };
   const answers = { 'GET /api/services/web': existing, 'POST /api/services/web/start': existing };
-  const { exitCode, specs } = await started(['me/web:4', '-e', 'B=2'], answers);
+  const { exitCode, specs, api } = await started(['me/web:4', '-e', 'B=2'], answers);
   expect(exitCode).toBe(0);
   expect(specs).toMatchObject([
     { image: 'me/web:4', runtime: 'container', replicas: 5, env: { A: '1', B: '2' } },
   ]);
-  expect(apis[0]?.asked.findLast(({ method }) => method !== 'GET')?.url).toBe('/api/services/web/start');
+  expect(api.asked.findLast(({ method }) => method !== 'GET')?.url).toBe('/api/services/web/start');
 });
 
 test('a folder updates the service that was started from it, and no other of the same name', async () => {

@@ -1,21 +1,15 @@
 // `orion stop` and `orion start` of services, and what other commands say of a stopped one.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { like } from '../wording.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { service } from './objects.ts';
 import { orion } from './terminal.ts';
 
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
-
 const stopped = { ...service('web'), spec: { ...service('web').spec, replicas: 3, stopped: true as const } };
 
 async function apiWith(answers: Parameters<typeof FakeApi.start>[0]): Promise<FakeApi> {
   const api = await FakeApi.start(answers);
-  apis.push(api);
   return api;
 }
 

@@ -1,12 +1,7 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Usage } from '../../src/protocol/agent/usage.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 const MiB = 2 ** 20;
 const usage: Usage = {
@@ -36,7 +31,6 @@ const top = async (...args: string[]): Promise<string> => topOf(usage, ...args);
 
 async function topOf(body: object, ...args: string[]): Promise<string> {
   const api = await FakeApi.start({ 'GET /api/usage': { body } });
-  apis.push(api);
   const { exitCode, stdout, stderr } = await orion(['top', ...args, '--peers', api.url]);
   return exitCode === 0 ? stdout : `${exitCode} ${stderr}`;
 }
@@ -90,7 +84,6 @@ test('a service that does not exist is an error', async () => {
 
 test('a leader that knows no usage is named', async () => {
   const api = await FakeApi.start({});
-  apis.push(api);
   const { exitCode, stderr } = await orion(['top', '--peers', api.url]);
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('The leader is of an earlier version')]);
 });

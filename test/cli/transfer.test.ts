@@ -1,20 +1,14 @@
 // `orion cluster transfer`: what is asked first, what is sent, and what is said afterwards.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { FakeApi, problem, type Canned } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
-
-const apis: FakeApi[] = [];
-afterEach(() => {
-  for (const api of apis.splice(0)) api.stop();
-});
 
 async function transfer(answer: Canned, args: readonly string[]): Promise<Outcome & { api: FakeApi }> {
   const api = await FakeApi.start({
     'GET /api/cluster': { body: { leader: 'pi-1', peers: [{ id: 'pi-1' }, { id: 'pi-2' }] } },
     'POST /api/cluster/transfer': answer,
   });
-  apis.push(api);
   return { api, ...(await orion(['cluster', 'transfer', ...args, '--peers', api.url])) };
 }
 

@@ -1,6 +1,6 @@
 // `orion volume move|failover`, and the volumes in a drain.
 
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { LeavingVolumes } from '../../src/cli/commands/cluster/drain-volumes.ts';
 import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
 import type { LiveLine } from '../../src/cli/output/live-lines.ts';
@@ -11,7 +11,6 @@ import { orion } from './terminal.ts';
 
 async function apiWith(responses: Record<string, Canned>): Promise<FakeApi> {
   const api = await FakeApi.start(responses);
-  onTestFinished(() => api.stop());
   return api;
 }
 

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { assignment, node, service } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -14,7 +14,6 @@ test('why says what a replica waits for, and does not call that a failure', asyn
     'GET /api/nodes': listOf(node('pi-1', '10.0.0.1')),
     'GET /api/events': listOf(),
   });
-  onTestFinished(() => api.stop());
   const { stdout } = await orion(['why', 'hello-0-17', '--peers', api.url]);
   expect(stdout).toMatch(/^assignment\/hello-0-17: starting\nCause: +it waits for its image\n/);
   expect(stdout).not.toMatch(/fail|Next:/);
@@ -33,7 +32,6 @@ test('on a narrow terminal, why wraps the cause and drops its escape sequences',
     'GET /api/nodes': listOf(node('pi-1', '10.0.0.1')),
     'GET /api/events': listOf(),
   });
-  onTestFinished(() => api.stop());
   const { stdout } = await orion(
     ['why', 'hello', '--peers', api.url],
     { NO_COLOR: '1' },

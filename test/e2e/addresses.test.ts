@@ -1,7 +1,7 @@
 // Peers that return with other addresses: the cluster and its agents find them, also as leaders.
 
 import { writeFileSync } from 'node:fs';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { configFileOf, configOf, type Peer } from './peer.ts';
@@ -9,8 +9,6 @@ import { freePorts } from './ports.ts';
 import { echoScript } from './services.ts';
 
 let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 /** Restarts it with other ports. Only its own cluster.toml has them. */
 async function move(peer: Peer): Promise<void> {
@@ -39,6 +37,7 @@ async function untilFound(): Promise<void> {
 
 test('a peer with other addresses is found by all others, leads, and keeps the agents', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 1 });
+  onTestFinished(() => cluster.stop());
   for (const peer of [cluster.peer('peer-3'), cluster.peer('peer-1')]) {
     await move(peer);
     await cluster.ready();

@@ -1,21 +1,15 @@
 // Agents that die, with and without what they run.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Assignment } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { killHard } from './leftovers.ts';
 import { echoScript } from './services.ts';
 
-let cluster: Cluster | undefined;
-
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
-
 async function start(agents: number): Promise<Cluster> {
-  cluster = await Cluster.start({ peers: 3, agents });
+  const cluster = await Cluster.start({ peers: 3, agents });
+  onTestFinished(() => cluster.stop());
   return cluster;
 }
 

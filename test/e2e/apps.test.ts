@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
@@ -10,7 +10,6 @@ import { Following } from './following.ts';
 import type { Program } from './program.ts';
 
 let cluster: Cluster;
-afterEach(() => cluster.stop());
 
 const call = (line: string, input = ''): Promise<Outcome> =>
   orion(line.split(' '), { ORION_PEERS: cluster.peerUrls().join() }, {}, { input });
@@ -56,6 +55,7 @@ const agentOf = (node: string): Program =>
 
 test('an app waits for its step, and moves as one at a drain and after the loss of its node', async () => {
   cluster = await Cluster.start({ peers: 1, agents: 3 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   expect((await call('apply -f - --wait', manifest(3))).exitCode).toBe(1);
   expect((await call('why web')).stdout).toMatch(/step migrate.*status 3[^]*app shop, on node-/);

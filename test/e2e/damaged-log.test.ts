@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Setting } from '../../src/model/objects.ts';
@@ -11,10 +11,6 @@ import { Cluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { mainFile } from './program.ts';
 import { RegisterLoad } from './register-load.ts';
-
-let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 /** One bit, in the middle of the log. */
 function rot(peer: Peer): void {
@@ -33,7 +29,8 @@ function debugLog(peer: Peer): { readonly status: number | null; readonly stdout
 }
 
 test('a follower whose log rotted says so, is mended, and makes a majority again', async () => {
-  cluster = await Cluster.start({ agents: 0 });
+  const cluster = await Cluster.start({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [victim, other] = await cluster.followers();
   const leader = await cluster.leader();
   if (victim === undefined || other === undefined) throw new Error('two follow');

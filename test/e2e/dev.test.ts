@@ -17,7 +17,7 @@ import { echoScript } from './services.ts';
 import { until } from './until.ts';
 
 let directory = '';
-let devs: Dev[] = [];
+const devs: Dev[] = [];
 
 beforeEach(() => {
   directory = realpathSync(mkdtempSync(join(tmpdir(), 'orion-dev-e2e-')));
@@ -30,13 +30,12 @@ beforeEach(() => {
 });
 
 afterEach(async () => {
-  for (const dev of devs) dev.process.kill('SIGKILL');
+  for (const dev of devs.splice(0)) dev.process.kill('SIGKILL');
   await until('nothing of it is left', () => {
     const pids = pidsWritingBelow(directory);
     for (const pid of pids) killHard(pid);
     return pids.length === 0;
   });
-  devs = [];
   await removeTestDirectory(directory);
 });
 

@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { asPeerId } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Setting } from '../../src/model/objects.ts';
@@ -14,8 +14,6 @@ import { request } from './http.ts';
 import type { Peer } from './peer.ts';
 
 let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 /** Changes a setting on the disk of a peer that is down, as a fault of its memory might have. */
 async function tamper(peer: Peer, name: string): Promise<void> {
@@ -42,6 +40,7 @@ const alarmsSeenBy = async (peer: Peer): Promise<string[]> =>
 
 test('a peer whose state differs is named by all and serves nothing; with the state of the others it serves again', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   const [bad, good] = (await cluster.followers()) as [Peer, Peer];
   await put(leader, 'motd');

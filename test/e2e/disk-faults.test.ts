@@ -1,7 +1,6 @@
 // Disks that fail beneath a running peer: it stops rather than believe what it cannot know, and nothing is lost.
 
-import type { ChildProcess } from 'node:child_process';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Setting } from '../../src/model/objects.ts';
 import { storageLimits } from '../../src/server/storage/limits.ts';
@@ -13,20 +12,11 @@ import { RegisterLoad } from './register-load.ts';
 import { breakSyncs, canTrace, endTracer } from './strace.ts';
 
 let cluster: Cluster;
-const tracers: ChildProcess[] = [];
-/** Ended with their test: they would write into the next one's cluster. */
-const loads: RegisterLoad[] = [];
-
-afterEach(async () => {
-  await Promise.all(tracers.splice(0).map(endTracer));
-  await Promise.all(loads.splice(0).map((load) => load.stop()));
-  await cluster.stop();
-});
 
 function loadOn(peers: () => readonly Peer[]): RegisterLoad {
   const apis = (): string[] => peers().map((peer) => peer.api);
   const load = new RegisterLoad({ apis, clients: 4, prng: new Prng(1) });
-  loads.push(load);
+  onTestFinished(async () => void (await load.stop()));
   return load;
 }
 
@@ -45,12 +35,14 @@ test.skipIf(!canTrace).each(['leader', 'follower'])(
   'a %s whose sync fails ends at once, with the exit code of a failed disk, and comes back',
   async (role) => {
     cluster = await Cluster.start({ agents: 0 });
+    onTestFinished(() => cluster.stop());
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
     const victim = role === 'leader' ? leader : (follower ?? leader);
     const load = loadOn(() => cluster.peers);
     await untilMore(load);
-    tracers.push(await breakSyncs(victim.pid, 'fails'));
+    const tracer = await breakSyncs(victim.pid, 'fails');
+    onTestFinished(() => endTracer(tracer));
     expect(await victim.exited).toBe('exit code 7');
     expect(victim.logTail()).toMatch(/^error: .*EIO.*This peer stops/mu);
     await untilMore(load); // two of three go on
@@ -65,11 +57,12 @@ test.skipIf(!canTrace)(
   'a peer whose disk never answers ends all the same when it is told to, and says why',
   async () => {
     cluster = await Cluster.start({ agents: 0 });
+    onTestFinished(() => cluster.stop());
     const load = loadOn(() => cluster.peers);
     await untilMore(load);
     const [victim = await cluster.leader()] = await cluster.followers();
     const tracer = await breakSyncs(victim.pid, 'hangs');
-    tracers.push(tracer);
+    onTestFinished(() => endTracer(tracer));
     process.kill(victim.pid, 'SIGTERM');
     await cluster.until('it says why it ends', () =>
       /^error: .*did not stop within/mu.test(victim.logTail()),
@@ -86,6 +79,7 @@ test.skipIf(!canTrace)(
 /** A disk for each of `peers`, with little more room than a peer wants. */
 async function startOnSmallDisks(count: number): Promise<readonly Peer[]> {
   cluster = await Cluster.create({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const small = cluster.peers.slice(0, count);
   for (const { dataDir } of small) cluster.closers.push(mountTmpfs(dataDir, smallDiskMegabytes));
   await cluster.startAll();

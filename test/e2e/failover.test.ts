@@ -1,7 +1,6 @@
 // A leader that goes, in every way in which one can: killed, told to stop, paused, with a disk that hangs.
 
-import type { ChildProcess } from 'node:child_process';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
@@ -9,12 +8,6 @@ import type { Peer } from './peer.ts';
 import { breakSyncs, canTrace, endTracer } from './strace.ts';
 
 let cluster: Cluster;
-const tracers: ChildProcess[] = [];
-
-afterEach(async () => {
-  await Promise.all(tracers.splice(0).map(endTracer));
-  await cluster.stop();
-});
 
 const put = async (peer: Peer, data: string): Promise<number> => {
   const answer = await request(`${peer.api}/api/settings/x`, { method: 'PUT', body: { data } });
@@ -36,6 +29,7 @@ async function successorOf(old: Peer): Promise<Peer> {
 
 test('a leader that is killed is known to be dead and followed up by the next term', async () => {
   cluster = await Cluster.start({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   const { term } = await cluster.clusterView(leader);
   await leader.kill();
@@ -49,6 +43,7 @@ test('a leader that is killed is known to be dead and followed up by the next te
 
 test('a leader that is told to stop hands over first: no write fails, and one term is spent', async () => {
   cluster = await Cluster.start({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   const other = present((await cluster.followers())[0], 'two follow');
   const { term } = await cluster.clusterView(leader);
@@ -65,6 +60,7 @@ test('a leader that is told to stop hands over first: no write fails, and one te
 
 test('leadership goes where it is sent, whoever is asked, and nowhere else', async () => {
   cluster = await Cluster.start({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   const [first, second] = (await cluster.followers()) as [Peer, Peer];
   const { term } = await cluster.clusterView(leader);
@@ -89,6 +85,7 @@ test('leadership goes where it is sent, whoever is asked, and nowhere else', asy
 
 test('a leader that is paused is replaced, and follows when it wakes', async () => {
   cluster = await Cluster.start({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   leader.pause();
   const next = await successorOf(leader);
@@ -103,10 +100,11 @@ test('a leader that is paused is replaced, and follows when it wakes', async () 
 
 test.skipIf(!canTrace)('a leader whose disk hangs hands over, and ends itself when it goes on', async () => {
   cluster = await Cluster.start({ agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   expect(await put(leader, 'before')).toBe(201);
   const tracer = await breakSyncs(leader.pid, 'hangs');
-  tracers.push(tracer);
+  onTestFinished(() => endTracer(tracer));
   const writes = setInterval(() => void put(leader, 'during').catch(() => undefined), 100);
   const next = await successorOf(leader);
   clearInterval(writes);

@@ -2,13 +2,10 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Event } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { Shell } from './shell.ts';
-
-let cluster: Cluster;
-afterEach(() => cluster.stop());
 
 const server = `
 import http from 'node:http';
@@ -17,7 +14,8 @@ http.createServer((request, response) => response.end()).listen(Number(process.e
 `;
 
 test('hooks run once for each rollout, though a leader and an agent are killed meanwhile', async () => {
-  cluster = await Cluster.start({ peers: 3, agents: 2 });
+  const cluster = await Cluster.start({ peers: 3, agents: 2 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
   const told = join(cluster.directory, 'told');

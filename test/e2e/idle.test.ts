@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Alert } from '../../src/features/alerts/schema.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/model/objects.ts';
@@ -18,7 +18,6 @@ import { echoScript } from './services.ts';
 import { canTrace } from './strace.ts';
 
 let cluster: Cluster;
-afterEach(() => cluster.stop());
 
 /** Longer than every period in which something could come back to life by itself. */
 const idleMs = 2 * controlLimits.controlResyncMs;
@@ -105,6 +104,7 @@ test.skipIf(!canTrace)(
   'an idle cluster with 100 schedules and 50 alert rules, without an election, appends nothing, writes nothing and syncs nothing',
   async () => {
     cluster = await Cluster.start({ peers: 3, agents: 2 });
+    onTestFinished(() => cluster.stop());
     const body = cluster.manifest('web', [
       { name: 'echo', script: echoScript(), replicas: 2, ports: ['http'] },
     ]);

@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Setting } from '../../src/model/objects.ts';
 import type { ClusterView, MembersResponse, Problem } from '../../src/protocol/api/api.ts';
 import type { AuditResponse, OperationView } from '../../src/protocol/api/operations.ts';
@@ -14,8 +14,6 @@ import type { Peer } from './peer.ts';
 import { mainFile } from './program.ts';
 
 let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 /** Runs `orion ARGS` against `peer`; resolves with what it printed, rejects when it failed. */
 async function orion(peer: Peer, ...args: readonly string[]): Promise<string> {
@@ -58,6 +56,7 @@ async function memberOperations({ api }: Peer): Promise<readonly OperationView[]
 
 test('under load a fourth peer joins and is promoted, then the leader is removed: no acknowledged write is lost', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   const [follower] = await cluster.followers();
   const load = new WriteLoad(cluster.peers);
@@ -109,6 +108,7 @@ test('under load a fourth peer joins and is promoted, then the leader is removed
 
 test('a peer whose disk was wiped comes back as a voter by one command, which it names itself', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [wiped] = await cluster.followers();
   const before = await cluster.clusterView(wiped!);
   await wiped!.kill();
@@ -141,6 +141,7 @@ test('a peer whose disk was wiped comes back as a voter by one command, which it
 
 test('what can not be done is refused with its reason, and changes nothing', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [follower] = await cluster.followers();
   const peers = `${follower!.api}/api/cluster/peers`;
   const before = await cluster.clusterView(await cluster.leader());
@@ -191,6 +192,7 @@ test('what can not be done is refused with its reason, and changes nothing', asy
 
 test('the last voter stays', async () => {
   cluster = await Cluster.start({ peers: 1, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [only] = cluster.peers;
   const answer = await request<Problem>(`${only!.api}/api/cluster/peers/peer-1`, { method: 'DELETE' });
   expect([answer.status, answer.body.code]).toEqual([409, 'LAST_VOTER']);

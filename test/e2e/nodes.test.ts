@@ -1,7 +1,7 @@
 // Nodes that are drained or silent, and machines that shut down.
 
 import { spawnSync } from 'node:child_process';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment, Node } from '../../src/model/objects.ts';
@@ -13,10 +13,10 @@ import { ReadyLoad } from './ready-load.ts';
 import { echoScript } from './services.ts';
 
 let cluster: Cluster;
-afterEach(() => cluster.stop());
 
 async function start(replicas: number): Promise<void> {
   cluster = await Cluster.start({ peers: 3, agents: 3 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const body = cluster.manifest('web', [{ name: 'echo', script: echoScript(), replicas, ports: ['http'] }]);
   const answer = await request(`${(await cluster.leader()).api}/api/apply`, { method: 'POST', body });
@@ -69,6 +69,7 @@ test('the replicas of a machine that shuts down are replaced before the node wou
 
 test('a follower waits while the leader asks a silent node about a shared address', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 1 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const [follower] = await cluster.followers();
   const agent = present(cluster.agents[0], 'there is an agent');

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Problem } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { type Answer, request } from './http.ts';
@@ -12,8 +12,6 @@ import { configFileOf, configOf, type Peer } from './peer.ts';
 import { mainFile, Program } from './program.ts';
 
 let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 const put = (peer: Peer, name: string): Promise<Answer<Problem>> =>
   request<Problem>(`${peer.api}/api/settings/${name}`, { method: 'PUT', body: { data: 'x' } });
@@ -32,6 +30,7 @@ async function untilSays(peer: Peer, reason: string): Promise<void> {
 
 test('an old copy of a disk is refused, counts for nothing however often it is started, and can be replaced', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [first, second, third] = cluster.peers as [Peer, Peer, Peer];
   const copy = join(cluster.directory, 'copy');
   await third.kill('SIGTERM');

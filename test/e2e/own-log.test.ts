@@ -1,18 +1,16 @@
 // Peers and agents whose own log cannot be written.
 
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { canMountTmpfs, fillUp, mountTmpfs } from './mounts.ts';
 
-let cluster: Cluster | undefined;
-afterEach(() => cluster?.stop());
-
 test.skipIf(!canMountTmpfs)(
   'a cluster works while the disk of its own logs is full, and tells what happened there is free space',
   async () => {
-    cluster = await Cluster.create({ peers: 1 });
+    const cluster = await Cluster.create({ peers: 1 });
+    onTestFinished(() => cluster.stop());
     const logs = join(cluster.directory, 'logs');
     cluster.closers.push(mountTmpfs(logs, 1));
     const makeRoom = fillUp(logs, 0);

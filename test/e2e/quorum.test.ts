@@ -1,16 +1,12 @@
 // A cluster without its majority: it says so, truthfully and in time, and heals by itself.
 
 import { rmSync } from 'node:fs';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Setting } from '../../src/model/objects.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { orion } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
-
-let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 interface Problem {
   readonly code: string;
@@ -18,7 +14,8 @@ interface Problem {
 }
 
 test('with two of three peers paused, writes end as 503 or 504, stale reads are served, and all is well after', async () => {
-  cluster = await Cluster.start({ peers: 3, agents: 0 });
+  const cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   const [first, second] = await cluster.followers();
   const put = (data: string, timeoutMs = 5_000): ReturnType<typeof request<Problem & Setting>> =>
@@ -78,7 +75,8 @@ test('with two of three peers paused, writes end as 503 or 504, stale reads are 
 });
 
 test('a founder whose disk was wiped does not come back as a voter by itself, and says what to do', async () => {
-  cluster = await Cluster.start({ peers: 3, agents: 0 });
+  const cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [victim] = await cluster.followers();
   const before = await cluster.clusterView(await cluster.leader());
   await victim!.kill();
@@ -105,7 +103,8 @@ test('a founder whose disk was wiped does not come back as a voter by itself, an
 });
 
 test('a follower reports a dead peer as the leader does, and its own view once the leader is gone', async () => {
-  cluster = await Cluster.start({ peers: 3, agents: 0 });
+  const cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const [dead] = await cluster.followers();
   await dead!.kill();
   const survivors = cluster.peers.filter((peer) => peer !== dead);

@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import { isReady } from '../../src/model/services/replica.ts';
@@ -13,7 +13,6 @@ import { versionScript } from './services.ts';
 import { Shell } from './shell.ts';
 
 let cluster: Cluster;
-afterEach(() => cluster.stop());
 
 interface Rollout {
   readonly version: string;
@@ -37,6 +36,7 @@ function apply(shell: Shell, { version, isIntact = true, replicas = 3 }: Rollout
 
 test('a version that never becomes ready is reverted, and no request to a ready replica ever fails', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 2 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
   expect((await apply(shell, { version: 'one' })).exitCode).toBe(0);
@@ -66,6 +66,7 @@ test('a version that never becomes ready is reverted, and no request to a ready 
 
 test('rollouts during which a leader and an agent are killed go on, and no request fails', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 3 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
   expect((await apply(shell, { version: 'v0', replicas: 4 })).exitCode).toBe(0);
@@ -93,6 +94,7 @@ test('rollouts during which a leader and an agent are killed go on, and no reque
 
 test('a stop-first rollout keeps the old replica through a failed or slow build, and brings it back after a crash', async () => {
   cluster = await Cluster.start({ peers: 1, agents: 1 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
   const source = join(cluster.directory, 'app');

@@ -3,7 +3,7 @@
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Setting } from '../../src/model/objects.ts';
@@ -12,8 +12,6 @@ import type { Peer } from './peer.ts';
 import { RegisterLoad } from './register-load.ts';
 
 let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 /** Flips a bit in the middle of the last file of `folder` whose name ends so. */
 function flipIn(directory: string, ending: string): void {
@@ -41,6 +39,7 @@ test.each([
   'a peer with a rotten bit in its %s is made whole by the others, and its vote counts again',
   async (_, flip, alarms) => {
     cluster = await Cluster.start({ agents: 0 });
+    onTestFinished(() => cluster.stop());
     const [rotten, other] = (await cluster.followers()) as [Peer, Peer];
     const load = new RegisterLoad({
       apis: () => cluster.peerUrls(),

@@ -3,14 +3,11 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Event, Service } from '../../src/model/objects.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
-
-let cluster: Cluster;
-afterEach(() => cluster.stop());
 
 /** Tells what it found as it started. */
 const witness = `
@@ -27,7 +24,8 @@ interface Found {
 }
 
 test('a changed setting replaces the replicas that use it: they find the new value, in the environment and in files', async () => {
-  cluster = await Cluster.start({ peers: 1, agents: 1 });
+  const cluster = await Cluster.start({ peers: 1, agents: 1 });
+  onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
   const { api } = await cluster.leader();
   const manifest = cluster.manifest('shop', [

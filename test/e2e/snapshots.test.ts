@@ -1,7 +1,7 @@
 // A log that was cut short, and a peer that needs what is gone from it: it takes over the state, over a crash, too.
 
 import { readFileSync } from 'node:fs';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { Setting } from '../../src/model/objects.ts';
 import type { PeerView } from '../../src/protocol/api/api.ts';
@@ -12,8 +12,6 @@ import { WriteLoad } from './load.ts';
 import type { Peer } from './peer.ts';
 
 let cluster: Cluster;
-
-afterEach(() => cluster.stop());
 
 /** Settings that fill more than what a log keeps, and take some seconds to be sent. */
 const bulk = {
@@ -48,6 +46,7 @@ function receptionsOf(peer: Peer): { readonly index: number; readonly parts: num
 
 test('under load a new peer takes over the state of a log that was cut, and goes on where a crash stopped it', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
+  onTestFinished(() => cluster.stop());
   const leader = await cluster.leader();
   await writeBulk(leader.api);
   await cluster.until('the leader has cut its log', async () => {

@@ -1,7 +1,7 @@
 // The screen while peers die, stand still, and are cut off: it says how old it is, and is live again without a restart.
 
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
@@ -11,14 +11,12 @@ import { canDraw, Pane } from './tmux.ts';
 
 describe.skipIf(!canDraw)('the screen', () => {
   let cluster: Cluster;
-  let pane: Pane | undefined;
 
   beforeAll(async () => {
     cluster = await Cluster.start({ peers: 3, agents: 1 });
   });
 
   afterEach(async () => {
-    pane?.stop();
     for (const peer of cluster.peers) if (peer.running) peer.resume();
     for (const peer of cluster.peers) if (!peer.running) peer.start();
     await cluster.ready();
@@ -30,10 +28,11 @@ describe.skipIf(!canDraw)('the screen', () => {
    * client takes the first one that responds.
    */
   const openAt = async (role: 'leader' | 'follower'): Promise<[Pane, Peer]> => {
-    pane = new Pane({
+    const pane = new Pane({
       command: `node ${mainFile} tui --peers ${cluster.peers.map(({ api }) => api).join(',')}; exec cat`,
       env: { XDG_STATE_HOME: join(cluster.directory, 'state') },
     });
+    onTestFinished(() => pane.stop());
     const live = /via (peer-\d) ● live/;
     const peer = cluster.peer(present(live.exec(await pane.shows(live))?.[1], 'a peer'));
     if (((await cluster.leader()) === peer) !== (role === 'leader')) {
@@ -101,10 +100,11 @@ describe.skipIf(!canDraw)('the screen', () => {
   test('the first screen does not wait for a peer that never answers', async () => {
     const leader = await cluster.leader();
     leader.pause();
-    pane = new Pane({
+    const pane = new Pane({
       command: `node ${mainFile} tui --peers ${leader.api}; exec cat`,
       env: { XDG_STATE_HOME: join(cluster.directory, 'other') },
     });
+    onTestFinished(() => pane.stop());
     await pane.shows('waiting for the first response from a peer');
     await pane.shows(/NOT CONNECTED \d+ s, trying 127\.0\.0\.1:/);
     leader.resume();

@@ -2,7 +2,7 @@
 
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { Service } from '../../src/model/objects.ts';
 import { journey } from '../journey.ts';
@@ -19,7 +19,6 @@ setInterval(() => console.log('tick'), 1_000);`;
 
 describe.skipIf(!canDraw)('the screen', () => {
   let cluster: Cluster;
-  let pane: Pane | undefined;
   let states = 0;
 
   beforeAll(async () => {
@@ -34,7 +33,6 @@ describe.skipIf(!canDraw)('the screen', () => {
     await cluster.untilRuns('talker', 1);
   });
 
-  afterEach(() => pane?.stop());
   afterAll(() => cluster.stop());
 
   const send = async (method: 'PUT' | 'POST', path: string, body: object): Promise<void> => {
@@ -53,7 +51,12 @@ describe.skipIf(!canDraw)('the screen', () => {
   ): Pane => {
     const { args = '', env = {}, width = 80, state = `state-${(states += 1)}` } = more;
     const command = `node ${mainFile} tui --peers ${cluster.peerUrls().join(',')} ${args}; echo left with $?; exec cat`;
-    pane = new Pane({ command, width, env: { XDG_STATE_HOME: join(cluster.directory, state), ...env } });
+    const pane = new Pane({
+      command,
+      width,
+      env: { XDG_STATE_HOME: join(cluster.directory, state), ...env },
+    });
+    onTestFinished(() => pane.stop());
     return pane;
   };
 
@@ -216,14 +219,13 @@ describe.skipIf(!canDraw)('the screen', () => {
     const screen = open({ width: 80 });
     screen.keys('3');
     await screen.shows('node-1');
-    const instance = present(pane, 'it is open');
-    instance.resize(160, 40);
+    screen.resize(160, 40);
     await screen.shows('9 Help');
     await screen.shows('│ Node         node-1');
-    instance.resize(60, 12);
+    screen.resize(60, 12);
     await screen.hides('│');
     await screen.shows('node-1');
-    instance.resize(80, 24);
+    screen.resize(80, 24);
     await screen.shows('CPU USED');
   });
 

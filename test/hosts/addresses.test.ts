@@ -1,6 +1,6 @@
 // Boxes that get other addresses by DHCP: nobody edits a file, and everything is found again.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { request } from '../e2e/http.ts';
 import { echoScript } from '../e2e/services.ts';
 import type { Box } from './box.ts';
@@ -9,14 +9,11 @@ import { canHost, Hosts } from './hosts.ts';
 import { readdress, untilFound } from './moving.ts';
 import { ask } from './replicas.ts';
 
-let opened: Hosts | undefined;
-afterEach(() => opened?.close());
-
 test.skipIf(!canHost)(
   'after a power cut all boxes have other addresses, and the cluster is back',
   async () => {
     const hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
-    opened = hosts;
+    onTestFinished(() => hosts.close());
     const cluster = await startCluster(hosts);
     const manifest = cluster.manifest('web', [
       { name: 'web', script: echoScript('a', '0.0.0.0'), replicas: 3, ports: ['http'] },

@@ -1,19 +1,17 @@
 // Every box answers for a service whose only replica listens on the loopback of one of them.
 
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Node } from '../../src/model/objects.ts';
 import { request } from '../e2e/http.ts';
 import { echoScript } from '../e2e/services.ts';
 import { startCluster } from './cluster.ts';
 import { canHost, Hosts } from './hosts.ts';
 
-let hosts: Hosts | undefined;
-afterEach(() => hosts?.close());
-
 test.skipIf(!canHost)(
   'a published port leads to the replica from every box, also while no peer answers',
   async () => {
-    hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+    const hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+    onTestFinished(() => hosts.close());
     const { boxes } = hosts;
     const cluster = await startCluster(hosts);
     const service = {

@@ -3,7 +3,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import type { Outcome } from '../cli/terminal.ts';
@@ -17,9 +17,6 @@ import { BoxLoad } from './load.ts';
 /** Each takes about half a minute. */
 const rollouts = Number(process.env['ROLLOUTS'] ?? 1);
 const replicas = 4;
-
-let hosts: Hosts | undefined;
-afterEach(() => hosts?.close());
 
 /** A user at a box, with a service `web` of {@link replicas} replicas. */
 class User {
@@ -64,7 +61,8 @@ async function strike(cluster: Cluster, revision: number): Promise<void> {
 test.skipIf(!canHost)(
   `no request fails in ${rollouts} rollout${rollouts === 1 ? '' : 's'} and a reverted one, though leaders and agents are killed`,
   async () => {
-    hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+    const hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+    onTestFinished(() => hosts.close());
     const cluster = await startCluster(hosts);
     await cluster.atHighestLevel();
     const user = new User(hosts, cluster);

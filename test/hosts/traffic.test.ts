@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Assignment } from '../../src/model/objects.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
@@ -15,9 +15,6 @@ import { canHost, Hosts } from './hosts.ts';
 import { BoxTraffic } from './traffic.ts';
 
 const host = 'shop.test';
-
-let hosts: Hosts | undefined;
-afterEach(() => hosts?.close());
 
 /** Answers requests with its version, and messages over WebSockets with the name of its assignment. Both end when it is asked to stop. */
 const script = (version: string): string => `
@@ -57,7 +54,8 @@ async function writeCertificate(box: Box, authority: Authority): Promise<void> {
 test.skipIf(!canHost)(
   'no request fails and no WebSocket ends but with its replica, whatever happens',
   async () => {
-    hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+    const hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+    onTestFinished(() => hosts.close());
     const { boxes } = hosts;
     const [first] = boxes as [Box];
     const cluster = await startCluster(hosts);

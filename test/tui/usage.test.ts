@@ -86,12 +86,10 @@ test('series of different ages are added at their newest values', () => {
   expect(combined([], sum)).toEqual([]);
 });
 
-const apis: FakeApi[] = [];
 const feeds: UsageFeed[] = [];
 
 afterEach(() => {
   for (const feed of feeds.splice(0)) feed.stop();
-  for (const api of apis.splice(0)) api.stop();
 });
 
 test('wishes are answered, with a failure, too', async () => {
@@ -101,7 +99,6 @@ test('wishes are answered, with a failure, too', async () => {
     'GET /api/nodes/pi-1/usage': { body: demoNodeHistory },
     'GET /api/nodes/pi-9/usage': problem(404, 'NOT_FOUND', 'There is no node "pi-9".'),
   });
-  apis.push(api);
   const inputs: Input[] = [];
   const client = new OrionClient({ peers: [api.url] });
   const feed = new UsageFeed(
