@@ -16,7 +16,7 @@ let cluster: Cluster;
 function loadOn(peers: () => readonly Peer[]): RegisterLoad {
   const apis = (): string[] => peers().map((peer) => peer.api);
   const load = new RegisterLoad({ apis, clients: 4, prng: new Prng(1) });
-  onTestFinished(async () => void (await load.stop()));
+  onTestFinished(() => load.stop());
   return load;
 }
 
