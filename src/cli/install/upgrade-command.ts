@@ -24,7 +24,7 @@ export class UpgradeCommand extends MachineCommand {
       ['After a new build was installed', '$0 upgrade'],
       [
         'Upgrade all machines',
-        '$0 upgrade --cluster orion-0.4.0-linux-x64.tar.gz orion-0.4.0-linux-arm64.tar.gz',
+        '$0 upgrade --cluster orion-0.5.0-linux-x64.tar.gz orion-0.5.0-linux-arm64.tar.gz',
       ],
     ] as [string, string][],
   };
