@@ -383,6 +383,11 @@ describe('the table of suites', () => {
     expect(needed.filter((name) => !installer.includes(`\nneed_${name}()`))).toEqual([]);
   });
 
+  test('has the groups that the workflow runs at night', () => {
+    const workflow = readFileSync(join(projectRoot, '.github/workflows/checks.yml'), 'utf8');
+    expect(workflow).toContain(`'[${groups.map(({ name }) => `"${name}"`).join(', ')}]'`);
+  });
+
   test('assigns every test file to exactly one suite', () => {
     const args = ['list', '--config', 'test/vitest.config.ts', '--filesOnly', '--json'];
     const json = execFileSync('node_modules/.bin/vitest', args, { cwd: projectRoot, encoding: 'utf8' });
