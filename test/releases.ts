@@ -2,7 +2,7 @@
 
 import { announcedCapabilities, capabilitiesHeader } from '../src/model/capabilities.ts';
 
-export type Release = 1 | 2 | 3 | 4;
+export type Release = 1 | 2 | 3 | 4 | 5;
 
 const second =
   'tolerant,previousLogs,health,shutdown,isolation,usage,hooks,credentials,secrets,network,sources,runtimes,hardware,tunnels,logQueries,jobs';
@@ -13,7 +13,8 @@ export const announced: Readonly<Record<Release, string>> = {
   1: '',
   2: second,
   3: third,
-  4: announcedCapabilities,
+  4: `${third},level4`,
+  5: announcedCapabilities,
 };
 
 export const headersAt = (release: Release): Record<string, string> => ({

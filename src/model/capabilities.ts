@@ -21,7 +21,7 @@ export const tunnelHeader = 'orion-tunnel';
 /** Sent by an agent, for display: its build, and the highest feature level that it supports (level.ts). */
 export const buildHeaders = { version: 'orion-version', level: 'orion-level' } as const;
 
-const ownCapabilities = ['level2', 'level3', 'level4'] as const;
+const ownCapabilities = ['level2', 'level3', 'level4', 'level5'] as const;
 
 /** What a release has added to the protocol, named after its feature level (level.ts). */
 export type Capability = (typeof ownCapabilities)[number];

@@ -10,7 +10,7 @@
 // Level 1: the first release. docs/operations/upgrading.md lists what needs which level.
 
 /** The highest level that this build supports. */
-export const supportedLevel = 4;
+export const supportedLevel = 5;
 
 /** The level of builds that announce none. */
 export const firstLevel = 1;

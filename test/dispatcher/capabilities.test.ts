@@ -64,13 +64,14 @@ test.each<[Release, Capability[]]>([
   [2, ['level2']],
   [3, ['level2', 'level3']],
   [4, ['level2', 'level3', 'level4']],
+  [5, ['level2', 'level3', 'level4', 'level5']],
 ])('the header of release %i means %j, and is stored as it came', (release, capabilities) => {
   expect([...parseCapabilities(announced[release])]).toEqual(capabilities);
   expect(listNames(capabilities)).toEqual(namesAt(release));
 });
 
 test('this build announces every name that a released one looks for', () => {
-  expect(announced[4]).toBe(`${announced[3]},level4`);
+  expect(announced[5]).toBe(`${announced[4]},level5`);
 });
 
 test('from level 2 on, a node is registered with what its agent supports', async () => {

@@ -75,7 +75,7 @@ test('its session is one with the leader: messages, pings, capabilities, and its
   agent.socket.send(JSON.stringify(hello('n1')));
   await until(() => agent.messages.length >= 3);
   expect(agent.messages.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
-  expect(agent.capabilities()).toBe(announced[4]);
+  expect(agent.capabilities()).toBe(announced[5]);
   agent.socket.send(JSON.stringify({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } }));
   await until(() => liveness.includes('heartbeat n1'));
   const pong = new Promise((resolve) => agent.socket.once('pong', (data) => resolve(String(data))));

@@ -20,7 +20,7 @@ import { namesAt } from '../releases.ts';
 
 const clusterId = '0123456789abcdef0123456789abcdef';
 /** Of agents of this build. */
-export const ownCapabilities = namesAt(4);
+export const ownCapabilities = namesAt(5);
 export const startMs = 1_750_000_000_000;
 
 export function spec(overrides: Partial<ServiceSpec> = {}): ServiceSpec {

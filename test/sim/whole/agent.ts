@@ -67,7 +67,7 @@ interface Running {
 
 export class SimAgent {
   /** Its next session announces the capabilities of this release. */
-  release: Release = 4;
+  release: Release = 5;
   readonly box: SimBox;
   readonly #options: SimAgentOptions;
   /** In memory, as if its disk had it: this agent never loses what it accepted. */
