@@ -105,7 +105,7 @@ describe.each(releases)('the machines of %s', (release) => {
         await probeSamples(site);
       });
 
-      for (const [title, use] of usesOf(release, false)) step(title, () => use(site));
+      for (const [title, use] of usesOf(new Site(home.directory, release))) step(title, () => use(site));
     },
     { skip: lacksPrograms },
   );

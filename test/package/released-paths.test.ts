@@ -12,10 +12,11 @@ test('every helper program is built', () => {
   expect(Object.values(helperPrograms).filter((path) => !existsSync(builtPath(path)))).toEqual([]);
 });
 
-/** Of 0.3.0. They include those of 0.2.0 that never moved. */
+/** Of 0.3.0 and 0.4.0. They include those of 0.2.0 that never moved. */
 const helpersOfReleases = [
   'agent/builds/build-main.js',
   'agent/git/remote-main.js',
+  'agent/network/data-path/probe-main.js',
   'agent/runtimes/containers/secret-call-main.js',
   'agent/runtimes/process/lag-recorder.cjs',
   'agent/runtimes/process/sent-recorder.cjs',
@@ -30,16 +31,20 @@ const helpersOfReleases = [
   'agent/secrets/masker-main.js',
   'agent/secrets/opener-main.js',
   'agent/tunnels/terminal-main.js',
+  'agent/updates/registry-main.js',
   'agent/upgrades/switch-main.js',
   'agent/users/user-files-main.js',
   'agent/volume-backups/probe-main.js',
   'agent/volume-backups/restic-main.js',
+  'agent/volumes/devices/tunnel-main.js',
+  'agent/volumes/files/main.js',
   'agent/volumes/replication/main.js',
   'src/cli/deploy/plan-main.js',
   'src/features/certificates/ordering-main.js',
   'src/features/plugins/notify/main.js',
   'src/platform/pki/issuing-main.js',
   'src/platform/resolver/lookup-main.js',
+  'src/project/plan-main.js',
   'src/proxy/courier-main.js',
   'src/proxy/main.js',
   'src/server/api/body-worker.js',

@@ -31,6 +31,7 @@ test.each([
   [1, 40],
   [2, 308],
   [3, 575],
+  [4, 701],
 ])('logs of level %i give the states that its release made of them', (level, count) => {
   const logs = readLogs(level);
   expect(logs).toHaveLength(count);

@@ -14,17 +14,23 @@ export const releasedCommits = {
   '0.1.0': '1aadf2bb886c695f57804683141ff4fb2972f60b',
   '0.2.0': 'a25ab301adbbd37448a1ea687ad8678ec36a779f',
   '0.3.0': '82f5cb9c675746c7a33eb86afadb5c0e4c89c8da',
+  '0.4.0': '4ca145cc3fd77a1dfa23409f7b094a0b294a5e1d',
 } as const;
 
 export type Release = keyof typeof releasedCommits;
 
 /** The highest feature level of each. */
-export const releasedLevels: Readonly<Record<Release, number>> = { '0.1.0': 1, '0.2.0': 2, '0.3.0': 3 };
+export const releasedLevels: Readonly<Record<Release, number>> = {
+  '0.1.0': 1,
+  '0.2.0': 2,
+  '0.3.0': 3,
+  '0.4.0': 4,
+};
 
 export const isRelease = (version: string): version is Release => Object.hasOwn(releasedCommits, version);
 
 /** The newest release. */
-export const previousRelease: Release = '0.3.0';
+export const previousRelease: Release = '0.4.0';
 
 /** The first release. */
 export const releasedCommit = releasedCommits['0.1.0'];

@@ -7,7 +7,7 @@ import type { Site } from './site.ts';
 
 export type Contents = Readonly<Record<string, unknown>>;
 
-/** For each collection, the part of the status that stays. */
+/** For each collection, the part of the status that stays. A higher level replaces the line of a lower one. */
 type Lasting = { readonly [C in Collection]?: (status: Collections[C]['status']) => unknown };
 
 const nothing = (): null => null;
@@ -38,6 +38,10 @@ const byLevel: Readonly<Record<number, Lasting>> = {
     modelusages: ({ total }) => total,
     clusters: ({ keyHash, allow }) => ({ keyHash, allow }),
   },
+  4: {
+    nodes: ({ places }) => places?.map(({ name, id }) => ({ name, id })),
+    services: ({ update }) => ({ available: update?.available, result: update?.result }),
+  },
 };
 
 /** By collection and name. */
@@ -55,7 +59,9 @@ export async function contentsOf({ client, release }: Site): Promise<Contents> {
       contents[`${collection}/${name}`] = { uid, labels, ...object, status: lasting(object.status) };
       if (collection !== 'services') continue;
       const { items } = await client.revisions(name);
-      contents[`revisions/${name}`] = items.map(({ revision, spec }) => ({ revision, spec }));
+      contents[`revisions/${name}`] = items.map(({ revision, spec, image }) =>
+        releasedLevels[release] >= 4 ? { revision, spec, image } : { revision, spec },
+      );
     }
   }
   contents['queue'] = await client.queue('waiting').peek();

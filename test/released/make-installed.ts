@@ -5,6 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { assert } from '../../src/lib/assert.ts';
+import { TestEngine } from '../agent/containers/engine.ts';
 import { type Build, buildOf, isRelease, type Release, releasedCommits } from './build.ts';
 import { contentsOf } from './contents.ts';
 import { home, pack, takeHome } from './home.ts';
@@ -15,8 +16,8 @@ import { stateIn } from './state-in.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
-async function make(release: Release, build: Build): Promise<void> {
-  const site = new Site(home.directory, release);
+async function make(release: Release, build: Build, engine: TestEngine): Promise<void> {
+  const site = new Site(home.directory, release, engine);
   await site.install(build);
   await writeSamples(site, build);
   await probeSamples(site);
@@ -34,7 +35,12 @@ const [version = '', place] = process.argv.slice(2);
 assert(isRelease(version), 'the argument is a released version');
 const build = await buildOf(releasedCommits[version]);
 if (place === 'isolated') {
-  await make(version, build);
+  const engine = await TestEngine.start();
+  try {
+    await make(version, build, engine);
+  } finally {
+    await engine.remove();
+  }
   process.exit(0); // Replicas and the proxy end with the namespace.
 }
 const leave = await takeHome();

@@ -1,14 +1,15 @@
-// Records what a release makes of random logs and those of its tests: entries, and the state's hash after each. Copy this file into a
-// checkout of that release, follow record-tests.ts, and run `npx tsx test/released/record-log.ts level-N.json.gz` there.
-// apply-log.test.ts compares later builds with the result.
+// Records what a release makes of random logs and those of its tests: entries, and the state's hash after each. In a checkout of
+// that release, follow record-tests.ts, and run `npx tsx test/released/record-log.ts`. It writes level-N.json.gz for apply-log.test.ts,
+// and reasons-N.json for refusals.test.ts.
 
 import * as fc from 'fast-check';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { supportedLevel } from '../../src/model/level.ts';
 import type { Applicable } from '../../src/server/state/state.ts';
 import { newState } from '../state/lab.ts';
 import { life, live } from '../state/lives.ts';
+import { countArguments } from './reasons.ts';
 
 /** Leaves out the tests of size limits. */
 const logCharsMax = 100_000;
@@ -50,7 +51,23 @@ const tested = [...new Set(readFileSync('tested-logs.jsonl', 'utf8').trimEnd().s
   .filter((line) => line.length < logCharsMax && line.includes(`"level":${supportedLevel}`))
   .map((line) => JSON.parse(line) as Applicable[]);
 
-const logs = [...random, ...tested].flatMap((log) => {
+const kindOf = ({ payload }: Applicable): string =>
+  payload.kind === 'command' ? payload.command.kind : payload.kind;
+
+function raisedFurther(entry: Applicable): Applicable {
+  const command = entry.payload.kind === 'command' ? entry.payload.command : undefined;
+  if (command?.kind !== 'level.raise' || command.level !== supportedLevel - 1) return entry;
+  return { ...entry, payload: { kind: 'command', command: { ...command, level: supportedLevel } } };
+}
+
+/** Many tests stay at the level that brought their commands. The logs of the level below provide those commands. */
+const kinds = new Set([...random, ...tested].flat().map(kindOf));
+const below = gunzipSync(readFileSync(`test/released/level-${supportedLevel - 1}.json.gz`));
+const inherited = (JSON.parse(String(below)) as { entries: Applicable[] }[])
+  .filter(({ entries }) => entries.some((entry) => !kinds.has(kindOf(entry))))
+  .map(({ entries }) => entries.map(raisedFurther));
+
+const logs = [...random, ...tested, ...inherited].flatMap((log) => {
   const entries = JSON.parse(JSON.stringify(log.map(asAsked))) as Applicable[];
   const state = newState();
   try {
@@ -63,4 +80,5 @@ const logs = [...random, ...tested].flatMap((log) => {
     return []; // Of a test that breaks an assertion on purpose.
   }
 });
-writeFileSync(process.argv[2] ?? 'log.json.gz', gzipSync(JSON.stringify(logs), { level: 9 }));
+writeFileSync(`level-${supportedLevel}.json.gz`, gzipSync(JSON.stringify(logs), { level: 9 }));
+writeFileSync(`reasons-${supportedLevel}.json`, `${JSON.stringify(countArguments(), undefined, 2)}\n`);

@@ -1,6 +1,7 @@
 // Collects the logs that a release's own tests apply, for record-log.ts: they have every kind of command, with its refusals. In a checkout of
-// that release, add this file to `setupFiles` in test/vitest.config.ts, and run the short tests that apply commands:
-// test/{address,alerts,channels,control,federation,git,plugins,state,triggers}. Those that spy on apply may fail. It writes tested-logs.jsonl.
+// that release, add this file to `setupFiles` in test/vitest.config.ts, and run the short tests that apply commands, at least
+// those of test/{alerts,api,control,deploy,federation,git,importing,plugins,security,state} that reach its level. Those that spy on apply
+// may fail. It writes tested-logs.jsonl.
 
 import { appendFileSync } from 'node:fs';
 import { afterEach, beforeEach, vi } from 'vitest';

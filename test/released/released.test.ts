@@ -53,9 +53,10 @@ async function expectHeld(client: OrionClient, { at, objects, revisions, operati
     expect(items).toEqual(objects[collection]);
   }
   for (const [service, kept] of Object.entries(revisions)) {
-    // No release has shown the index of a revision.
+    // Releases before 0.4.0 did not show the index of a revision.
+    const hasIndex = kept.every((row) => 'index' in row);
     const { items: rows } = await client.revisions(service);
-    expect(rows.map(({ index: _index, ...row }) => row)).toEqual(kept);
+    expect(hasIndex ? rows : rows.map(({ index: _index, ...row }) => row)).toEqual(kept);
   }
   const { items } = await client.audit({ limit: 500 });
   expect(items.filter(({ index }) => index <= Number(at))).toEqual(operations);

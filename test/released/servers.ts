@@ -1,4 +1,4 @@
-// The servers that the samples use: git, and a receiver of alerts and telemetry. A stored cluster has their addresses, so these are fixed.
+// The servers that the samples use: git, a registry, and a receiver of alerts and telemetry. A stored cluster has their addresses, so these are fixed.
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,17 +8,20 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
+import { Registry } from '../agent/containers/registry.ts';
 import { host } from './home.ts';
 import { eventually } from './installed.ts';
 
-const ports = { receiver: 16_070, git: 16_071 };
+const ports = { receiver: 16_070, git: 16_071, registry: 16_072 };
 
 export const receiverUrl = `http://${host}:${ports.receiver}`;
 export const gitUrl = `git://${host}:${ports.git}`;
+export const registryImage = `127.0.0.1:${ports.registry}/public/tool:1`;
 
 export class Servers {
   readonly #bodies = new Map<string, readonly string[]>();
   readonly #closers: (() => Promise<unknown>)[] = [];
+  #registry: Registry | undefined;
 
   /** `repositories`: the directory that git serves. */
   async start(repositories: string): Promise<void> {
@@ -53,6 +56,13 @@ export class Servers {
     });
   }
 
+  /** Gives `registryImage` the files of `tar`. Earlier images stay, under their digests. */
+  async publish(tar: string): Promise<void> {
+    if (this.#registry !== undefined) return this.#registry.moveTag(tar);
+    this.#registry = await Registry.open(tar, {}, ports.registry);
+    this.#registry.asksForLogin = false;
+  }
+
   /** Of the requests that the receiver got. */
   bodiesAt(path: string): readonly string[] {
     return this.#bodies.get(path) ?? [];
@@ -63,6 +73,8 @@ export class Servers {
   }
 
   async stop(): Promise<void> {
+    this.#registry?.close();
+    this.#registry = undefined;
     await Promise.all(this.#closers.splice(0).map((close) => close()));
   }
 }

@@ -6,7 +6,7 @@ import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
 import type { Build, Release } from './build.ts';
-import { host } from './home.ts';
+import { home, host } from './home.ts';
 import {
   type Access,
   accessTo,
@@ -59,6 +59,11 @@ export class Site {
     this.machines = [this.first, machine(2), machine(3)];
     this.lost = new Machine({ root, id: 'pi-4' });
     this.cabin = new Machine({ root: this.path('cabin'), id: 'cabin-1', address: `${host}:16065` });
+  }
+
+  /** It is kept in the repository, so its files must be small. It has an engine only while the release writes it. */
+  get isStored(): boolean {
+    return this.root === home.directory;
   }
 
   get access(): Access {
@@ -141,12 +146,15 @@ export class Site {
     return String((await send(`https://127.0.0.1:${this.#httpsPort}/`, all, body)).body);
   }
 
-  /** Resolves with name, pid and restarts of each replica, once all that can run are ready. */
+  /**
+   * Resolves with name, pid and restarts of each replica, once all that can run are ready. It leaves out those of the protected app,
+   * which may restart in an upgrade on a busy machine (docs/operations/upgrading.md).
+   */
   untilReplicas(): Promise<readonly string[]> {
-    const cannotRun = new Set(['ledger', ...(this.engine === undefined ? ['container'] : [])]);
     return eventually('all replicas are ready', async () => {
       const services = (await this.client.listAll('services')).items.filter(
-        ({ metadata }) => !cannotRun.has(metadata.name),
+        ({ metadata, spec }) =>
+          metadata.name !== 'ledger' && (this.engine !== undefined || spec.image === undefined),
       );
       const replicas = (await this.client.listAll('assignments')).items.filter(({ spec }) =>
         services.some(({ metadata }) => metadata.name === spec.service),
@@ -157,9 +165,9 @@ export class Site {
       ) {
         throw new Error(JSON.stringify(replicas.map(({ metadata, status }) => [metadata.name, status])));
       }
-      return replicas.map(
-        ({ metadata, status }) => `${metadata.name}: pid ${status.pid}, ${status.restarts} restarts`,
-      );
+      return replicas
+        .filter(({ spec }) => spec.service !== 'diary-web')
+        .map(({ metadata, status }) => `${metadata.name}: pid ${status.pid}, ${status.restarts} restarts`);
     });
   }
 }

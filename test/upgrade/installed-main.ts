@@ -41,7 +41,7 @@ const releasedLevel = releasedLevels[release];
 const engine = noContainers() === undefined ? await TestEngine.start() : undefined;
 if (engine === undefined) write(`skipped: containers and images: ${noContainers()}`);
 const site = new Site(mkdtempSync(join(tmpdir(), 'orion-upgrade-')), release, engine);
-const uses = usesOf(release, engine !== undefined);
+const uses = usesOf(site);
 let before: { readonly contents: Contents; readonly replicas: readonly string[] };
 
 try {

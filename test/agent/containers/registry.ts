@@ -45,7 +45,7 @@ export interface ImageOptions {
 export class Registry {
   readonly #server: Server;
   readonly #blobs: Blob[] = [];
-  readonly #tagged: Descriptor;
+  #tagged: Descriptor;
   /** How often an engine has asked for the tag. */
   resolved = 0;
   /** While it is, it responds to requests for the image with 429. */
@@ -56,39 +56,16 @@ export class Registry {
   asksForLogin = true;
 
   /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. */
-  static async open(tar: string, options: ImageOptions = {}): Promise<Registry> {
+  static async open(tar: string, options: ImageOptions = {}, port = 0): Promise<Registry> {
     const registry = new Registry(tar, options);
-    registry.#server.listen(0, '127.0.0.1');
+    registry.#server.listen(port, '127.0.0.1');
     await once(registry.#server, 'listening');
     return registry;
   }
 
-  private constructor(tar: string, { served = tar, foreign, compression = 'gzip' }: ImageOptions) {
-    const types = mediaTypes[compression];
-    const addImage = (
-      architecture: string,
-      files: string,
-      content: string,
-    ): Descriptor & { platform: object } => {
-      const platform = { architecture, os: 'linux' };
-      const config = this.#add(types.config, {
-        ...platform,
-        config: { Cmd: ['/bin/echo', 'fetched'] },
-        rootfs: { type: 'layers', diff_ids: [digestOf(readFileSync(files))] },
-        history: [{ created: '2024-01-01T00:00:00Z', created_by: 'tar' }],
-      });
-      const layer = execFileSync(compression, ['-1'], { input: readFileSync(content), maxBuffer: Infinity });
-      const layers = [this.#add(types.layer, layer)];
-      return {
-        ...this.#add(types.manifest, { schemaVersion: 2, mediaType: types.manifest, config, layers }),
-        platform,
-      };
-    };
-    this.#tagged = addImage(process.arch === 'x64' ? 'amd64' : process.arch, tar, served);
-    if (foreign !== undefined) {
-      const manifests = [this.#tagged, addImage('s390x', foreign, foreign)];
-      this.#tagged = this.#add(types.index, { schemaVersion: 2, mediaType: types.index, manifests });
-    }
+  private constructor(tar: string, options: ImageOptions) {
+    const types = mediaTypes[options.compression ?? 'gzip'];
+    this.#tagged = this.#addTagged(tar, options);
     this.#server = createServer((request, response) => {
       const { url = '', headers, method } = request;
       const isKnown = headers.authorization === `Basic ${Buffer.from('user:password').toString('base64')}`;
@@ -123,9 +100,41 @@ export class Registry {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
+  /** Gives the tag an image with the files of `tar`. The earlier one stays, under its digest. */
+  moveTag(tar: string): void {
+    this.#tagged = this.#addTagged(tar, {});
+  }
+
   close(): void {
     this.#server.closeAllConnections();
     this.#server.close();
+  }
+
+  #addTagged(tar: string, { served = tar, foreign, compression = 'gzip' }: ImageOptions): Descriptor {
+    const types = mediaTypes[compression];
+    const addImage = (
+      architecture: string,
+      files: string,
+      content: string,
+    ): Descriptor & { platform: object } => {
+      const platform = { architecture, os: 'linux' };
+      const config = this.#add(types.config, {
+        ...platform,
+        config: { Cmd: ['/bin/echo', 'fetched'] },
+        rootfs: { type: 'layers', diff_ids: [digestOf(readFileSync(files))] },
+        history: [{ created: '2024-01-01T00:00:00Z', created_by: 'tar' }],
+      });
+      const layer = execFileSync(compression, ['-1'], { input: readFileSync(content), maxBuffer: Infinity });
+      const layers = [this.#add(types.layer, layer)];
+      return {
+        ...this.#add(types.manifest, { schemaVersion: 2, mediaType: types.manifest, config, layers }),
+        platform,
+      };
+    };
+    const own = addImage(process.arch === 'x64' ? 'amd64' : process.arch, tar, served);
+    if (foreign === undefined) return own;
+    const manifests = [own, addImage('s390x', foreign, foreign)];
+    return this.#add(types.index, { schemaVersion: 2, mediaType: types.index, manifests });
   }
 
   #add(mediaType: string, content: Buffer | object): Descriptor {

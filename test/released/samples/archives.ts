@@ -1,5 +1,5 @@
 // The large files of the peers: a pushed image, a built image and the tarball of a release.
-// Without an engine nothing is built, and the pushed image has no programs, which keeps a stored cluster small.
+// In a stored cluster nothing is built, and the pushed image has no programs, which keeps it small. The same holds without an engine.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -7,13 +7,15 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { OrionClient } from '../../../src/client/index.ts';
 import { blobsOf, engineNameOf, type ImageBlob } from '../../../src/model/services/stored-image.ts';
-import { image } from '../../agent/containers/engine.ts';
+import { image, type TestEngine } from '../../agent/containers/engine.ts';
 import { releasedLevels } from '../build.ts';
 import { eventually } from '../installed.ts';
 import type { Site } from '../site.ts';
 import { apply, runJob, type Sample } from './sample.ts';
 
 const digestOf = (data: Buffer): string => `sha256:${createHash('sha256').update(data).digest('hex')}`;
+
+const engineOf = ({ engine, isStored }: Site): TestEngine | undefined => (isStored ? undefined : engine);
 
 async function upload(client: OrionClient, data: Buffer): Promise<ImageBlob> {
   const blob = { digest: digestOf(data), bytes: data.length };
@@ -28,7 +30,8 @@ async function upload(client: OrionClient, data: Buffer): Promise<ImageBlob> {
 async function pushImage(site: Site, client: OrionClient): Promise<void> {
   site.write('layer/note', 'from the pushed image\n');
   const tars = [execFileSync('tar', ['-c', '-C', site.path('layer'), 'note'])];
-  if (site.engine !== undefined) tars.unshift(readFileSync(site.engine.files));
+  const engine = engineOf(site);
+  if (engine !== undefined) tars.unshift(readFileSync(engine.files));
   const layers = await Promise.all(tars.map((tar) => upload(client, tar)));
   const config = JSON.stringify({
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
@@ -59,7 +62,7 @@ export const archives: Sample = {
     execFileSync('tar', ['-czf', 'orion.tar.gz', 'orion/release.json'], { cwd: root });
     await site.orion(build, 'release', 'upload', 'orion.tar.gz');
     await pushImage(site, client);
-    if (site.engine === undefined) return;
+    if (engineOf(site) === undefined) return;
     site.write('images/Dockerfile', `FROM ${image}\nRUN echo from the built image > /note\n`);
     const command = ['/bin/cat', '/note'];
     await apply(site, build, 'images', {

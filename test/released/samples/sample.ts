@@ -1,5 +1,6 @@
 // A sample is one kind of data: a release writes it, and a later build must be able to use it.
 
+import assert from 'node:assert/strict';
 import type { OrionClient } from '../../../src/client/index.ts';
 import { type Build, currentBuild } from '../build.ts';
 import { eventually } from '../installed.ts';
@@ -10,6 +11,8 @@ type Uses = Readonly<Record<string, (site: Site) => Promise<void>>>;
 export interface Sample {
   /** The feature level that it needs. */
   readonly level: number;
+  /** It cannot be written without a container engine. */
+  readonly needsEngine?: true;
   /** Uses only the command line and the client of the release. Resolves once the data has settled. */
   write(site: Site, release: { readonly build: Build; readonly client: OrionClient }): Promise<void>;
   /** Must pass whichever builds the machines run. It changes nothing that `contentsOf` shows. */
@@ -36,6 +39,21 @@ export const manifestOf = (name: string, spec: object): string =>
 export async function apply(site: Site, build: Build, name: string, spec: object): Promise<void> {
   site.write(`${name}/orion.json`, manifestOf(name, spec));
   await site.orion(build, 'apply', '-f', `${name}/orion.json`, '--no-wait');
+}
+
+/** Starts APP/compose.yaml again, with this build. */
+export async function assertStartChangesNothing(site: Site, app: string): Promise<void> {
+  const read = async (): Promise<unknown> => {
+    const { services, volumes } = (await site.client.app(app)).status;
+    return Promise.all([
+      ...services.map(async (name) => (await site.client.revisions(name)).items.map(({ spec }) => spec)),
+      ...volumes.map(async (name) => (await site.client.get('volumes', name)).spec),
+    ]);
+  };
+  const before = await read();
+  const output = await site.orion(currentBuild, 'start', `${app}/compose.yaml`, '--no-wait');
+  assert.match(output, new RegExp(`service/${app}-\\S+ unchanged`));
+  assert.deepEqual(await read(), before);
 }
 
 export async function untilLogged({ client }: Site, service: string, text: string, count = 1): Promise<void> {

@@ -1,7 +1,8 @@
 // A volume with a copy, data that a rollout has kept, and a backup by restic; and a backup of the state at the same target.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import type { Volume } from '../../../src/model/objects.ts';
 import type { HistoryEntry } from '../../../src/model/volumes/history-schema.ts';
@@ -20,8 +21,18 @@ export async function untilCopied({ client }: Site, name: string): Promise<void>
   await eventually(`${name} has a copy`, async () => (await client.get('volumes', name)).status.copies?.[0]);
 }
 
-const notesIn = (site: Site, name: string, node = owner): string =>
-  site.path(`${node}/agent/volumes/${name}/data/notes`);
+export const dataOf = (site: Site, name: string, node: string): string =>
+  site.path(`${node}/agent/volumes/${name}/data`);
+
+/** The text of each file of a volume, by name. */
+export async function filesIn(site: Site, name: string): Promise<Record<string, string>> {
+  const { node } = (await site.client.get('volumes', name)).status;
+  const data = dataOf(site, name, present(node, 'it has a node'));
+  const files = await eventually('its directory exists', () => readdirSync(data));
+  return Object.fromEntries(files.map((file) => [file, readFileSync(join(data, file), 'utf8')]));
+}
+
+const notesIn = (site: Site, name: string, node = owner): string => join(dataOf(site, name, node), 'notes');
 
 const notesOf = (site: Site, { metadata, status }: Volume): Promise<string> =>
   eventually('its directory exists', () => readFileSync(notesIn(site, metadata.name, status.node), 'utf8'));
