@@ -258,6 +258,11 @@ const bans: readonly Ban[] = [
     pattern: /\bstatfs(Sync)?\(/,
     instead: 'use src/platform/fs/disk-space.ts',
   },
+  {
+    where: product,
+    pattern: /\bengine\.ask\(/,
+    instead: 'name the type of the response, or use `perform` if it is not needed: it may not be JSON',
+  },
   { where: () => true, pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'do it, or open an issue' },
   { where: () => true, pattern: /@ts-(ignore|nocheck|expect-error)/, instead: 'make the types say it' },
   {

@@ -171,7 +171,7 @@ async function moveTo(
   record({ Id: facts.Id, RepoTags: [alias] });
   if (previous !== undefined && !reference.includes('@'))
     await nameImage(engine, previous.facts.Id, reference);
-  else await engine.ask({ method: 'DELETE', path: `/images/${encodeURIComponent(reference)}?noprune=1` });
+  else await engine.perform({ method: 'DELETE', path: `/images/${encodeURIComponent(reference)}?noprune=1` });
   return { reference: alias, facts };
 }
 

@@ -89,14 +89,14 @@ async function pull(image: StoredImage, repository: string, options: FetchOption
     : `/images/create?fromImage=${pulled}`;
   await run({ path }, options);
   await nameImage(engine, `${repository}:latest`, engineNameOf(image));
-  await engine.ask({ method: 'DELETE', path: `/images/${pulled}?noprune=1` });
+  await engine.perform({ method: 'DELETE', path: `/images/${pulled}?noprune=1` });
 }
 
 /** Gives the name `tag` to what the engine has under the exact `reference`. */
 export async function nameImage(engine: Engine, reference: string, tag: string): Promise<void> {
   const { name, version } = parseImageName(tag);
   const path = `/images/${encodeURIComponent(reference)}/tag?repo=${name}&tag=${version}`;
-  await engine.ask({ method: 'POST', path });
+  await engine.perform({ method: 'POST', path });
 }
 
 async function run(request: EngineRequest, { engine, signal, onProgress }: FetchOptions): Promise<void> {

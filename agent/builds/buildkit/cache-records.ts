@@ -50,7 +50,7 @@ export class CacheRecords {
     if (unused.length === 0 || !(await this.#mayPrune())) return;
     const filters = encodeURIComponent(JSON.stringify({ id: [unused.join('|')] }));
     const path = `/build/prune?all=1&filters=${filters}`;
-    await this.#engine.ask({ method: 'POST', path, timeoutMs: buildLimits.cacheRequestMs });
+    await this.#engine.perform({ method: 'POST', path, timeoutMs: buildLimits.cacheRequestMs });
     this.#prunedAtMs = Date.now();
     this.#save(new Set((await this.#list()).map(({ ID }) => ID).filter((id) => this.#owned.has(id))));
   }

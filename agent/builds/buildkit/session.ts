@@ -56,7 +56,7 @@ async function credentialsFor(host: string, { engine, bases, login }: EngineBuil
   for (const reference of bases.map(({ name, foreign }) => foreign?.reference ?? name)) {
     if (!reference.startsWith(`${registry}/`) || !isPullable(reference)) continue;
     try {
-      await engine.ask({ path: `/distribution/${reference}/json` });
+      await engine.perform({ path: `/distribution/${reference}/json` });
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       if (explainPull(error, reference, undefined).isTransient === true) continue;

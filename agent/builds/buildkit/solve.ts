@@ -36,7 +36,7 @@ export async function solve(build: EngineBuild): Promise<BuildResult> {
     // The status of a failure contains the Dockerfile, so it may be too large to arrive.
     const error = solved.reason instanceof GrpcError ? solved.reason.message : progress.failure;
     if (error === undefined) throw solved.reason;
-    await build.engine.ask({ path: '/version' }); // An engine that shuts down fails its steps, too.
+    await build.engine.perform({ path: '/version' }); // An engine that shuts down fails its steps, too.
     return { error };
   }
   const id = exported.get('containerimage.digest');

@@ -124,7 +124,7 @@ export class AppNetworks {
   /** The engine refuses while a container of the user is connected; `protect` then restores the table. */
   async #remove(app: string): Promise<void> {
     await forgetBridge(this.#bridgeOf(app)); // First: after a crash, only the network leads to its table.
-    await this.#engine.ask({ method: 'DELETE', path: `/networks/${this.nameOf(app)}` });
+    await this.#engine.perform({ method: 'DELETE', path: `/networks/${this.nameOf(app)}` });
     this.#apps.delete(app);
   }
 
@@ -143,7 +143,7 @@ export class AppNetworks {
       },
     };
     try {
-      if (isIsolated) await this.#engine.ask({ method: 'POST', path: '/networks/create', body });
+      if (isIsolated) await this.#engine.perform({ method: 'POST', path: '/networks/create', body });
       else await createNetwork(this.#engine, body, this.#book.find(body.Name));
     } catch (error) {
       const message = messageOf(error);

@@ -33,12 +33,12 @@ export async function runCommandContainer(
   const { container, onStarted } = command;
   const end = (): void => {
     const path = `/containers/${container}/stop?t=${graceSeconds}`;
-    void engine.ask({ method: 'POST', path }).catch(() => {}); // It has already exited.
+    void engine.perform({ method: 'POST', path }).catch(() => {}); // It has already exited.
   };
   signal.addEventListener('abort', end);
   try {
     if (signal.aborted) return failed('was ended');
-    await engine.ask({ method: 'POST', path: `/containers/${container}/start` });
+    await engine.perform({ method: 'POST', path: `/containers/${container}/start` });
     onStarted();
     if (signal.aborted) end(); // An engine does not stop a container that it still starts.
     const ended = exitCodeOf(engine, container, slowPollMs);

@@ -271,7 +271,7 @@ export class Containers {
     stream?.on('error', () => {}).resume(); // The program need not read its input.
     stream?.write(input); // Before the start: an agent that dies after it has passed on as much as the socket holds.
     try {
-      await this.#engine.ask({ method: 'POST', path: `/containers/${container}/start` });
+      await this.#engine.perform({ method: 'POST', path: `/containers/${container}/start` });
     } finally {
       stream?.end();
     }
@@ -283,7 +283,7 @@ export class Containers {
       const state = await this.#stateOf(container);
       if (state.State.Status !== 'created') return await this.#identify(assigned, container);
       // Without force, so the engine refuses if a start is still in flight.
-      await this.#engine.ask({
+      await this.#engine.perform({
         method: 'DELETE',
         path: `/containers/${container}?v=${removesVolumes(state)}`,
       });
@@ -297,7 +297,10 @@ export class Containers {
   async signal(container: string, signal: NodeJS.Signals | number, isAlive: () => boolean): Promise<void> {
     while (isAlive()) {
       try {
-        await this.#engine.ask({ method: 'POST', path: `/containers/${container}/kill?signal=${signal}` });
+        await this.#engine.perform({
+          method: 'POST',
+          path: `/containers/${container}/kill?signal=${signal}`,
+        });
         return;
       } catch (error) {
         if (!(error instanceof EngineGone)) return; // It has already exited.
@@ -313,7 +316,7 @@ export class Containers {
       const state = await this.#stateOf(container).catch(async (error: unknown) => {
         if (!isStatus(error, 500)) throw error;
         // Podman cannot describe a container whose files a power cut has emptied. This spares its volumes, and one that runs.
-        await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}` });
+        await this.#engine.perform({ method: 'DELETE', path: `/containers/${container}` });
       });
       if (state === undefined) return;
       const { Id } = state;
@@ -336,7 +339,7 @@ export class Containers {
       await this.#endOf(other.Id);
       await this.remove(other.Id);
     }
-    await this.#engine.ask({
+    await this.#engine.perform({
       method: 'DELETE',
       path: `/containers/${Id}?force=1&v=${removesVolumes(state)}`,
     });

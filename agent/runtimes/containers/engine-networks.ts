@@ -216,7 +216,7 @@ export class EngineNetworks {
   }
 
   async #change(network: string, verb: 'connect' | 'disconnect', body: object): Promise<void> {
-    await this.#engine.ask({ method: 'POST', path: `/networks/${network}/${verb}`, body });
+    await this.#engine.perform({ method: 'POST', path: `/networks/${network}/${verb}`, body });
   }
 
   /** The container also lists both protocols of each declared port, and Docker may describe an image without its configuration. */
@@ -249,7 +249,7 @@ export class EngineNetworks {
   /** The engine refuses while a container of the user is connected. */
   async #remove(name: string): Promise<void> {
     try {
-      await this.#engine.ask({ method: 'DELETE', path: `/networks/${name}` });
+      await this.#engine.perform({ method: 'DELETE', path: `/networks/${name}` });
     } catch {
       await closeBridges([this.#bridgeOf(name)]);
       return;

@@ -133,7 +133,7 @@ export async function attachInContainer(
     // Its terminal may appear slightly later than its streams.
     for (let tries = 0; tries < resizesMax && !connection.destroyed; tries += 1) {
       try {
-        return await engine.ask({ method: 'POST', path });
+        return await engine.perform({ method: 'POST', path });
       } catch {
         await sleep(pollMs);
       }

@@ -74,7 +74,7 @@ export async function copyImagePath(
   };
   await withContainer('/v4.0.0/libpod/containers/create', body, async (id) => {
     try {
-      await engine.ask({ method: 'POST', path: `/v4.0.0/libpod/containers/${id}/init`, timeoutMs });
+      await engine.perform({ method: 'POST', path: `/v4.0.0/libpod/containers/${id}/init`, timeoutMs });
     } catch (error) {
       // Podman copies when it prepares a start, and looks for the program last.
       if (!(error instanceof EngineError && error.message.includes(missingProgram))) throw error;

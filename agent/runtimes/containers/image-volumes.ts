@@ -63,7 +63,7 @@ export class ImageVolumes {
         );
       }
       const Labels = { [labelNames.service]: service, [labelNames.replica]: replica };
-      await this.#engine.ask({ method: 'POST', path: '/volumes/create', body: { Name: name, Labels } });
+      await this.#engine.perform({ method: 'POST', path: '/volumes/create', body: { Name: name, Labels } });
     }
     this.#record(replica, names);
     return names;
@@ -106,7 +106,7 @@ export class ImageVolumes {
   }
 
   async #exists(name: string): Promise<boolean> {
-    const asked = this.#engine.ask({ path: `/volumes/${encodeURIComponent(name)}` });
+    const asked = this.#engine.perform({ path: `/volumes/${encodeURIComponent(name)}` });
     return (await asked.then(() => true, ignoreMissing)) ?? false;
   }
 

@@ -61,7 +61,7 @@ export class InnerFiles {
       const timeoutMs = agentLimits.imageAnswerMs;
       await Promise.race([
         refusal,
-        this.#engine.ask({ method: 'PUT', path: route, data, headers, timeoutMs }),
+        this.#engine.perform({ method: 'PUT', path: route, data, headers, timeoutMs }),
       ]);
     } catch (error) {
       throw isStatus(error, 404) ? notFound(path) : error;

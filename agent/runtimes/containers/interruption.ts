@@ -51,7 +51,7 @@ async function didDockerStop(engine: Engine, container: string): Promise<boolean
 
 async function didPodmanStop(engine: Engine, container: string): Promise<boolean> {
   const inspect = (): Promise<PodmanContainer> =>
-    engine.ask({ path: `/v4.0.0/libpod/containers/${container}/json` });
+    engine.ask<PodmanContainer>({ path: `/v4.0.0/libpod/containers/${container}/json` });
   let { State } = await inspect();
   if (Date.parse(State.FinishedAt) - Date.parse(State.StartedAt) >= shortRunMs) {
     await sleep(podmanEventsMs, undefined, { ref: false });

@@ -76,7 +76,10 @@ export class PulledImages {
         // Without force, engines remove an image by its id only if it has at most one tag.
         const tags = tagsOf(image).flatMap((tag) => exactReference(tag) ?? []);
         for (const name of [...tags.slice(1), image.Id])
-          await this.#engine.ask({ method: 'DELETE', path: `/images/${encodeURIComponent(name)}?noprune=1` });
+          await this.#engine.perform({
+            method: 'DELETE',
+            path: `/images/${encodeURIComponent(name)}?noprune=1`,
+          });
         removed.push(image.Id);
       } catch (error) {
         if (!(error instanceof EngineError)) throw error; // K3

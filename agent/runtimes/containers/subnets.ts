@@ -63,8 +63,8 @@ export async function createNetwork(
   body: NetworkBody,
   former: Subnet | undefined,
 ): Promise<void> {
-  const create = (whole: object): Promise<unknown> =>
-    engine.ask({ method: 'POST', path: '/networks/create', body: whole });
+  const create = (whole: object): Promise<void> =>
+    engine.perform({ method: 'POST', path: '/networks/create', body: whole });
   const createWith = async ({ subnet, gateway }: Subnet): Promise<boolean> => {
     const { first, bits } = parse(subnet);
     // Containers that orion does not run get their addresses from the first half.
@@ -89,7 +89,7 @@ export async function createNetwork(
   const path = `/networks/${body.Name}`;
   const chosen = subnetOf(await engine.ask<NetworkState>({ path }));
   if (chosen === undefined) return;
-  await engine.ask({ method: 'DELETE', path });
+  await engine.perform({ method: 'DELETE', path });
   const spares = isFree(chosen) ? [] : spareSubnets().filter(isFree).slice(0, spareTriesMax);
   for (const subnet of [...spares, chosen]) if (await createWith(subnet)) return;
   await create(body);

@@ -159,7 +159,7 @@ const engine: Check<Installation> = async (machine) => {
       return wrong(`the agent has no access to ${socket}`, upgrade);
     try {
       const found = new Engine(() => socket);
-      await found.ask({ path: '/version', timeoutMs: engineMs });
+      await found.perform({ path: '/version', timeoutMs: engineMs });
       const isPodman = await found.isPodman();
       const fault = isPodman ? undefined : dockerSetupFault(await found.ask<DockerInfo>({ path: '/info' }));
       if (fault !== undefined) return fault;

@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { finished } from 'node:stream/promises';
 import { messageOf } from '../../lib/errors.ts';
 import { requestStream } from '../net/request.ts';
 
@@ -95,6 +96,11 @@ export class Engine {
   /** E1: `path` with the version, for requests that another process sends. Throws EngineError or EngineGone. */
   async versioned(path: string): Promise<string> {
     return (await this.#negotiate({})).prefix + path;
+  }
+
+  /** Discards the response, which need not be JSON: Podman may respond with `OK`. Throws EngineError or EngineGone. */
+  async perform(asked: EngineRequest): Promise<void> {
+    await finished((await this.open(asked)).resume());
   }
 
   /** Returns the response as JSON. Throws EngineError or EngineGone. */

@@ -339,6 +339,33 @@ describe.skipIf(obstacle !== undefined)(
       expect(readdirSync(join(rig.directory, 'replicas'))).toEqual([]);
     });
 
+    test('a container joins and leaves a shared network without a warning', async () => {
+      const podman = present(engine, 'it has started').cli;
+      const rig = new RuntimeRig(make, shell(forever));
+      const agentId = 'sharing-agent';
+      const labels = Object.entries({ agent: agentId, app: 'shop', service: 'web', assignment: 'web-0' });
+      const own = 'orion-shop-0123456789';
+      for (const name of [own, 'edge']) podman('network', 'create', name);
+      const options = [`--network=${own}`, ...labels.map(([key, value]) => `--label=orion.${key}=${value}`)];
+      const id = podman('run', '--detach', ...options, image, '/bin/sleep', '3600').trim();
+      onTestFinished(() => void podman('network', 'rm', '--force', '--time=0', own, 'edge'));
+      const { networks } = make({ ...rig.options, agentId });
+      const stateWith = async (...names: readonly string[]): Promise<object> => {
+        const joined = names.map((name) => ({ name, aliases: ['web'], creates: false }));
+        const web = { app: 'shop', networks: [...names], ownNames: [], engine: joined };
+        const warned = new Set<string>();
+        networks.follow({ members: { web }, claims: [] });
+        // A second scan would find the work done, and withdraw the warning.
+        networks.onChange = () => networks.warningsOf('web-0').forEach((one) => warned.add(one));
+        await networks.scan();
+        const inspected = podman('inspect', '--format={{json .NetworkSettings.Networks}}', id);
+        const all = Object.keys(JSON.parse(inspected) as object).toSorted();
+        return { all, warnings: [...warned, ...networks.warningsOf('web-0')] };
+      };
+      expect(await stateWith('edge')).toEqual({ all: ['edge', own], warnings: [] });
+      expect(await stateWith()).toEqual({ all: [own], warnings: [] });
+    });
+
     test('of a replica that is no more nothing is left, and containers of others stay', async () => {
       const rig = new RuntimeRig(make, shell(forever));
       const { assigned, options } = rig;

@@ -226,7 +226,7 @@ test('an upload that its user breaks off ends at the engine, too', async () => {
   data.write('a part');
   const engine = new Engine(() => socket);
   await engine.kind();
-  const answer = engine.ask({ method: 'PUT', path: '/files', data });
+  const answer = engine.perform({ method: 'PUT', path: '/files', data });
   await once(server, 'request');
   data.destroy();
   await expect(answer).rejects.toThrow(EngineGone);

@@ -78,7 +78,7 @@ function bySocket(socket: string): LocalEngine {
   return {
     name: socket,
     isPodman: () => engine.isPodman(),
-    inspect: (image) => engine.ask({ path: `/images/${encodeURIComponent(image)}/json` }),
+    inspect: (image) => engine.perform({ path: `/images/${encodeURIComponent(image)}/json` }),
     store: (image, upload) => storeImage(engine, image, upload),
   };
 }
