@@ -263,6 +263,11 @@ const bans: readonly Ban[] = [
     pattern: /\bengine\.ask\(/,
     instead: 'name the type of the response, or use `perform` if it is not needed: it may not be JSON',
   },
+  {
+    where: (file) => /^src\/(features|server\/api\/(resources|dashboard))\//.test(file),
+    pattern: /\bsocket\.setTimeout\b/,
+    instead: 'declare the deadline of the route in src/protocol/api/deadlines.ts',
+  },
   { where: () => true, pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'do it, or open an issue' },
   { where: () => true, pattern: /@ts-(ignore|nocheck|expect-error)/, instead: 'make the types say it' },
   {

@@ -9,7 +9,7 @@ import type {
 } from '../model/volumes/history-schema.ts';
 import type { Connection } from './connection.ts';
 import { appPath, jsonBody, keyOf } from './request-parts.ts';
-import { historyMs, VolumeClient, type WaitOptions, type Work } from './volume.ts';
+import { VolumeClient, type WaitOptions, type Work } from './volume.ts';
 
 interface AppOptions<Started> extends WaitOptions {
   /** Called with the response, which also names the skipped volumes. */
@@ -48,7 +48,7 @@ export class AppVolumesClient {
 
   /** Its moments, newest first. */
   async history(): Promise<AppHistory> {
-    return this.#connection.json({ method: 'GET', path: `${this.#path}/history`, answerMs: historyMs });
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/history` });
   }
 
   async #perform<Started extends AppWork>(
@@ -59,7 +59,6 @@ export class AppVolumesClient {
     const started = await this.#connection.json<Started>({
       method: 'POST',
       path: `${this.#path}/${kind}`,
-      answerMs: historyMs,
       ...jsonBody(body),
       ...keyOf(options),
     });

@@ -1,10 +1,10 @@
 // The client of `/api/assistant/`, for Node.
 
-import { assistantLimits } from '../features/assistant/limits.ts';
 import type { ChatBody, ChatLine, ChatMessage, FactsBody, PromptBody } from '../features/assistant/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { textOf } from '../lib/http.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
+import { responseMsOf } from '../protocol/api/deadlines.ts';
 import { problemError } from '../protocol/api/problem.ts';
 import type { Connection } from './connection.ts';
 import { textLines } from './event-stream.ts';
@@ -39,13 +39,13 @@ export class AssistantClient {
 
   async *#post(name: string, value: object): AsyncGenerator<Uint8Array> {
     const stop = new AbortController();
-    const silence = new SilenceTimer(assistantLimits.silenceMs, () => stop.abort());
     const request = {
       method: 'POST',
       path: `/api/assistant/${name}`,
       ...jsonBody(value),
       signal: stop.signal,
     };
+    const silence = new SilenceTimer(responseMsOf(request.method, request.path), () => stop.abort());
     try {
       const chunks = await this.#connect(async (peer) => {
         silence.start();

@@ -4,10 +4,8 @@
 // C1. Neither this file nor its imports use `node:` modules or Node's globals (`test/tidy.test.ts` and
 //     `test/client/browser.test.ts` check it). Node-specific behaviour is injected.
 
-import { addressLimits } from '../features/address/limits.ts';
 import type { Silence, SilenceBody } from '../features/alerts/schema.ts';
 import type { CertificateBody } from '../features/certificates/schema.ts';
-import { channelLimits } from '../features/channels/limits.ts';
 import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
@@ -15,7 +13,6 @@ import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
 import type { TargetTest } from '../features/volume-backups/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
-import { limits } from '../lib/limits.ts';
 import type { RolloutAction } from '../model/command.ts';
 import { type Collection, collectionOf, type Collections, firstKinds } from '../model/kinds.ts';
 import type { AddressSpec } from '../model/network/address-schema.ts';
@@ -80,7 +77,7 @@ import { QueueClient } from './queue.ts';
 import { RepositoryClient } from './repository.ts';
 import { appPath, conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
 import { readSnapshot } from './snapshot.ts';
-import { AppUpdatesClient, updateCheckMs } from './updates.ts';
+import { AppUpdatesClient } from './updates.ts';
 import { VolumeClient } from './volume.ts';
 import {
   type Snapshot,
@@ -96,13 +93,10 @@ const pageItems = 500;
 const listTriesMax = 3;
 /** Attempts to lock a cluster while the outcome stays unknown. */
 const lockTriesMax = 5;
-/** Timeout of a join, during which the peer calls the hub. It outlasts a dial of each of the hub's addresses. */
-const joinHubMs = 40_000;
-const surveyMs = 60_000;
 
 /**
  * Every method throws an `OrionError`: with the code that a peer returned (`src/protocol/api/error-meanings.ts`), with
- * OUTCOME_UNKNOWN for a write that may have been applied, or with UNREACHABLE, which lists the peers tried.
+ * OUTCOME_UNKNOWN for a write that may have been applied, with TIMEOUT, or with UNREACHABLE, which lists the peers tried.
  * Reads and object writes are retried on any peer until the deadline. Such a write carries an Idempotency-Key, so the cluster
  * applies it once. Membership changes are sent at most once.
  */
@@ -233,7 +227,7 @@ export class OrionClient {
 
   /** Starts an upgrade of all machines to uploaded releases, or undoes the last one. Throws CONFLICT or QUORUM_AT_RISK. */
   async upgrade(body: UpgradeBody, options: WriteOptions = {}): Promise<Upgrade> {
-    return this.#write('POST', '/api/upgrades', body, options, limits.upgradeRequestMs);
+    return this.#write('POST', '/api/upgrades', body, options);
   }
 
   /** Holds back the messages of an alert, which need not exist yet. Deleting the silence ends it early. */
@@ -244,12 +238,12 @@ export class OrionClient {
   /** Sends a test message. Throws CONFLICT with the reason if the receiver does not accept it. */
   async testChannel(name: string): Promise<void> {
     const path = `${objectPath('channels', name)}/test`;
-    await this.#connection.text({ method: 'POST', path, key: 'none', answerMs: channelLimits.testMs });
+    await this.#connection.text({ method: 'POST', path, key: 'none' });
   }
 
   /** Sets the shared address. Throws CONFLICT if it is in use, or if no node can hold it. */
   async setAddress(spec: AddressSpec, options: WriteOptions = {}): Promise<SharedAddress> {
-    return this.#write('PUT', objectPath('addresses', addressName), spec, options, addressLimits.setMs);
+    return this.#write('PUT', objectPath('addresses', addressName), spec, options);
   }
 
   /** The value cannot be read back. Throws CONFLICT in an insecure cluster. */
@@ -293,7 +287,7 @@ export class OrionClient {
   /** Inspects directories and engine volumes of a node. Repeat it while the result `isMeasuring`. */
   async survey(node: string, body: SurveyBody): Promise<Survey> {
     const path = `${objectPath('nodes', node)}/survey`;
-    return this.#connection.json({ method: 'POST', path, ...jsonBody(body), answerMs: surveyMs });
+    return this.#connection.json({ method: 'POST', path, ...jsonBody(body) });
   }
 
   /** Begins to turn data of a node into volumes of an app. `status.results` of each volume gets the returned id. */
@@ -312,7 +306,6 @@ export class OrionClient {
     return this.#connection.json({
       method: 'POST',
       path: '/api/updates/check',
-      answerMs: updateCheckMs,
       ...jsonBody(body),
     });
   }
@@ -401,16 +394,16 @@ export class OrionClient {
 
   /** Where the replicas of a node would be placed if it were gone. */
   async planLoss(node: string, options: ReadOptions = {}): Promise<LossResponse> {
-    return this.#readSurvival(`${objectPath('nodes', node)}/loss${queryText({ ...options })}`);
+    return this.#read(`${objectPath('nodes', node)}/loss${queryText({ ...options })}`);
   }
 
   /** All apps, with whether each survives the loss of its machine. Peers before 0.4.0 respond with NOT_FOUND. */
   async apps(): Promise<readonly AppView[]> {
-    return (await this.#readSurvival<{ items: readonly AppView[] }>('/api/apps')).items;
+    return (await this.#read<{ items: readonly AppView[] }>('/api/apps')).items;
   }
 
   async app(name: string): Promise<AppView> {
-    return this.#readSurvival(appPath(name));
+    return this.#read(appPath(name));
   }
 
   /** The replica moves that would balance the nodes. */
@@ -562,13 +555,13 @@ export class OrionClient {
     options: WriteOptions = {},
   ): Promise<Collections['backuptargets']> {
     const path = `${objectPath('backuptargets', name)}/accept`;
-    return this.#write('POST', path, { node }, options, 130_000);
+    return this.#write('POST', path, { node }, options);
   }
 
   /** Tests whether nodes can write to a backup target. It has passed if there are no `problems`. */
   async testTarget(name: string): Promise<TargetTest> {
     const path = `${objectPath('backuptargets', name)}/test`;
-    return this.#connection.json({ method: 'POST', path, answerMs: 310_000 });
+    return this.#connection.json({ method: 'POST', path });
   }
 
   /** Begins a check of all repositories of a backup target. It has ended when `status.checkRequest` is absent. */
@@ -728,7 +721,6 @@ export class OrionClient {
     return this.#connection.json({
       method: 'POST',
       path: '/api/hubs',
-      answerMs: joinHubMs,
       ...jsonBody({ token, allow }),
     });
   }
@@ -750,11 +742,9 @@ export class OrionClient {
 
   /** Rotates the cluster's CA. With `finish`, stops trusting earlier CAs. */
   async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityResponse> {
-    const answerMs = limits.rotateMs;
     return this.#connection.json({
       method: 'POST',
       path: '/api/security/rotate',
-      answerMs,
       ...jsonBody({ finish }),
     });
   }
@@ -777,18 +767,8 @@ export class OrionClient {
   }
 
   /** Sends JSON with an idempotency key, so that it can be repeated. */
-  #write<T>(
-    method: 'POST' | 'PUT',
-    path: string,
-    body: object,
-    options: PutOptions = {},
-    answerMs?: number,
-  ): Promise<T> {
-    return this.#connection.json({ method, path, answerMs, ...jsonBody(body, options), ...keyOf(options) });
-  }
-
-  #readSurvival<T>(path: string): Promise<T> {
-    return this.#connection.json({ method: 'GET', path, answerMs: limits.survivalMs + limits.requestMs });
+  #write<T>(method: 'POST' | 'PUT', path: string, body: object, options: PutOptions = {}): Promise<T> {
+    return this.#connection.json({ method, path, ...jsonBody(body, options), ...keyOf(options) });
   }
 
   #read<T>(path: string, query: Parameters<typeof queryText>[0] = {}): Promise<T> {

@@ -12,12 +12,15 @@
 // T7. Concurrent requests wait for one probe, also after it has failed. A probe for each would slow the peer down until they all time out.
 // T8. One slow attempt does not use up the deadline. The time that it may take beyond the usual timeout is not counted, once.
 // T9. Timeouts grow with the time that probes take (latency.ts), so a slow peer is reached. The caller's own limits are never extended.
+// T10. A route with a deadline of its own (src/protocol/api/deadlines.ts) gets that in addition to the timeout.
 
 import type { ApiEndpoint, Security } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
 import { parseJson } from '../lib/json.ts';
+import { limits } from '../lib/limits.ts';
 import type { ClusterView } from '../protocol/api/api.ts';
+import { changesNothing, responseMsOf } from '../protocol/api/deadlines.ts';
 import { parsedProblem, problemError } from '../protocol/api/problem.ts';
 import { isFinal, isPassing, lastWord, unreachable } from './failures.ts';
 import { guarded } from './guarded.ts';
@@ -57,9 +60,7 @@ export interface Request {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** A longer timeout for a slow request. */
-  readonly answerMs?: number | undefined;
-  /** How long a peer may hold a long poll, in milliseconds: the deadline is later by as much. */
+  /** How long a peer may hold a long poll, in milliseconds: the timeout and the deadline are later by as much. */
   readonly waitMs?: number;
   /** Aborts the request. */
   readonly stop?: AbortSignal | undefined;
@@ -75,7 +76,7 @@ export interface Stream {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-export interface StreamRequest extends Pick<Request, 'answerMs'> {
+export interface StreamRequest {
   readonly path: string;
   /** While only one peer is known, the first attempt saves the round trip of a probe. Not with `guard`. */
   readonly isEager?: true;
@@ -107,6 +108,7 @@ interface Attempts {
   readonly sharesProbe?: boolean;
   readonly stop?: AbortSignal | undefined;
   readonly waitMs?: number | undefined;
+  /** The timeout of one attempt. Default: the usual one. */
   readonly answerMs?: number | undefined;
   readonly onTry?: ((peer: string) => void) | undefined;
 }
@@ -192,12 +194,13 @@ export class Connection {
   /** The body of a successful response; empty if If-None-Match matches. Throws the peer's error, OUTCOME_UNKNOWN or UNREACHABLE. */
   async text(request: Request): Promise<string> {
     const isRead = request.method === 'GET';
-    const { key = 'none', onTry, stop, waitMs, answerMs } = request;
+    const { method, path, key = 'none', onTry, stop, waitMs = 0 } = request;
+    const answerMs = (): number => this.#responseMs(method, path) + waitMs;
     const canRepeat = isRead || key !== 'none';
     let headers = request.headers ?? {};
     if (this.#userAgent !== undefined) headers = { ...headers, 'user-agent': this.#userAgent };
     if (key !== 'new' && key !== 'none') headers = { ...headers, 'idempotency-key': key };
-    const attempts = { canRepeat, sharesProbe: canRepeat, onTry, stop, waitMs, answerMs };
+    const attempts = { canRepeat, sharesProbe: canRepeat, onTry, stop, waitMs, answerMs: answerMs() };
     return this.#somewhere(attempts, async (contact) => {
       if (key === 'new' && headers['idempotency-key'] === undefined) {
         headers = { ...headers, 'idempotency-key': keyOf(contact) };
@@ -205,11 +208,9 @@ export class Connection {
       if (!isRead && this.#startedMs !== undefined)
         headers = { ...headers, 'orion-client-ms': (performance.now() - this.#startedMs).toFixed(0) };
       try {
-        return await this.#ask(contact.peer, { ...request, headers });
+        return await this.#ask(contact.peer, { ...request, headers }, answerMs());
       } catch (error) {
-        if (isRead || isOrionError(error)) throw error;
-        const outcome = `${contact.peer} did not confirm the change, but it may have been applied. Check before you retry.`;
-        throw new OrionError('OUTCOME_UNKNOWN', outcome, { cause: error }); // T3
+        throw isRead ? error : failureOfWrite(error, contact.peer, request, canRepeat);
       }
     });
   }
@@ -220,11 +221,11 @@ export class Connection {
 
   /** The streaming body of a successful read. Only its start has a timeout. */
   async stream(request: StreamRequest): Promise<Stream> {
-    const { path, headers = {}, stop, guard, onTry, answerMs } = request;
+    const { path, headers = {}, stop, guard, onTry } = request;
     const open = async ({ peer, view }: Pick<Contact, 'peer'> & Partial<Contact>): Promise<Stream> => {
       const ended = new AbortController();
       const abort = (): void => ended.abort();
-      const timer = setTimeout(abort, answerMs ?? this.#timeoutMs);
+      const timer = setTimeout(abort, this.#responseMs('GET', path));
       try {
         const signal = AbortSignal.any([ended.signal, stop]);
         const { status, body } = await this.http.stream(this.#endpoint(peer), { path, headers, signal });
@@ -322,7 +323,11 @@ export class Connection {
   }
 
   get #timeoutMs(): number {
-    return this.#limits.timeoutMs ?? 3_000 + this.#latency.slackMs; // T9
+    return this.#limits.timeoutMs ?? limits.responseMs + this.#latency.slackMs; // T9
+  }
+
+  #responseMs(method: string, path: string): number {
+    return responseMsOf(method, path, this.#timeoutMs); // T10
   }
 
   get #deadlineMs(): number {
@@ -401,8 +406,8 @@ export class Connection {
     return { target: peer, ...this.#access };
   }
 
-  async #ask(peer: string, request: Request): Promise<string> {
-    const { method, path, headers, body, answerMs = this.#timeoutMs } = request;
+  async #ask(peer: string, request: Request, answerMs: number): Promise<string> {
+    const { method, path, headers, body } = request;
     const response = await withinMs(
       answerMs,
       (signal) =>
@@ -418,6 +423,23 @@ export class Connection {
     if (isSuccess(response.status) || response.status === notModified) return response.body;
     throw problemError(response.status, response.body);
   }
+}
+
+/** T3, unless the request changes nothing. A peer or a hub of 0.4.0 reports an unknown outcome for such a request, too. */
+function failureOfWrite(
+  cause: unknown,
+  peer: string,
+  { method, path }: Request,
+  canRepeat: boolean,
+): unknown {
+  if (!changesNothing(method, path)) {
+    const outcome = `${peer} did not confirm the change, but it may have been applied. Check before you retry.`;
+    return isOrionError(cause) ? cause : new OrionError('OUTCOME_UNKNOWN', outcome, { cause });
+  }
+  if (isOrionError(cause) && cause.code !== 'OUTCOME_UNKNOWN') return cause;
+  const message = `The request to ${peer} got no response. Try again.`;
+  // With a key, the next peer is tried.
+  return new OrionError(canRepeat ? 'BUSY' : 'TIMEOUT', message, { cause });
 }
 
 const notModified = 304;

@@ -1,6 +1,5 @@
 // The requests of one queue. All of them but `requeue` and `purge` are safe to repeat, and move on to another peer when one fails.
 
-import { queueLimits } from '../features/queues/limits.ts';
 import type { Delivery, MessageList, PushBody, Queue } from '../features/queues/schema.ts';
 import { isOrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
@@ -49,12 +48,11 @@ export class QueueClient {
   /** Takes the next message; undefined if none is ready in time. */
   async next({ waitSeconds = 0, hideSeconds, signal }: NextOptions = {}): Promise<Delivery | undefined> {
     const path = `/next${queryText({ waitSeconds, hideSeconds })}`;
-    const waitMs = waitSeconds * 1_000;
+    const waitMs = waitSeconds * 1_000 + limits.requestMs; // The message is taken after the wait.
     const text = await this.#text({
       method: 'GET',
       path,
       waitMs,
-      answerMs: waitMs + 2 * limits.requestMs,
       stop: signal,
     });
     return text === '' ? undefined : (JSON.parse(text) as Delivery);
@@ -115,7 +113,7 @@ export class QueueClient {
   }
 
   async #bulk(request: Request): Promise<number> {
-    return (await this.#json<{ count: number }>({ ...request, answerMs: queueLimits.bulkMs })).count;
+    return (await this.#json<{ count: number }>(request)).count;
   }
 
   async #change(request: Request): Promise<boolean> {

@@ -1,9 +1,7 @@
 // The requests of one followed git repository.
 
-import { gitLimits } from '../features/git/limits.ts';
 import type { Deployment, PlanBody, Repository, RepositoryBody } from '../features/git/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
-import { limits } from '../lib/limits.ts';
 import type { RepositoryPlan } from '../protocol/api/deploy.ts';
 import type { Connection, Request } from './connection.ts';
 import { passingCodes } from './failures.ts';
@@ -42,8 +40,7 @@ export class RepositoryClient {
 
   /** What the newest commit would deploy as a new app. It changes no object. */
   async plan(body: PlanBody): Promise<RepositoryPlan> {
-    const answerMs = gitLimits.planMs + 2 * limits.requestMs;
-    return this.#connection.json({ ...this.#post('plan', {}), ...jsonBody(body), answerMs });
+    return this.#connection.json({ ...this.#post('plan', {}), ...jsonBody(body) });
   }
 
   async pause(options: WriteOptions = {}): Promise<Repository> {

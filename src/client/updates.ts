@@ -16,8 +16,6 @@ export interface UpdateOptions extends Omit<WaitOptions, 'onProgress'> {
 }
 
 const pollMs = 500;
-/** The leader gives up a check after four minutes. */
-export const updateCheckMs = 250_000;
 
 /** Methods that wait return the result, also that of a failure. They throw if nothing has begun. */
 export class AppUpdatesClient {

@@ -65,8 +65,6 @@ export type Work = Pick<VolumeResult, 'id' | 'kind'>;
 
 const pollMs = 250;
 const outageMsMax = 120_000;
-/** The leader lists the backups before it responds to these requests. */
-export const historyMs = 60_000;
 
 /** Methods that wait return the volume. They throw CONFLICT if the work fails, with its result as the cause, and OUTCOME_UNKNOWN if they cannot get its result. */
 export class VolumeClient {
@@ -109,7 +107,7 @@ export class VolumeClient {
 
   /** Returns the volume that got the data, which is a new one with `as`. */
   async restore({ at, as, onStart, ...options }: RestoreOptions = {}): Promise<Volume> {
-    const request = { ...this.#post('restore', { at, as }, options), answerMs: historyMs };
+    const request = this.#post('restore', { at, as }, options);
     const { id, volume, entry } = await this.#connection.json<RestoreStarted>(request);
     onStart?.(entry);
     return new VolumeClient(this.#connection, volume).wait({ id, kind: 'restore' }, options);
@@ -128,19 +126,19 @@ export class VolumeClient {
 
   /** Its copies, backups and kept data, newest first. */
   async history(): Promise<VolumeHistory> {
-    return this.#connection.json({ method: 'GET', path: `${this.#path}/history`, answerMs: historyMs });
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/history` });
   }
 
   /** Deletes the kept data that has this id in the history. */
   async forget(id: string): Promise<void> {
     const path = `${this.#path}/history/${encodeURIComponent(id)}`;
-    await this.#connection.text({ method: 'DELETE', path, answerMs: historyMs });
+    await this.#connection.text({ method: 'DELETE', path });
   }
 
   /** One page of a directory. `after` is the `next` of the page before. */
   async files({ path, at, after }: ListOptions = {}): Promise<VolumeFiles> {
     const query = queryText({ path, at, after });
-    return this.#connection.json({ method: 'GET', path: `${this.#path}/files${query}`, answerMs: historyMs });
+    return this.#connection.json({ method: 'GET', path: `${this.#path}/files${query}` });
   }
 
   /** The path and query that download a file. The request needs credentials, which a link cannot send: see {@link fileUrl}. */
@@ -166,7 +164,6 @@ export class VolumeClient {
       path: this.filePath(file),
       stop,
       guard: 'leader',
-      answerMs: historyMs,
     });
     try {
       yield* body;
@@ -181,7 +178,6 @@ export class VolumeClient {
   async restorePath({ at, path, ...options }: RestorePathOptions): Promise<PathRestored> {
     const request = {
       ...this.#post('path-restores', { at, path }, options),
-      answerMs: historyMs,
       stop: options.signal,
     };
     const { id, entry } = await this.#connection.json<PathRestore>(request);

@@ -45,10 +45,8 @@ export const limits = {
   commitReserveMs: 500,
   /** Deadline of a read or write: 2 s, less the time for the response to travel. */
   requestMs: 1_900,
-  /** Deadline of a request for the survival of apps: the leader waits up to 3 s for the images of nodes, and then plans. */
-  survivalMs: 8_000,
-  /** Deadline of a request to upgrade, for which the leader first asks every agent. */
-  upgradeRequestMs: 10_000,
+  /** How long a client waits for that response on a fast link. */
+  responseMs: 3_000,
   /** Polling interval of a request that waits for a leader. */
   leaderRetryMs: 100,
   /** Entries applied between two checks of the clock. */
@@ -146,10 +144,6 @@ export const limits = {
    * another one, and slow down a busy peer until none finishes in time.
    */
   renewMs: 120_000,
-  /** For one try to join a cluster, which needs two certificates. */
-  joinMs: 45_000,
-  /** Timeout of a CA rotation, which signs twice and reseals the keys of all secrets. */
-  rotateMs: 60_000,
   /** Between two rounds of such tries, in milliseconds. */
   joinRetryMs: 500,
   /** Interval at which a peer checks whether its certificate needs renewal. */

@@ -34,6 +34,7 @@ import type { Archives } from '../../src/protocol/api/archives.ts';
 import { type Api, type ApiOptions, buildApi } from '../../src/server/api/api.ts';
 import { createBodies } from '../../src/server/api/bodies.ts';
 import type { CallerFacts } from '../../src/server/api/callers.ts';
+import type { Handler } from '../../src/server/api/handle.ts';
 import { routeTable } from '../../src/server/route-table.ts';
 import { noAgents } from '../dispatcher/fake-agents.ts';
 import { noArchives } from './no-archives.ts';
@@ -59,6 +60,12 @@ export const everyone: CallerFacts = {
 const unused = (): never => {
   throw new Error('this test has no such part');
 };
+
+/** The handler of a test replaces that of a feature. */
+const oneForEachRoute = (handlers: readonly Handler[]): readonly Handler[] =>
+  handlers.filter(
+    ({ kind, route }, at) => at === handlers.findLastIndex((one) => one.kind === kind && one.route === route),
+  );
 
 export function buildTestApi(options: TestApiOptions): Api {
   const {
@@ -93,7 +100,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     allowedHosts: [],
     log: () => {},
     ...options,
-    handlers: [
+    handlers: oneForEachRoute([
       ...addressRoutes({ probe: unused }),
       ...appActionRoutes,
       ...updateRoutes({ check: unused }, states),
@@ -127,6 +134,6 @@ export function buildTestApi(options: TestApiOptions): Api {
       }),
       ...webhookRoutes({ openSecret: () => undefined, clock }),
       ...(options.handlers ?? []),
-    ],
+    ]),
   });
 }

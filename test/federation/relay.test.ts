@@ -154,3 +154,8 @@ test.each([
   expect(await response.text()).toContain(reason);
   expect(controlPlane.proposed).toEqual([]);
 });
+
+test('a check whose response is lost has no unknown outcome', async () => {
+  const { api } = await startHub('');
+  expect((await fetch(`${api}/updates/check`, { method: 'POST' })).status).toBe(503);
+});

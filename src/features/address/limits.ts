@@ -5,8 +5,6 @@ export const addressLimits = {
   witnessMs: 400,
   /** The same for a new address. It covers two requests, and devices that sleep on Wi-Fi. */
   inUseMs: 1_500,
-  /** Deadline of a request to set it. It covers that wait, an agent that does not respond, and the commit. */
-  setMs: 6_000,
   /** A silent holder loses the address after this long, even if it replies to ARP. */
   holderSilenceMs: 5_000,
   /** A holder whose proxy lacks a port keeps the address for this long: the other nodes may be about to report the same. */

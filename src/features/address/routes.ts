@@ -37,7 +37,7 @@ export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly H
         { path: 'metadata.name', message: `a cluster has one address, named "${addressName}"` },
       ]);
     const preconditions = call.readPreconditions();
-    if (!call.isLeader()) return call.forward(addressLimits.setMs);
+    if (!call.isLeader()) return call.forward();
     // Apply responds to a repeated request, and reports a level that is too low.
     const isNew = view.operation(originOf(request).operation) === undefined;
     if (isNew && view.level >= addressModel.commands['address.put']) await assertUsable(agents, view, spec);

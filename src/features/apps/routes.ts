@@ -1,7 +1,6 @@
 // `GET /api/apps`, `GET /api/apps/NAME`, and the apps in the plan for the loss of a node. Only the leader has the reports that they need.
 
 import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { fresh, jsonResponse, type Spec, unavailable } from '../../server/api/spec/route.ts';
@@ -36,14 +35,14 @@ interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'spareBytesOf
 
 export const appRoutes = (parts: AppParts): readonly Handler[] => [
   handle(appSpec.list, async ({ context, reply, isLeader, forward, readView }) => {
-    if (!isLeader()) return forward(limits.survivalMs);
+    if (!isLeader()) return forward();
     await readView();
     const items = await context.turns.run(surveyApps(await gatherFacts(parts, context)));
     return sendJson(reply, 200, { items });
   }),
 
   handle(appSpec.read, async ({ context, reply, params: { name }, isLeader, forward, readView }) => {
-    if (!isLeader()) return forward(limits.survivalMs);
+    if (!isLeader()) return forward();
     await readView();
     const [app] = await context.turns.run(surveyApps(await gatherFacts(parts, context, name), name));
     if (app === undefined) throw new OrionError('NOT_FOUND', `There is no app "${name}".`);

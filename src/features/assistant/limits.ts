@@ -14,7 +14,6 @@ export const assistantLimits = {
   gatewaysMax: 3,
   /** The leader sends an empty piece this often, so that a client can tell a slow model from a lost peer. */
   keepAliveMs: 5_000,
-  silenceMs: 30_000,
 
   /** The part of the context that a prompt leaves for the reply: a quarter, up to this. */
   replyTokensMax: 2_048,

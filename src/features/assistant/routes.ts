@@ -8,7 +8,6 @@ import { sendJson } from '../../server/api/context.ts';
 import { type BodyOf, type Call, handle, type Handler } from '../../server/api/handle.ts';
 import { ReplyStream } from '../../server/api/reply-stream.ts';
 import { viewerOf } from '../../server/api/resources/visible.ts';
-import { allowResponse } from '../../server/api/serving.ts';
 import { jsonResponse, type Route, type Spec, unavailable } from '../../server/api/spec/route.ts';
 import type { Assistant } from './assistant.ts';
 import { assistantLimits } from './limits.ts';
@@ -66,9 +65,8 @@ export function assistantRoutes(load: () => Promise<Assistant>, clock: Clock): r
     serve: (assistant: Assistant, body: BodyOf<Body>, call: Call) => Promise<FastifyReply>,
   ): Handler {
     return handle(route, async (call) => {
-      const { context, request, isLeader, forward } = call;
-      allowResponse(request, assistantLimits.silenceMs);
-      if (!isLeader()) return forward(assistantLimits.silenceMs);
+      const { context, isLeader, forward } = call;
+      if (!isLeader()) return forward();
       const body = await call.readBody({ required: [] });
       await context.controlPlane.readBarrier();
       return serve(await load(), body, call);

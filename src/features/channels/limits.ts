@@ -10,8 +10,6 @@ export const channelLimits = {
   /** Due messages in one request. */
   batchMax: 50,
   sendMs: 15_000,
-  /** For the leader's response to a test. */
-  testMs: 20_000,
   retry: { baseMs: 1_000, maxMs: 30_000 },
   retryAfterMsMax: 600_000,
   /** Consecutive failures that are not reported. */

@@ -4,10 +4,8 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Channel } from '../../model/objects.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
-import { allowResponse } from '../../server/api/serving.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import { nothing, type Spec, unavailable } from '../../server/api/spec/route.ts';
-import { channelLimits } from './limits.ts';
 
 export const channelSpec = {
   delete: deletion('Channel', { access: 'admin', summary: 'Delete a channel' }),
@@ -30,13 +28,12 @@ export const channelRoutes = (
 ): readonly Handler[] => [
   handleDeletion(channelSpec.delete, 'channel.delete'),
 
-  handle(channelSpec.test, async ({ context, request, reply, params: { name }, view, forward }) => {
+  handle(channelSpec.test, async ({ context, reply, params: { name }, view, forward }) => {
     const { controlPlane } = context;
     await controlPlane.readBarrier();
     const channel = view.table('channel').get(name);
     if (channel === undefined) throw new OrionError('NOT_FOUND', `There is no channel "${name}".`);
-    allowResponse(request, channelLimits.testMs);
-    if (controlPlane.leaderApi() !== undefined) return forward(channelLimits.testMs);
+    if (controlPlane.leaderApi() !== undefined) return forward();
     const error = await test(channel);
     if (error !== undefined)
       throw new OrionError('CONFLICT', `The test of the channel "${name}" failed: ${error}.`);

@@ -11,7 +11,6 @@ import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
 import { derivedKey } from '../../platform/pki/sealing.ts';
 import { accepted } from '../../server/api/context.ts';
 import type { BodyOf, Call } from '../../server/api/handle.ts';
-import { allowResponse } from '../../server/api/serving.ts';
 import type { Applied } from '../../server/peer/control-plane.ts';
 import { contactFor, receivedContactSchema } from './contact.ts';
 import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
@@ -55,7 +54,7 @@ export async function join(
   const { controlPlane, registrar } = call.context;
   const { token, allow } = await call.readBody({ required: [] });
   const invitation = parseInvitation(token);
-  const { hub: name, member, secret, addresses } = invitation;
+  const { hub: name, member, secret } = invitation;
   const { keys, ca } = await readSecurity(call, getSecret);
   if (invitation.ca === ca)
     throw new OrionError(
@@ -66,7 +65,6 @@ export async function join(
   if (hub !== undefined) throw new OrionError('CONFLICT', renderReason(['hub-joined', hub.metadata.name]));
   // Derived rather than random, so that a retry on any peer enrols the same key.
   const key = derivedKey(keys.sealing, `link ${hashOf(`${invitation.ca} ${secret}`)}`).toString('base64url');
-  allowResponse(call.request, (addresses.length + 1) * federationLimits.dialMs);
   const contact = await enrolAtHub(invitation, { secret, keyHash: hashOf(key), allow });
   const sealed = registrar.sealSecret(linkKeySecret, Buffer.from(key));
   return controlPlane.propose(

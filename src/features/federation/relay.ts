@@ -10,6 +10,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex, Writable } from 'node:stream';
 import { OrionError } from '../../lib/errors.ts';
 import { requestStream, type StreamedResponse, type StreamOptions } from '../../platform/net/request.ts';
+import { changesNothing } from '../../protocol/api/deadlines.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { problemSchema } from '../../protocol/api/problem-schema.ts';
 import type { Clients } from '../../server/api/clients.ts';
@@ -58,7 +59,8 @@ export async function relayRequest(
     signal,
   });
   if (response === undefined || !isRelayed(response.status)) {
-    if (isWrite) throw new OrionError('OUTCOME_UNKNOWN', 'The link to the member failed during the request.'); // F3
+    if (!changesNothing(request.method, upstream.path))
+      throw new OrionError('OUTCOME_UNKNOWN', 'The link to the member failed during the request.'); // F3
     throw response === undefined ? lost() : invalidResponse();
   }
   const { 'content-type': type = '' } = response.headers;

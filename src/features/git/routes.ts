@@ -2,7 +2,6 @@
 
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
@@ -11,7 +10,6 @@ import { handle, type Handler } from '../../server/api/handle.ts';
 import { invalid } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { handleDeletion, handleUpdate } from '../../server/api/resources/writing.ts';
-import { allowResponse } from '../../server/api/serving.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import type { GitController } from './controller.ts';
 import { gitLimits } from './limits.ts';
@@ -60,9 +58,7 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
       body.credentials &&
       Privileges.in(context.unredactedView).protectionOfSecret(body.credentials);
     if (protection) throw new OrionError('FORBIDDEN', renderReason(protection));
-    const responseMs = gitLimits.planMs + limits.requestMs;
-    allowResponse(request, responseMs);
-    if (!isLeader()) return forward(responseMs);
+    if (!isLeader()) return forward();
     return sendJson(reply, 200, await planner.plan(name, body));
   }),
 

@@ -3,7 +3,6 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -13,7 +12,6 @@ import { consistency, fresh, type Spec, textResponse, unavailable } from '../../
 import type { View } from '../../server/state/view.ts';
 import { endpointOf, targetGroups } from './discovery.ts';
 import { textFormat } from './exposition.ts';
-import { scrapeLimits } from './limits.ts';
 import { Scraper } from './scraper.ts';
 
 const common = { method: 'get', access: 'readonly', tag: 'usage', errors: unavailable } as const;
@@ -86,7 +84,7 @@ export function metricsRoutes(sources: MetricsSources, clock: Clock): readonly H
     handle(metricsSpec.scrape, async (call) => {
       const { context, request, reply, view } = call;
       const { name } = call.params;
-      if (!call.isLeader()) return call.forward(scrapeLimits.timeoutMs + limits.requestMs);
+      if (!call.isLeader()) return call.forward();
       const replica = findObject(view, 'Assignment', name);
       const endpoint = endpointOf(view, replica);
       if (endpoint === undefined) {

@@ -33,6 +33,4 @@ export const queueLimits = {
   waitingBytesMax: 8 * MiB,
   /** Runs that one log entry creates from messages. */
   runsPerEntryMax: 8,
-  /** For purging or requeueing a whole queue. */
-  bulkMs: 60_000,
 } as const;

@@ -7,7 +7,6 @@ import { accepted, sendJson } from '../../server/api/context.ts';
 import { handle, type Handler, handleUnchecked } from '../../server/api/handle.ts';
 import { count } from '../../server/api/request.ts';
 import { sendItems } from '../../server/api/resources/list-text.ts';
-import { allowResponse } from '../../server/api/serving.ts';
 import type { NamedRoute } from '../../server/api/spec/route.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
@@ -67,7 +66,6 @@ async function changeAll(
     .filter(({ id }) => only === undefined || id === only)
     .map(({ id }) => ({ id, kind, queue }));
   if (only !== undefined && all.length === 0) throw noSuch('dead letter', { queue, id: only });
-  allowResponse(call.request, queueLimits.bulkMs);
   for (let done = 0; done < all.length; done += queueLimits.batchMessagesMax) {
     const steps = all.slice(done, done + queueLimits.batchMessagesMax);
     try {

@@ -17,7 +17,6 @@ import {
   type Spec,
   submitting,
   unavailable,
-  writing,
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { type Rows, rowsOf } from '../../server/state/rows.ts';
@@ -52,7 +51,7 @@ export const updateSpec = {
     description: 'Without a name, it checks all services that do not have `update: off`. Nothing is pulled.',
     body: { schema: 'CheckUpdatesBody', required: false },
     responses: { 200: jsonResponse('CheckedUpdates', 'what was found') },
-    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', ...writing],
+    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LEVEL_TOO_LOW', ...unavailable],
   },
   update: {
     ...starting,
@@ -78,16 +77,13 @@ export const updateSpec = {
   },
 } as const satisfies Spec;
 
-/** The last question may begin just before the limit. */
-const checkMs = 2 * updateLimits.requestedCheckMs;
-
 export const updateRoutes = (
   checks: Pick<RegistryChecks, 'check'>,
   states: VolumeStates,
 ): readonly Handler[] => [
   handle(updateSpec.check, async ({ context, reply, forward, readBody, readView }) => {
     const term = context.controlPlane.controlTerm();
-    if (term === undefined) return forward(checkMs);
+    if (term === undefined) return forward();
     const [body, view] = [await readBody(), await readView()];
     const services = servicesToCheck(view, body);
     const findings = await checks.check(term, services, {

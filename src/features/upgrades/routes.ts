@@ -1,10 +1,9 @@
 // `POST /api/upgrades` and `DELETE /api/upgrades/cluster`.
 
-import { limits } from '../../lib/limits.ts';
 import { upgradeName } from '../../model/level.ts';
 import type { ApiContext } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { invalid, renewDeadline } from '../../server/api/request.ts';
+import { invalid } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
@@ -47,11 +46,10 @@ export const upgradeRoutes = (agents: Agents): readonly Handler[] => [
     const body = await readBody();
     if ((body.undo === true) === (body.digests ?? []).length > 0)
       throw invalid([{ path: 'digests', message: 'give either the digests of releases, or undo' }]);
-    if (!isLeader()) return forward(limits.upgradeRequestMs);
+    if (!isLeader()) return forward();
     const isNew = view.operation(originOf(request).operation) === undefined;
     const isApplied = isNew && view.level >= upgradeModel.commands['upgrade.start'];
     const spec = isApplied ? specOf(body, await collectFacts(context, agents, view)) : unusedSpec;
-    renewDeadline(request);
     return write({ kind: 'upgrade.start', spec });
   }),
 ];

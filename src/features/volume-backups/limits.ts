@@ -26,10 +26,6 @@ export const backupLimits = {
   futureMs: 10 * minuteMs,
   /** A missing target is looked at again after a tenth of the time for which it has been missing, within these bounds. */
   reviewMs: { min: 15_000, max: 10 * minuteMs },
-  /** For a request that accepts a target. */
-  acceptMs: 2 * minuteMs,
-  /** For a request that tests a target. */
-  testMs: 5 * minuteMs,
   /** The repositories on which such a test tries the password. */
   testedRepositoriesMax: 4,
   /** `restic check`. `postponeMs`: after one that could not run. Each reads one of the `parts` of the data. */

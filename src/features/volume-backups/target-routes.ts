@@ -2,12 +2,9 @@
 
 import { sendJson, sendObject } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { renewDeadline } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
-import { allowResponse } from '../../server/api/serving.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import { jsonResponse, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
-import { backupLimits } from './limits.ts';
 import type { BackupTargets } from './targets.ts';
 
 export const targetSpec = {
@@ -19,7 +16,7 @@ export const targetSpec = {
       'Nodes write a lock there, and try the password on the repositories of some volumes. A new target gets its identity.',
     headers: [],
     responses: { 200: jsonResponse('TargetTest', 'the result, also of a test that has failed') },
-    errors: ['NOT_FOUND', ...submitting],
+    errors: ['NOT_FOUND', ...submitting.filter((code) => code !== 'OUTCOME_UNKNOWN')],
   }),
   accept: action('BackupTarget', 'accept', {
     access: 'admin',
@@ -43,22 +40,20 @@ export const targetSpec = {
 export type TargetSurveys = Pick<BackupTargets, 'replacementOf' | 'test'>;
 
 export const targetRoutes = (targets: TargetSurveys): readonly Handler[] => [
-  handle(targetSpec.testTarget, async ({ context, request, reply, params, view, isLeader, forward }) => {
-    allowResponse(request, backupLimits.testMs);
-    if (!isLeader()) return forward(backupLimits.testMs);
+  handle(targetSpec.testTarget, async ({ context, reply, params, view, isLeader, forward }) => {
+    if (!isLeader()) return forward();
     await context.controlPlane.readBarrier();
     return sendJson(reply, 200, await targets.test(findObject(view, 'BackupTarget', params.name)));
   }),
 
   handle(targetSpec.accept, async (call) => {
-    const { context, request, reply, view } = call;
+    const { context, reply, view } = call;
     const { name } = call.params;
     const { node } = await call.readBody();
-    if (!call.isLeader()) return call.forward(backupLimits.acceptMs);
+    if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const target = findObject(view, 'BackupTarget', name);
     const identity = await targets.replacementOf(target, node);
-    renewDeadline(request); // restic may have used it up.
     const { repository } = target.spec;
     await call.commit({ kind: 'backupTarget.accept', name, repository, identity });
     return sendObject(reply, 200, findObject(view, 'BackupTarget', name));

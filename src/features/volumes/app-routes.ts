@@ -10,7 +10,6 @@ import { chooseMoments, hasReachableCopy, leadOf, momentsOf } from '../../model/
 import { isCache } from '../../model/volumes/policy.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { renewDeadline } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
@@ -26,7 +25,6 @@ import {
   silentNodeWarnings,
   withoutSource,
 } from './history.ts';
-import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
 
 type Groups = readonly (readonly Volume[])[];
@@ -39,7 +37,7 @@ interface ListedHistory extends Omit<Backups, 'entries'> {
 
 export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
   handle(appVolumeSpec.appHistory, async ({ context, request, reply, params, view, isLeader, forward }) => {
-    if (!isLeader()) return forward(volumeLimits.historyMs);
+    if (!isLeader()) return forward();
     await context.controlPlane.readBarrier();
     const listed = await listAll(parts, groupsOfApp(view, params.name));
     const visible = (one: ListedHistory): ListedHistory => ({
@@ -85,7 +83,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
 
   handle(appVolumeSpec.appRestore, async (call) => {
     const { context, request, reply, params, view } = call;
-    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const body = await call.readBody();
     const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
@@ -101,7 +99,6 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       return entry === undefined ? [] : [{ volume, entry }];
     });
     for (const { volume, entry } of restored) assertOwnEntry(request.raw, volume, entry);
-    renewDeadline(request); // The lists of backups may have used it up.
     const volumes = restored.map(({ volume }) => volume);
     const first = present(
       volumes.find(({ status }) => status.phase === 'ready') ?? volumes[0],

@@ -55,7 +55,7 @@ export interface ConversionParts {
 
 export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionParts): readonly Handler[] => [
   handle(conversionSpec.survey, async ({ reply, params: { name }, view, readBody, isLeader, forward }) => {
-    if (!isLeader()) return forward(2 * surveyOriginals.timeoutMs);
+    if (!isLeader()) return forward();
     const body = await readBody();
     const node = findObject(view, 'Node', name);
     if (node.status.state === 'down' || !agentSupports(node, 'level4')) {

@@ -16,7 +16,6 @@ import { downloadHeaders, sendDownload } from './file-download.ts';
 import { fileSpec } from './file-spec.ts';
 import { type FileParts, FileStreams, outputOf, resultOf, type Site } from './file-streams.ts';
 import { withoutSource } from './history.ts';
-import { volumeLimits } from './limits.ts';
 import { PathRestores } from './path-restores.ts';
 
 type VolumeCall = Pick<Call<'{name}'>, 'context' | 'request' | 'reply' | 'params' | 'view'>;
@@ -30,7 +29,7 @@ const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): read
   handle(fileSpec.files, async (call) => {
     const { at, after, path: written } = call.readQuery();
     const path = normalized(written);
-    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    if (!call.isLeader()) return call.forward();
     const signal = signalOf(call);
     const stream = await streams.open(
       await siteAt(call, streams, at),
@@ -48,7 +47,7 @@ const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): read
       await volumeOf(call);
       return reply.headers(downloadHeaders(path)).send();
     }
-    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    if (!call.isLeader()) return call.forward();
     const signal = signalOf(call);
     const site = await siteAt(call, streams, at);
     const response = new ReplyStream(request, reply, context.clients);
@@ -69,7 +68,7 @@ const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): read
 const restoreRoutes = (streams: FileStreams, restores: PathRestores): readonly Handler[] => [
   handle(fileSpec.restorePath, async (call) => {
     const { context, request, reply, view } = call;
-    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    if (!call.isLeader()) return call.forward();
     const volume = await volumeOf(call);
     const { at, path: written } = await call.readBody();
     const path = normalized(written);

@@ -11,7 +11,6 @@ import { assertWhole, chooseEntry, inHistoryOrder } from '../../model/volumes/hi
 import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { renewDeadline } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -44,7 +43,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
   handle(
     historySpec.history,
     async ({ context, request, reply, params: { name }, view, isLeader, forward }) => {
-      if (!isLeader()) return forward(volumeLimits.historyMs);
+      if (!isLeader()) return forward();
       await context.controlPlane.readBarrier();
       const volume = findObject(view, 'Volume', name);
       const backups = await listBackups(parts.backups, volume);
@@ -64,7 +63,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
   handle(historySpec.forget, async (call) => {
     const { context, request, reply, view } = call;
     const { name, id } = call.params;
-    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const volume = findObject(view, 'Volume', name);
     assertUnprotected(context.unredactedView, request.raw, volume);
@@ -81,7 +80,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
 
   handle(historySpec.restore, async (call) => {
     const { context, request, reply, params, view } = call;
-    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const volume = findObject(view, 'Volume', params.name);
     const { at, as } = await call.readBody();
@@ -89,7 +88,6 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const entry = await entryAt(parts, volume, at);
     assertOwnEntry(request.raw, volume, entry);
     assertWhole(params.name, entry);
-    renewDeadline(request); // The list of backups may have used it up.
     if (as !== undefined) assertFree(view, request, as);
     else assertWithGroup(volume, entry, { view, states: parts.states });
     const name = as ?? volume.metadata.name;

@@ -12,8 +12,6 @@ export const volumeLimits = {
   announcedMax: 32,
   /** More than a volume can have had between a backup of the cluster and its restore. */
   epochsSkippedAfterRestore: 1_000,
-  /** The wait for the leader's response about a history, for which an agent lists the backups. */
-  historyMs: 50_000,
   /** The wait for an agent to report that kept data is gone. */
   forgetMs: 10_000,
   /** A larger volume is exported from a copy, so that its owner needs no space for it. */

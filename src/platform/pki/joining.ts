@@ -9,6 +9,7 @@
 import { parseAddress } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { responseMsOf } from '../../protocol/api/deadlines.ts';
 import {
   type JoinResponse,
   joinResponseSchema,
@@ -109,7 +110,7 @@ async function askInTurn(
         path: '/api/join',
         body,
         refusalOf,
-        timeoutMs: limits.joinMs,
+        timeoutMs: responseMsOf('POST', '/api/join'),
       });
       if (response.status === 200) return response;
       throw problemError(response.status, response.body);

@@ -2,7 +2,7 @@
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
+import { responseMsOf } from '../../protocol/api/deadlines.ts';
 import {
   type AgentRenewalBody,
   type RenewResponse,
@@ -51,16 +51,18 @@ export function requestRenewal(
   return post(url, credentials, { addresses }, timeoutMs);
 }
 
+const path = '/api/certificates/renew';
+
 async function post(
   url: string,
   credentials: Credentials,
   request: { readonly addresses: readonly string[]; readonly agent?: AgentRenewalBody | undefined },
-  timeoutMs: number = limits.renewMs,
+  timeoutMs: number = responseMsOf('POST', path),
 ): Promise<RenewResponse> {
   const trust = new Trust(credentials.authorities);
   const { status, body } = await callPeer({
     address: addressOfUrl(url),
-    path: '/api/certificates/renew',
+    path,
     body: request,
     credentials,
     timeoutMs,

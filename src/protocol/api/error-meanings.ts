@@ -40,7 +40,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
     title: 'Method not allowed',
     help: 'Use one of the methods in the Allow header.',
   },
-  TIMEOUT: { status: 408, title: 'Request timeout', help: 'Send the whole request at once.' },
+  TIMEOUT: { status: 408, title: 'Request timeout', help: 'Retry, and send the whole request at once.' },
   CONFLICT: { status: 409, title: 'Conflict', help: 'Resolve the conflict and retry.' },
   STALE: {
     status: 409,

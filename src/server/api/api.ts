@@ -65,7 +65,7 @@ import { watchMessageBytesMax, watchRoutes } from './watch/watch.ts';
 
 export interface ApiOptions extends Omit<
   ApiContext,
-  'controlPlane' | 'viewOf' | 'unredactedView' | 'clients' | 'turns' | 'largeWrites' | 'tunnelServer'
+  'controlPlane' | 'viewOf' | 'unredactedView' | 'clock' | 'clients' | 'turns' | 'largeWrites' | 'tunnelServer'
 > {
   readonly controlPlane: ControlPlane;
   /** Serve the entries of `routeTable` that do not belong to the core, and further WebSocket endpoints. */
@@ -128,6 +128,7 @@ export function buildApi(options: ApiOptions): Api {
     ...options,
     viewOf: (request) => redactedView(controlPlane.view, viewerOf(request)),
     unredactedView: controlPlane.view,
+    clock,
     clients,
     turns: new Turns(),
     largeWrites: new LargeWrites(),

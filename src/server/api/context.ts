@@ -4,6 +4,7 @@ import type { FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import type { WebSocket, WebSocketServer } from 'ws';
 import { present } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
 import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
@@ -56,6 +57,7 @@ export interface ApiContext {
   readonly viewOf: (request: IncomingMessage) => View;
   /** For decisions that need what the caller may not see, such as role checks. Nothing of it goes into a response unredacted. */
   readonly unredactedView: View;
+  readonly clock: Clock;
   readonly logs: LogSource;
   readonly usage: UsageSource;
   readonly tunnels: TunnelSource;

@@ -10,9 +10,11 @@ import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { Preconditions } from '../../model/preconditions.ts';
+import { deadlineOf } from '../../protocol/api/deadlines.ts';
 import { type BodyName, bodySchemas } from '../../protocol/api/request-bodies.ts';
 import type { View } from '../state/view.ts';
 import { accepted, type ApiContext, sendWritten } from './context.ts';
+import { forwardMsOf, serveWithin } from './deadline.ts';
 import { passOn } from './pass-on.ts';
 import {
   bodyTextOf,
@@ -55,8 +57,8 @@ export interface Call<Path extends string = string, Body extends BodyName = Body
   readonly readFields: () => Promise<Readonly<Record<string, unknown>>>;
   /** Whether this peer is the leader, which holds the sessions of the agents. */
   readonly isLeader: () => boolean;
-  /** Relays the response of the leader, which must begin within `timeoutMs`. */
-  readonly forward: (timeoutMs?: number) => Promise<FastifyReply>;
+  /** Relays the response of the leader, which must begin by the deadline of the route. */
+  readonly forward: () => Promise<FastifyReply>;
   /** Submits a command in the name of the caller, and throws its refusal. */
   readonly commit: (command: CommandBody) => Promise<ReturnType<typeof accepted>>;
   /** Submits a command that creates or updates an object, and responds with the object. */
@@ -119,39 +121,44 @@ export function handleUnchecked<Path extends string, Body extends BodyName = nev
   const { body, query = [], headers = [] } = route;
   const keys = query.map(({ name }) => name);
   const taken = { match: headers.includes(ifMatch), create: headers.includes(ifNoneMatch) };
+  const deadline = deadlineOf(route.method, route.path);
+  const respond: RequestHandler['serve'] = (context, request, reply) => {
+    const view = context.viewOf(request.raw);
+    const readFields = (names?: Pick<FieldNames, 'required'>): ReturnType<Call['readFields']> => {
+      const text = body?.required === true ? bodyTextOf(request) : optionalBodyOf(request);
+      return context.bodies.fields(text, { ...listFields(body?.schema), ...names });
+    };
+    return serve({
+      context,
+      request,
+      reply,
+      params: request.params as Call<Path>['params'], // The router matched this path.
+      view,
+      readView: async () => {
+        await awaitFreshness(context, queryOf(request, keys).consistency, reply);
+        return view;
+      },
+      readQuery: () => queryOf(request, keys),
+      readPreconditions: () => preconditionsOf(request, taken),
+      readFields,
+      readBody: async (names) => {
+        assert(body !== undefined, 'the entry has a body');
+        const schema: z.ZodType<BodyOf<Body>> = typedSchemas[body.schema];
+        return parseFields(schema, await readFields(names));
+      },
+      isLeader: () => context.controlPlane.controlTerm() !== undefined,
+      forward: () => passOn(context, request, reply, forwardMsOf(deadline)),
+      commit: async (command) => accepted((await submit(context, request, command)).result),
+      write: async (command) => sendWritten(reply, await submit(context, request, command)),
+    });
+  };
   return {
     kind: 'request',
     route,
-    serve(context, request, reply) {
-      const view = context.viewOf(request.raw);
-      const readFields = (names?: Pick<FieldNames, 'required'>): ReturnType<Call['readFields']> => {
-        const text = body?.required === true ? bodyTextOf(request) : optionalBodyOf(request);
-        return context.bodies.fields(text, { ...listFields(body?.schema), ...names });
-      };
-      return serve({
-        context,
-        request,
-        reply,
-        params: request.params as Call<Path>['params'], // The router matched this path.
-        view,
-        readView: async () => {
-          await awaitFreshness(context, queryOf(request, keys).consistency, reply);
-          return view;
-        },
-        readQuery: () => queryOf(request, keys),
-        readPreconditions: () => preconditionsOf(request, taken),
-        readFields,
-        readBody: async (names) => {
-          assert(body !== undefined, 'the entry has a body');
-          const schema: z.ZodType<BodyOf<Body>> = typedSchemas[body.schema];
-          return parseFields(schema, await readFields(names));
-        },
-        isLeader: () => context.controlPlane.controlTerm() !== undefined,
-        forward: (timeoutMs) => passOn(context, request, reply, timeoutMs),
-        commit: async (command) => accepted((await submit(context, request, command)).result),
-        write: async (command) => sendWritten(reply, await submit(context, request, command)),
-      });
-    },
+    serve: (context, request, reply) =>
+      deadline === undefined
+        ? respond(context, request, reply)
+        : serveWithin(deadline, { context, request, reply }, async () => respond(context, request, reply)),
   };
 }
 

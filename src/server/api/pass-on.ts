@@ -5,7 +5,6 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import { nodeHttp, type NodeStreamResponse } from '../../platform/net/node-http.ts';
 import { callerHeaders } from './callers.ts';
 import type { ApiContext } from './context.ts';
@@ -46,7 +45,7 @@ export async function passOn(
   context: ApiContext,
   request: FastifyRequest,
   reply: FastifyReply,
-  timeoutMs: number = limits.requestMs,
+  timeoutMs: number,
 ): Promise<FastifyReply> {
   const leader = findLeader(context, request.raw);
   const gone = new AbortController();

@@ -25,7 +25,7 @@ export class ReplyStream {
   start(status: number, headers: Readonly<Record<string, string>>, onGone: () => void): void {
     this.#reply.hijack();
     const { raw } = this.#reply;
-    if (raw.destroyed) return onGone();
+    if (raw.destroyed || raw.headersSent) return onGone(); // The error of its deadline may have been sent.
     raw.on('close', onGone);
     raw.writeHead(status, { ...headers, 'cache-control': 'no-store' });
     raw.flushHeaders();
@@ -34,7 +34,7 @@ export class ReplyStream {
   /** Resolves when the reader can take more, or has gone. */
   write(chunk: string | Uint8Array): Promise<void> {
     const { raw } = this.#reply;
-    if (raw.destroyed || raw.write(chunk)) return Promise.resolve();
+    if (raw.destroyed || raw.writableEnded || raw.write(chunk)) return Promise.resolve();
     this.#clients.onWaiting(this.#socket, true);
     this.#drained ??= new Promise((resolve) => {
       const done = (): void => {

@@ -120,12 +120,6 @@ export function leftMs(body: BodyText | undefined | null): number {
   return limits.requestMs - (nowMs - (body?.atMs ?? nowMs));
 }
 
-/** Gives a request that has waited for something slow all of `limits.requestMs` again. */
-export function renewDeadline(request: FastifyRequest): void {
-  const body = request.body as BodyText | undefined | null;
-  if (body !== undefined && body !== null) request.body = { ...body, atMs: performance.now() };
-}
-
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** A body that has just arrived; undefined if it is not UTF-8. */

@@ -12,7 +12,7 @@ import type { Duplex } from 'node:stream';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
-import type { Clients, ClientSocket } from './clients.ts';
+import type { Clients } from './clients.ts';
 import { cut } from './cuts.ts';
 import { problemOf } from './errors.ts';
 import { servingLimits, type ServingLimits } from './limits.ts';
@@ -51,14 +51,6 @@ export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawSer
 
 /** The response to the latest request on each connection. */
 const responses = new WeakMap<Duplex, ServerResponse>();
-
-/** The connection of this request stays open for `ms` without a response: a small board signs slowly. */
-export function allowResponse(
-  { raw }: { readonly raw: { readonly socket: Pick<ClientSocket, 'setTimeout'> } },
-  ms: number,
-): void {
-  raw.socket.setTimeout?.(ms); // until the response is sent
-}
 
 export function boundServer(server: Server, clients: Clients, bounds: ServingLimits): void {
   server.maxConnections = bounds.connectionsMax * 2;

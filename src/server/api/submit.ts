@@ -15,8 +15,9 @@ import type { Applied } from '../peer/control-plane.ts';
 import { callerOf, restrictedRoleOf } from './callers.ts';
 import { clientAddressOf } from './client-address.ts';
 import type { ApiContext } from './context.ts';
+import { commitMsOf } from './deadline.ts';
 import { apiLimits } from './limits.ts';
-import { type BodyText, leftMs, queryTextOf } from './request.ts';
+import { type BodyText, queryTextOf } from './request.ts';
 
 const operationKey = Symbol('operation');
 type Submitted = FastifyRequest & { [operationKey]?: string };
@@ -28,10 +29,10 @@ export function submit(context: ApiContext, request: Submitted, body: CommandBod
   const origin = role === undefined ? timed : { ...timed, role };
   request[operationKey] = origin.operation;
   const sent = request.body as BodyText | undefined | null;
-  const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, leftMs(sent));
+  const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, commitMsOf(request));
   const bytes = sent?.text.length ?? 0;
   if (bytes <= apiLimits.inlineBodyChars) return propose();
-  return context.largeWrites.run({ bytes, leftMs: leftMs(sent) }, propose);
+  return context.largeWrites.run({ bytes, leftMs: commitMsOf(request) }, propose);
 }
 
 /** Lets the trace of a deployment start with the client's work, such as an upload. A duration needs no common clock. */

@@ -11,6 +11,7 @@ import type { Socket } from 'node:net';
 import { addressOfUrl } from '../../../lib/address.ts';
 import { machineAddresses } from '../../../platform/discovery/machine-addresses.ts';
 import type { DiallingSecurity } from '../../../platform/pki/agent-dialling.ts';
+import { changesNothing } from '../../../protocol/api/deadlines.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import type { Backend, Wanted } from '../../backends.ts';
 import type { NetworkTable } from '../../table.ts';
@@ -58,7 +59,9 @@ export class Peers implements Upstream {
     const isOfApi = exchange.target.startsWith('/api/') && refusal.status >= 500;
     if (!isOfApi || exchange.isClosed || exchange.status !== 0) return refuse(exchange, refusal);
     const code =
-      exchange.replica === undefined || exchange.method === 'GET' ? 'NO_LEADER' : 'OUTCOME_UNKNOWN';
+      exchange.replica === undefined || changesNothing(exchange.method, exchange.target)
+        ? 'NO_LEADER'
+        : 'OUTCOME_UNKNOWN';
     const { status, title } = errorMeanings[code];
     const problem = JSON.stringify({ title, status, code, detail: refusal.text });
     exchange.reply(status, ['Content-Type', 'application/problem+json'], problem);

@@ -1,6 +1,5 @@
 // Node maintenance: cordon, drain, labels, trust, and the plans for the loss of a node and for rebalancing.
 
-import { limits } from '../../../lib/limits.ts';
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
 import { addressWithout, quorumWithout, servicesWithout } from '../../control/machine-loss.ts';
@@ -18,7 +17,7 @@ export const nodeRoutes: readonly Handler[] = [
     const view = await call.readView();
     const node = findObject(view, 'Node', name);
     const tables = ['volume', 'service', 'job'] as const;
-    if (tables.some((table) => needsLeader(context, request, table))) return call.forward(limits.survivalMs);
+    if (tables.some((table) => needsLeader(context, request, table))) return call.forward();
     const cluster = await readLeaderView(context, call.readQuery().consistency);
     const quorum = cluster && quorumWithout(node, [...view.nodes.values()], cluster);
     const { volumes, failovers } = context.ports.planVolumeLoss(name);

@@ -1,10 +1,8 @@
 // Routes for joining machines, listing and renewing certificates, rotating the CA, and locking an insecure cluster.
 
-import { limits } from '../../../lib/limits.ts';
 import { callerOf } from '../callers.ts';
 import { sendJson } from '../context.ts';
 import { handle, handleKeyless, type Handler } from '../handle.ts';
-import { allowResponse } from '../serving.ts';
 import { jsonResponse, type Spec, writing } from '../spec/route.ts';
 import { sparing } from '../token-connections.ts';
 
@@ -96,21 +94,18 @@ export const securityRoutes: readonly Handler[] = [
     return sendJson(reply, 201, await context.registrar.invite(role, origin));
   }),
 
-  handleKeyless(securitySpec.join, async ({ context, request, reply, readBody }, origin) => {
+  handleKeyless(securitySpec.join, async ({ context, reply, readBody }, origin) => {
     const body = await readBody();
-    allowResponse(request, limits.joinMs);
     return sendJson(reply, 200, await context.registrar.join(body, origin));
   }),
 
   handleKeyless(securitySpec.renew, async ({ context, request, reply, readBody }, origin) => {
     const { addresses, agent } = await readBody();
-    allowResponse(request, limits.renewMs);
     return sendJson(reply, 200, await context.registrar.renew(request.raw.socket, addresses, origin, agent));
   }),
 
   handleKeyless(securitySpec.rotate, async ({ context, request, reply, view, readBody }, origin) => {
     const asked = await readBody();
-    allowResponse(request, limits.rotateMs);
     return sparing(request.raw.socket, async () => {
       const response = await context.registrar.rotate(asked, origin);
       const own = view.table('token').get(callerOf(request.raw).name);

@@ -2,9 +2,11 @@
 //
 // T1. A route that is served has an entry, and an entry is served: otherwise the peer does not start (router.ts).
 // T2. A route sends only the responses that its entry lists (test/contract validates every response against it).
+// T3. A route responds within `limits.requestMs`, unless src/protocol/api/deadlines.ts gives it longer.
 
 import type { ErrorCode } from '../../../lib/errors.ts';
 import type { Access } from '../../../model/security/roles.ts';
+import { changesNothing, deadlineOf } from '../../../protocol/api/deadlines.ts';
 import type { JsonSchema, SchemaName } from '../../../protocol/api/json-schemas.ts';
 import type { BodyName } from '../../../protocol/api/request-bodies.ts';
 import { servingLimits } from '../limits.ts';
@@ -61,6 +63,8 @@ export interface ResponseSpec {
 
 /** Every code that the route may respond with. */
 export function errorsOf(route: Route): readonly ErrorCode[] {
+  const { method, path } = route;
+  const isSlowWrite = deadlineOf(method, path) !== undefined && !changesNothing(method, path);
   const codes = [
     ...(['FORBIDDEN', 'LOCKED'] as const),
     ...(route.access === 'public' ? [] : (['UNAUTHENTICATED'] as const)),
@@ -70,6 +74,7 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
     ...(route.anyQuery === true ? [] : (['MALFORMED'] as const)),
     ...(route.method === 'get' ? [] : (['TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE'] as const)),
     ...route.errors,
+    ...(isSlowWrite ? (['OUTCOME_UNKNOWN'] as const) : []),
   ] as const;
   return [...new Set(codes)];
 }

@@ -74,7 +74,7 @@ export async function editsOf(client: OrionClient, volumes: readonly Volume[]): 
     const own = all.filter((one) => one.node === node).slice(0, conversionLimits.originalsMax);
     const originals = own.map(({ source, readAt }) => ({ source, editedSince: readAt }));
     const { findings } = await client.survey(node, { originals }).catch((error: unknown) => {
-      if (isOrionError(error, 'FORBIDDEN', 'CONFLICT', 'NOT_FOUND', 'BUSY')) return emptySurvey;
+      if (isOrionError(error, 'FORBIDDEN', 'CONFLICT', 'NOT_FOUND', 'BUSY', 'TIMEOUT')) return emptySurvey;
       throw error;
     });
     return own.flatMap(({ volume, form, isFile = false }, at) => {
