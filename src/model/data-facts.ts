@@ -15,7 +15,7 @@ import { failsOverByItself } from './volumes/policy.ts';
 export const nodeLabel = 'orion/node';
 
 /** The feature level of {@link DataFacts}. Below it, an import translates as release 0.3.0 does. */
-const dataLevel = 4;
+export const dataLevel = 4;
 
 const serviceFactsSchema = z.object({
   name: z.string(),

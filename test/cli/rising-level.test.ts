@@ -1,7 +1,7 @@
 // Writes to a cluster that has just started, or runs peers of several versions.
 
 import { expect, test } from 'vitest';
-import { onceLevelRises } from '../../src/cli/commands/services/rising-level.ts';
+import { awaitLevel, onceLevelRises } from '../../src/cli/commands/services/rising-level.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { timeSkipper } from '../skip-time.ts';
@@ -27,4 +27,17 @@ test('a write waits for the level of a new cluster, also while a peer is startin
 
 test('a write that waits for an upgrade fails at once', async () => {
   await expect(triesWith([2, 1, 2])).rejects.toThrow('try 1');
+});
+
+test.each([
+  ['waits for a new cluster', null, 2],
+  ['does not wait for an upgrade', 3, 1],
+])('a command that plans by the level %s', async (_, other, reads) => {
+  const levels = [1, 4];
+  const cluster = async () => ({
+    level: { active: levels.shift(), supported: 4 },
+    peers: [{ level: other }],
+  });
+  await awaitLevel({ cluster } as unknown as OrionClient, 4);
+  expect(2 - levels.length).toBe(reads);
 });

@@ -110,6 +110,14 @@ test('when level 2 begins, the agents register again, each once', async () => {
   await expect.poll(() => liveness).toContain('heartbeat n1');
 });
 
+test('agents register again with the entry that raises the level', async () => {
+  const agent = await joined('n1');
+  peer.write({ after: nodeRow('n1') });
+  peer.view.level = 2;
+  peer.write();
+  expect(await agent.next('redirect')).toMatchObject({ leader: null });
+});
+
 test('an agent that cannot open secrets is not told of replicas that need them', async () => {
   const usedSecrets = { env: {}, files: [], versions: { db: 'v' }, bytes: 0 };
   const toldTo = async (node: string, release: Release): Promise<number | undefined> => {

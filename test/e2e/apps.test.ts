@@ -1,8 +1,9 @@
-// An app of processes with a one-shot step, through a drain and the loss of its node.
+// An app of processes with a one-shot step, through a drain and the loss of its node, and the first app of a new cluster.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
@@ -149,3 +150,25 @@ async function operateAsOne(): Promise<void> {
   await run('wait app/shop --for delete');
   await run('delete volume files --yes');
 }
+
+test('an app is protected in the first moments of a cluster', async () => {
+  cluster = await Cluster.create({ peers: 1, agents: 3 });
+  onTestFinished(() => cluster.stop());
+  const file = join(cluster.directory, 'compose.yaml');
+  writeFileSync(file, 'name: shop\nservices: { web: { image: shop, volumes: ["./data:/data"] } }');
+  await call('start --help'); // Loads the command, which would take longer than those moments.
+  // Agents that are already dialling usually register before the level rises.
+  for (const program of [...cluster.agents, ...cluster.peers]) program.start();
+  const client = new OrionClient({ peers: cluster.peerUrls() });
+  const node = await cluster.until(
+    'an agent has registered',
+    async () => (await client.list('nodes')).items[0],
+  );
+  const [protection, { spec }] = await Promise.all([
+    call(`start ${file} --protect --yes --no-wait`),
+    client.addDisk(node.metadata.name, 'slow', join(cluster.directory, 'disk')),
+  ]);
+  expect(protection).toMatchObject({ exitCode: 0 });
+  expect((await client.get('services', 'shop-web')).spec.volumes).toMatchObject([{ target: '/data' }]);
+  expect(spec.disks).toMatchObject([{ name: 'slow' }]);
+});

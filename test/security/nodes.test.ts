@@ -8,13 +8,14 @@ import { GitCalls } from '../../src/features/git/calls.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { mayEntrust } from '../../src/model/security/node-trust.ts';
 import { Liveness } from '../../src/server/control/liveness.ts';
+import { noResponse } from '../../src/server/dispatcher/agent-calls.ts';
 import { networkKeys, networkRow } from '../../src/server/dispatcher/network.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { isStranger } from '../../src/server/security/peer-keys.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noArchives } from '../api/no-archives.ts';
 import { buildTestApi, everyone } from '../api/rig.ts';
-import { fakeAgents } from '../dispatcher/fake-agents.ts';
+import { fakeAgents, noAgents } from '../dispatcher/fake-agents.ts';
 import { applying, type Lab } from '../state/lab.ts';
 import { joinMachine, lockedLab } from '../state/locked-lab.ts';
 import { secure } from '../state/roles.ts';
@@ -171,6 +172,13 @@ describe('trust', () => {
     expect([await list(), ask.mock.calls.length]).toEqual(['failed', 0]);
     lab.run({ kind: 'node.trust', name: 'a', trusted: true });
     expect([await list(), ask.mock.calls.length]).toEqual(['failed', 1]);
+  });
+
+  test('does not matter for an agent that is away, which is not taken for an old one', async () => {
+    const git = new GitCalls({ view: cluster().state, agents: noAgents, deliver: () => undefined });
+    const preparation = { files: ['compose.yaml'] } as never;
+    const result = await git.prepare('a', { url: '/srv/shop' }, preparation, new AbortController().signal);
+    expect(result).toEqual({ kind: 'failed', message: noResponse });
   });
 });
 

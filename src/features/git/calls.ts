@@ -76,7 +76,8 @@ export class GitCalls {
   ): Promise<PrepareResult> {
     const { files, ...released } = preparation;
     const isCurrent = this.#options.agents.supports(node, 'level4');
-    if (!isCurrent && files !== undefined && files.length > 0)
+    const isOld = !isCurrent && this.#options.agents.sessionOf(node) !== undefined;
+    if (isOld && files !== undefined && files.length > 0)
       return Promise.resolve({ kind: 'failed', message: 'the agent is older than 0.4.0: upgrade it' });
     return this.#call(node, remote, (agents, access) =>
       agents.call(

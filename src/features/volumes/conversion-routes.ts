@@ -2,10 +2,13 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
+import { dataLevel } from '../../model/data-facts.ts';
+import { firstLevel } from '../../model/level.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
+import { isUnreported, unreportedError } from '../../server/api/level-change.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import {
@@ -17,6 +20,7 @@ import {
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
+import { assertLevel } from '../../server/peer/refusals.ts';
 import { spareBytesOn } from './control/space.ts';
 import type { VolumeStates } from './control/states.ts';
 import { operationBegun } from './operation-routes.ts';
@@ -30,7 +34,7 @@ export const conversionSpec = {
     headers: [],
     body: { schema: 'SurveyBody', required: true },
     responses: { 200: jsonResponse('Survey', 'what the node has') },
-    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', ...unavailable],
+    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LEVEL_TOO_LOW', ...unavailable],
   }),
   convert: {
     method: 'post',
@@ -54,30 +58,35 @@ export interface ConversionParts {
 }
 
 export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionParts): readonly Handler[] => [
-  handle(conversionSpec.survey, async ({ reply, params: { name }, view, readBody, isLeader, forward }) => {
-    if (!isLeader()) return forward();
-    const body = await readBody();
-    const node = findObject(view, 'Node', name);
-    if (node.status.state === 'down' || !agentSupports(node, 'level4')) {
-      const reason = node.status.state === 'down' ? 'is down' : 'has an agent older than 0.4.0';
-      throw new OrionError('CONFLICT', `${name} ${reason}: see \`orion describe node ${name}\`.`);
-    }
-    const found = await agents.call(name, surveyOriginals, body);
-    // An agent reconnects after each election.
-    if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
-    const { findings, isMeasuring, spareBytes } = found;
-    const others = [...view.nodes.values()].flatMap(({ metadata }) =>
-      metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),
-    );
-    const holder = others.length > 0 && { holderBytes: Math.max(...others) };
-    const disks = states.current.get(name)?.space?.map(({ disk, spareBytes: own }) => {
-      const spare = [...states.current.keys()].flatMap((other) =>
-        other === name ? [] : (spareBytesOn(disk, other, states) ?? []),
+  handle(
+    conversionSpec.survey,
+    async ({ context, reply, params: { name }, view, readBody, isLeader, forward }) => {
+      if (!isLeader()) return forward();
+      const body = await readBody();
+      const node = findObject(view, 'Node', name);
+      if (view.level === firstLevel) assertLevel(dataLevel, context.controlPlane.cluster()); // No row has capabilities.
+      if (isUnreported(view, node)) throw unreportedError(node);
+      if (node.status.state === 'down' || !agentSupports(node, 'level4')) {
+        const reason = node.status.state === 'down' ? 'is down' : 'has an agent older than 0.4.0';
+        throw new OrionError('CONFLICT', `${name} ${reason}: see \`orion describe node ${name}\`.`);
+      }
+      const found = await agents.call(name, surveyOriginals, body);
+      // An agent reconnects after each election.
+      if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
+      const { findings, isMeasuring, spareBytes } = found;
+      const others = [...view.nodes.values()].flatMap(({ metadata }) =>
+        metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),
       );
-      return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
-    });
-    return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder, disks });
-  }),
+      const holder = others.length > 0 && { holderBytes: Math.max(...others) };
+      const disks = states.current.get(name)?.space?.map(({ disk, spareBytes: own }) => {
+        const spare = [...states.current.keys()].flatMap((other) =>
+          other === name ? [] : (spareBytesOn(disk, other, states) ?? []),
+        );
+        return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
+      });
+      return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder, disks });
+    },
+  ),
 
   handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {
     if (!nameSchema.safeParse(name).success)

@@ -35,7 +35,7 @@ import { volumeOrders, volumeReports } from './volume-orders.ts';
 export const agentProtocolVersion = 1;
 
 /** The requests of the leader, each with its response. */
-const calls = [
+export const calls = [
   probeAddress,
   checkBackups,
   listBackups,

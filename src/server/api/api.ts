@@ -31,6 +31,7 @@ import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
 import type { Handler } from './handle.ts';
 import { LargeWrites } from './large-writes.ts';
+import { holdWrites } from './level-change.ts';
 import { type ServingLimits, servingLimits } from './limits.ts';
 import { admitLinked, isLinked, createLinkedListener, type ServeLinked } from './linked.ts';
 import { PluginRequests } from './plugin-requests.ts';
@@ -65,7 +66,14 @@ import { watchMessageBytesMax, watchRoutes } from './watch/watch.ts';
 
 export interface ApiOptions extends Omit<
   ApiContext,
-  'controlPlane' | 'viewOf' | 'unredactedView' | 'clock' | 'clients' | 'turns' | 'largeWrites' | 'tunnelServer'
+  | 'controlPlane'
+  | 'viewOf'
+  | 'unredactedView'
+  | 'clock'
+  | 'clients'
+  | 'turns'
+  | 'largeWrites'
+  | 'tunnelServer'
 > {
   readonly controlPlane: ControlPlane;
   /** Serve the entries of `routeTable` that do not belong to the core, and further WebSocket endpoints. */
@@ -122,6 +130,7 @@ export function buildApi(options: ApiOptions): Api {
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });
   guardAccess(app, callers, plugins);
+  holdWrites(app, controlPlane, clock);
   boundServer(app.server, clients, bounds);
   trackForwarding(app, clients, options);
   const context: ApiContext = {

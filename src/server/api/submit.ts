@@ -16,6 +16,7 @@ import { callerOf, restrictedRoleOf } from './callers.ts';
 import { clientAddressOf } from './client-address.ts';
 import type { ApiContext } from './context.ts';
 import { commitMsOf } from './deadline.ts';
+import { assertReported } from './level-change.ts';
 import { apiLimits } from './limits.ts';
 import { type BodyText, queryTextOf } from './request.ts';
 
@@ -23,10 +24,11 @@ const operationKey = Symbol('operation');
 type Submitted = FastifyRequest & { [operationKey]?: string };
 
 /** Has the command of `request` applied. Throws MALFORMED for a key that is none, and as `ControlPlane.propose` does. */
-export function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
+export async function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
   const role = restrictedRoleOf(request.raw);
   const timed = withClientTime(context, request, originOf(request));
   const origin = role === undefined ? timed : { ...timed, role };
+  await assertReported(context, body, origin);
   request[operationKey] = origin.operation;
   const sent = request.body as BodyText | undefined | null;
   const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, commitMsOf(request));

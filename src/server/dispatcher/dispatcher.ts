@@ -7,7 +7,7 @@
 // G2. When the control term changes, all sessions of the old term are closed first.
 // G3. Connections beyond `agentSessionsMax` are refused.
 // G4. A node that is declared down or unreachable has no session: its agent registers again, and reports what it still runs.
-// G5. After the level is raised, each agent registers and reports again, so that the rows get its
+// G5. After the level is raised, each agent at once registers and reports again, so that the rows get its
 //     capabilities and data.
 // G6. Bursts of connections, messages and disconnections are handled a few at a time (lib/pacer.ts), so that
 //     Raft heartbeats never wait for all of them. The backlog is bounded by the connections and the data read
@@ -115,6 +115,7 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly #network: readonly [NetworkFeed, ...NetworkSecrets[]];
   readonly #unsubscribe: (() => void)[];
   #term: number | undefined;
+  #level: number;
   #sweptMs: number;
   #cancelSweep: () => void = () => {};
 
@@ -155,6 +156,7 @@ export class Dispatcher implements LogSource, SessionHost {
       (node, { machine }, session) => void this.#enrolment?.onOffer(session, node, machine),
     );
     this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${announcedCapabilities}`));
+    this.#level = view.level;
     this.#sweptMs = nowMs();
     this.#unsubscribe = [
       controlPlane.onControlTerm((term) => this.#onTerm(term)),
@@ -324,6 +326,10 @@ export class Dispatcher implements LogSource, SessionHost {
       if (after.status.state === 'down') this.#liveSession(name)?.end('its node was given up');
       else if (isUnreachable(after)) this.#byNode.get(name)?.session.end('its node was unreachable');
     }
+    if (this.#level !== this.controlPlane.view.level) {
+      this.#level = this.controlPlane.view.level;
+      for (const session of this.#sessions) if (session.isIncomplete) session.redirect(); // G5
+    }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
     if (this.#sessions.size === 0) return;
     for (const [node, assigned] of changesByNode(changes, reorderedBy(changes, this.controlPlane.view))) {
@@ -358,7 +364,7 @@ export class Dispatcher implements LogSource, SessionHost {
     for (const session of this.#sessions) {
       if (slept) session.resetSilence(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
-      else if (session.isIncomplete) session.redirect(); // G5
+      else if (session.isIncomplete) session.redirect(); // G5, if it was registering at the time
       else session.sendPeers(peers);
     }
     this.#enrolment?.look();

@@ -47,5 +47,6 @@ export function plainMachines(
 
 function outlookOf(node: Node): Plain {
   if (node.status.state === 'down') return isOff;
-  return agentSupports(node, 'level2') ? soon : isOld;
+  // Without capabilities, it has yet to register at a level that stores them.
+  return node.status.capabilities === undefined || agentSupports(node, 'level2') ? soon : isOld;
 }

@@ -16,7 +16,7 @@ import {
 } from '../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
-import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
+import { clusterSizeOf, dataFactsOf, dataLevel, nodeLabel } from '../../../model/data-facts.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
@@ -40,6 +40,7 @@ import { suggestSync } from './protect/suggest-sync.ts';
 import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { readLosses } from './read-losses.ts';
+import { awaitLevel } from './rising-level.ts';
 import { storeValues } from './stored-values.ts';
 
 export interface ComposeRequest {
@@ -89,6 +90,7 @@ export class ComposeStart {
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
+    if (request.protect) await awaitLevel(client, dataLevel);
     return new ComposeStart(client, request, terminal, await readCluster(client));
   }
 
