@@ -62,7 +62,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   INTERNAL: exitFailed,
 };
 
-/** What the process exits with after `error`; 1 for anything that is not an {@link OrionError}. */
+/** What the process exits with after `error`; 1 for anything but an {@link OrionError} whose code this version knows. */
 export function exitCodeOf(error: unknown): number {
-  return error instanceof OrionError ? exitCodes[error.code] : exitFailed;
+  return (error instanceof OrionError ? exitCodes[error.code] : undefined) ?? exitFailed;
 }

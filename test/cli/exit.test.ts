@@ -23,6 +23,13 @@ test.each<[number, ErrorCode, number]>([
   expect(outcome.stdout).toBe('');
 });
 
+test('an error that only a later peer knows is a failure, too', async () => {
+  const api = await FakeApi.start({
+    'DELETE /api/services/a': problem(400, 'TEAPOT' as ErrorCode, 'No coffee'),
+  });
+  expect((await orion(['delete', 'service', 'a', '--peers', api.url])).exitCode).toBe(1);
+});
+
 test('a refusal is told in words of a command line, and what a later peer may say otherwise in its own', async () => {
   const api = await FakeApi.start({
     'DELETE /api/services/a': problem(503, 'NO_QUORUM', 'Two of three peers are missing.', {
