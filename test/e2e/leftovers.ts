@@ -59,7 +59,8 @@ export function killProxy(dataDir: string): void {
   const { clusterId } = JSON.parse(readFileSync(desired, 'utf8')) as { readonly clusterId: string };
   const socket = proxySocket(clusterId, { directory: dataDir });
   for (const pid of otherPids()) {
-    if (argumentsOf(pid).includes(socket)) killHard(pid);
+    // With `--proxy-as`, the socket is in the directory of another user.
+    if (argumentsOf(pid).some((argument) => basename(argument) === basename(socket))) killHard(pid);
   }
   for (const name of readdirSync(dirname(socket))) {
     if (name.startsWith(basename(socket))) rmSync(join(dirname(socket), name), { force: true });

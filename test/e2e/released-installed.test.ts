@@ -14,6 +14,7 @@ import { eventually } from '../released/installed.ts';
 import { probeSamples, usesOf } from '../released/samples/list.ts';
 import { Site } from '../released/site.ts';
 import { stateIn } from '../released/state-in.ts';
+import { killProxy } from './leftovers.ts';
 import { canRunAs, daemon } from './other-users.ts';
 import { freePorts } from './ports.ts';
 import { projectRoot } from './program.ts';
@@ -42,6 +43,8 @@ describe.each(releases)('the machines of %s', (release) => {
   async function close(): Promise<void> {
     await Promise.all(site.machines.map((machine) => machine.stopUnit('agent', 'SIGUSR2')));
     await site.stop();
+    // A proxy can outlast the shutdown of its agents. It would keep the published ports from the machines of the next release.
+    killProxy(join(site.first.directory, 'agent'));
     await leave();
   }
 
