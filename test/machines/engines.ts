@@ -11,8 +11,10 @@ export type Engine = 'docker' | 'podman';
 
 export const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 
-/** Docker's packages need their own C library (test/apps/docker.ts). A machine's root is an overlay, on which only vfs works. */
-export const installDocker = String.raw`cat > /usr/local/bin/in-docker-root <<'SCRIPT'
+/** Docker's packages need their own C library (test/apps/docker.ts). */
+export const installDockerWith = (
+  storageDriver: 'vfs' | 'overlay2',
+): string => String.raw`cat > /usr/local/bin/in-docker-root <<'SCRIPT'
 #!/bin/sh
 exec unshare --mount --propagation=slave sh -ec 'mount -t overlay -o lowerdir=/share/docker/usr:/usr none /usr; exec "$@"' sh "$@"
 SCRIPT
@@ -25,12 +27,18 @@ TimeoutStartSec=0
 Delegate=yes
 KillMode=process
 Environment=container=machines
-ExecStart=/usr/local/bin/in-docker-root /usr/sbin/dockerd --storage-driver=vfs --default-ulimit=nofile=4096
+ExecStart=/usr/local/bin/in-docker-root /usr/sbin/dockerd --storage-driver=${storageDriver} --default-ulimit=nofile=4096
 [Install]
 WantedBy=multi-user.target
 UNIT
 systemctl disable -q --now podman.socket podman.service; mv /usr/bin/podman /usr/bin/podman.removed
 groupadd docker; systemctl enable -q --now docker`;
+
+/** A machine's root is an overlay, on which only vfs works. */
+export const installDocker = installDockerWith('vfs');
+
+export const supplyCompose = (): Promise<string> =>
+  run('cp', [join(programs, 'compose/bin/docker-compose'), join(share, 'docker-compose')]);
 
 export const supplyDocker = (): Promise<string> =>
   run('cp', ['-aT', join(programs, 'docker'), join(share, 'docker')]);

@@ -16,6 +16,7 @@
 #   machines.sh contain CMD...  run CMD in namespaces of its own; however it ends, its processes, machines and their disks are gone
 #
 # MACHINES_DIR (default /var/tmp/orion-machines) holds all files; its directory `share` is /share on every machine, and `nas` the writable /nas.
+# /plain is the part of a machine's disk that is no overlay, for programs that mount overlays themselves.
 # MACHINES_SUITE is bookworm (default, systemd 252) or trixie (systemd 257).
 # Machines that share the host's kernel have real root: they contain mistakes, not attackers.
 set -euo pipefail
@@ -100,6 +101,7 @@ boot() {
   mount_root "$n"
   mkdir -p share "$dir/share"; mount --bind -o ro "$dir/share" share
   mkdir -p nas "$dir/nas"; mount --bind "$dir/nas" nas
+  mkdir -p plain "$files/plain"; mount --bind "$files/plain" plain
   mount -t proc proc proc; mount --bind proc/sys/net proc/sys/net
   mount --rbind proc/sys proc/sys; mount -o remount,bind,ro proc/sys
   [ ! -e proc/sysrq-trigger ] || mount --bind -o ro proc/sysrq-trigger proc/sysrq-trigger

@@ -7,10 +7,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { messageOf } from '../../src/lib/errors.ts';
 import { everyday } from './everyday.ts';
 import { firewalls } from './firewalls.ts';
-import { databasePort, machines, writerAt } from './fleet.ts';
+import { databasePort, writerAt } from './fleet.ts';
 import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
 import { control, directory, hostAddress, isContained, runContained, spawnInNetwork } from './machine.ts';
@@ -22,14 +21,12 @@ import { releaseInstall } from './release-install.ts';
 import { releaseRestore } from './release-restore.ts';
 import { releaseUpgrade } from './release-upgrade.ts';
 import { fresh, type Scenario, upgrade } from './scenarios.ts';
+import { finish, playSteps, write, writeJournals } from './steps.ts';
 import { prepareSupplies, registryDirectory, registryPort } from './supplies.ts';
 import { ledgerWriter } from './volume.ts';
 
 const { values, positionals } = parseArgs({ options: { keep: { type: 'boolean' } }, allowPositionals: true });
 if (values.keep !== true && !isContained) process.exit(await runContained());
-
-const counts = { passed: 0, failed: 0 };
-const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 /** Machines without Node. Each part continues with the cluster of the one before. */
 const release: Scenario = (writer) => ({
@@ -42,24 +39,9 @@ const release: Scenario = (writer) => ({
 
 async function play(title: string, scenario: Scenario): Promise<void> {
   const writer = writerAt(databasePort);
-  for (const [name, step] of Object.entries(scenario(writer))) {
-    const startedMs = performance.now();
-    const failure = await step().then(() => undefined, messageOf);
-    const seconds = Math.round((performance.now() - startedMs) / 1_000);
-    if (failure !== undefined) await writeJournals();
-    write(`${title}: ${name} (${seconds} s): ${failure === undefined ? 'passed' : `failed: ${failure}`}`);
-    counts[failure === undefined ? 'passed' : 'failed'] += 1;
-    if (failure !== undefined) break;
-  }
+  await playSteps(title, scenario(writer), writeJournals);
   await Promise.all([writer.stop(), ledgerWriter.stop()]);
   if (writer.acknowledged.length > 0) write(`${title}: ${writer.acknowledged.length} rows were acknowledged`);
-}
-
-async function writeJournals(): Promise<void> {
-  for (const machine of machines) {
-    const journal = machine.root(`journalctl -q -n 25 -o cat -u 'orion-*' | cut -c-300`);
-    write(`── journal of ${machine.name}\n${await journal.catch(messageOf)}`);
-  }
 }
 
 await control('build');
@@ -99,5 +81,4 @@ try {
 } finally {
   registry.kill();
 }
-write(`${counts.passed} passed, ${counts.failed} failed`);
-process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1;
+finish();

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
-import { type Engine, installEngines, programs } from './engines.ts';
+import { type Engine, installEngines, supplyCompose } from './engines.ts';
 import { first, formCluster, machines, provision, second, third } from './fleet.ts';
 import { assertLifecycleInReboot } from './lifecycle.ts';
 import { control, type Machine, share } from './machine.ts';
@@ -15,9 +15,9 @@ import type { Scenario } from './scenarios.ts';
 const ports = { photos: 2_283, documents: 8_000, home: 8_123 } as const;
 const apps = Object.keys(ports) as readonly (keyof typeof ports)[];
 
-function supply(): void {
+async function supply(): Promise<void> {
   cpSync(join(projectRoot, 'test/machines/shapes'), join(share, 'shapes'), { recursive: true });
-  cpSync(join(programs, 'compose/bin/docker-compose'), join(share, 'docker-compose'), { dereference: true });
+  await supplyCompose();
 }
 
 const request = ({ address }: Machine, app: keyof typeof ports, item = ''): Promise<string> =>
@@ -68,7 +68,7 @@ export const protect =
     const items = { photos: ['compose'], documents: ['compose'], home: ['compose'] };
     return {
       [`three machines with ${engine}`]: async () => {
-        supply();
+        await supply();
         await provision('current');
         await installEngines(engine);
         await formCluster();
