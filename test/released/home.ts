@@ -92,8 +92,8 @@ export const releases = readdirSync(join(projectRoot, 'test/released'))
 const archiveOf = (version: string): string => join(projectRoot, 'test/released', `${version}${ending}`);
 
 /** Answers the size of the archive in bytes. Its parts repeat each other over more bytes than gzip looks back. */
-export function pack(version: string, names: readonly string[] = parts): number {
-  const tar = execFileSync('tar', ['--owner=0', '--group=0', '--sparse', '-c', '-C', folder, ...names], {
+export function pack(version: string, names: readonly string[] = parts, from = folder): number {
+  const tar = execFileSync('tar', ['--owner=0', '--group=0', '--sparse', '-c', '-C', from, ...names], {
     maxBuffer: 64 * 2 ** 20,
   });
   const bytes = brotliCompressSync(tar, { params: { [constants.BROTLI_PARAM_LGWIN]: 24 } });

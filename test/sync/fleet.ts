@@ -16,14 +16,15 @@ import { mainFile } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { run } from '../machines/machine.ts';
 import { postgresPrograms, supplyImage } from '../machines/supplies.ts';
+import { currentBuild } from '../released/build.ts';
 import { byFormerOwners, Client, postgres, sqlite } from './clients.ts';
 import { agentDirectory, Guest } from './guest.ts';
 
 const numbers = [1, 2, 3];
-const peerAddresses = numbers.map((number) => `10.78.0.${20 + number}`);
+export const peerAddresses = numbers.map((number) => `10.78.0.${20 + number}`);
 
 /** Only ends a hang. */
-const patienceMs = 400_000;
+export const patienceMs = 400_000;
 
 /** Runs this program again with a network and processes of its own, unless it has them. Then this one exits. */
 export async function enterNamespaces(): Promise<void> {
@@ -75,8 +76,8 @@ export class Fleet {
   }
 
   /** After {@link enterNamespaces}. */
-  static async start(): Promise<Fleet> {
-    const cluster = await Cluster.create({ hosts: peerAddresses, agents: 3 });
+  static async start(build = currentBuild): Promise<Fleet> {
+    const cluster = await Cluster.create({ hosts: peerAddresses, agents: 3, mainFile: build.mainFile });
     const { directory } = cluster;
     for (const { dataDir } of cluster.peers) await run('mount', ['-t', 'tmpfs', '--mkdir', 'tmpfs', dataDir]);
     const { certificate } = await equip(cluster);

@@ -10,7 +10,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Peer } from '../e2e/peer.ts';
 import { prioritize } from '../e2e/priority.ts';
-import { mainFile, type Program, projectRoot } from '../e2e/program.ts';
+import { type Program, projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { run } from '../machines/machine.ts';
 
@@ -46,13 +46,18 @@ export class Guest {
   }
 
   async create(): Promise<void> {
-    const { dataDir, args } = this.#agent;
+    const { dataDir } = this.#agent;
     fs.cpSync(dataDir, `${dataDir}.disk/orion`, { recursive: true });
     await run('mke2fs', ['-q', '-t', 'ext4', '-m', '0', '-d', `${dataDir}.disk`, this.#disk, '3G']);
     await run('sh', [
       '-ec',
       `ip tuntap add ${this.name} mode tap vnet_hdr; ip link set ${this.name} master lan up`,
     ]);
+    fs.writeFileSync(`${dataDir}.sh`, this.#startScript);
+  }
+
+  get #startScript(): string {
+    const { dataDir, args, mainFile } = this.#agent;
     const command = [
       // As the CPU weight of its unit does. Its children get the normal priority.
       'chrt --reset-on-fork --other 0 nice -n -15',
@@ -62,7 +67,14 @@ export class Guest {
       ...args.map((one) => (one === dataDir ? agentDirectory : one)),
     ];
     const env = 'ORION_NAMES=off NODE_OPTIONS="--v8-pool-size=1 --max-semi-space-size=1"';
-    fs.writeFileSync(`${dataDir}.sh`, `echo $$ > /run/agent.pid; ${env} exec ${command.join(' ')}`);
+    return `echo $$ > /run/agent.pid; ${env} exec ${command.join(' ')}`;
+  }
+
+  /** While it is off: copies the agent's directory from its disk back to the host. */
+  async saveAgentDirectory(): Promise<void> {
+    const script =
+      'mount -o loop "$1" "$2.disk"; rm -r "$2"; cp -a --sparse=always "$2.disk/orion" "$2"; umount "$2.disk"';
+    await run('sh', ['-ec', script, 'sh', this.#disk, this.#agent.dataDir]);
   }
 
   async powerOn(): Promise<void> {
@@ -135,6 +147,17 @@ export class Guest {
     await this.run(
       `touch /run/no-agent; pid=$(cat /run/agent.pid); kill -${signal} $pid; while [ -e /proc/$pid ]; do sleep 0.3; done`,
     );
+  }
+
+  /** Restarts the agent with another build, which later boots run, too. Its replicas and its tunnel keep running. */
+  async replaceAgent(mainFile: string): Promise<void> {
+    this.#agent.mainFile = mainFile;
+    const file = `${this.#agent.dataDir}.sh`;
+    // The guest has cached the file of the host, so it gets one in its own layer.
+    await this.run(`cat > ${file} <<'END'\n${this.#startScript}\nEND`);
+    fs.writeFileSync(file, this.#startScript);
+    await this.stopAgent('TERM');
+    await this.startAgent();
   }
 
   async killTunnel(): Promise<void> {

@@ -1,0 +1,67 @@
+// The synchronous volume that a release has left (test/released/make-mirrored.ts) works in this build, on real kernels:
+//   node dist/test/sync/released-main.js VERSION
+// It needs root, and `.ci/install drbd podman uml`. Ends with a line "N passed, N failed", and exits with status 1 after a failure.
+
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import type { Volume } from '../../src/model/objects.ts';
+import { currentBuild, isRelease } from '../released/build.ts';
+import { unpack } from '../released/home.ts';
+import { enterNamespaces, type Step } from './fleet.ts';
+import { type Expected, manifest, Pair } from './pair.ts';
+
+const release = process.argv[2] ?? '';
+assert.ok(isRelease(release), 'the argument is a released version');
+await enterNamespaces();
+const write = (line: string): boolean => process.stdout.write(`${line}\n`);
+
+const pair = new Pair(currentBuild);
+write(`logs in ${pair.directory}/logs`);
+unpack(`mirrored/${release}`, pair.directory);
+const expected = JSON.parse(readFileSync(join(pair.directory, 'expected.json'), 'utf8')) as Expected;
+const laterRows = [100, 101, 102];
+
+const identityOf = ({ metadata, spec, status }: Volume): unknown => [metadata.uid, spec, status.device?.id];
+
+const steps: Record<string, Step[1]> = {
+  async 'the volume continues on its images, with every row'() {
+    await pair.start();
+    const { volume, owner } = await pair.untilMirrored();
+    assert.deepEqual(identityOf(volume), identityOf(expected.volume));
+    assert.deepEqual(await pair.rowsOn(owner), expected.rows);
+  },
+
+  async 'the level rises, and the manifest is unchanged'() {
+    await pair.until(
+      'the level is that of this build',
+      async () => (await pair.client.cluster()).level?.active === supportedLevel,
+    );
+    const { changes } = await pair.client.apply(manifest, { format: 'json' });
+    assert.deepEqual(new Set(changes.map(({ action }) => action)), new Set(['unchanged']));
+  },
+
+  async 'after a pulled plug, the mirror has the rows of both builds'() {
+    const { owner, mirror } = await pair.untilMirrored();
+    await pair.insert(owner, laterRows);
+    await owner.pullPlug();
+    pair.peer.start();
+    assert.deepEqual(await pair.rowsOn(mirror), [...expected.rows, ...laterRows]);
+  },
+};
+
+const counts = { passed: 0, failed: 0 };
+for (const [name, step] of Object.entries(steps)) {
+  const startedMs = performance.now();
+  const failure = await step().then(() => undefined, messageOf);
+  const seconds = Math.round((performance.now() - startedMs) / 1_000);
+  write(`${name} (${seconds} s): ${failure === undefined ? 'passed' : `failed: ${failure}`}`);
+  counts[failure === undefined ? 'passed' : 'failed'] += 1;
+  if (failure !== undefined) break;
+}
+await pair.pullPlugs();
+if (counts.failed === 0) rmSync(pair.directory, { recursive: true });
+write(`${counts.passed} passed, ${counts.failed} failed`);
+process.exit(counts.failed === 0 ? 0 : 1);
