@@ -41,8 +41,8 @@ const clusterCores = 0.65;
 /** For a suite that needs the whole machine, however large that is. */
 export const allCores = Infinity;
 
-export function staticCheck(name: string, script: string): Suite {
-  return { name, cores: 1, report: 'status', command: `npm run -s ${script}` };
+export function staticCheck(name: string, command: string): Suite {
+  return { name, cores: 1, report: 'status', command };
 }
 
 /** `workers` of its files run at once. */

@@ -51,22 +51,25 @@ export const landingTier: readonly Suite[] = [
   needing('podman postgres restic', journey('data')),
   needing('chromium podman', journey('delivery')),
   journey('control'),
-  staticCheck('lint', 'lint'),
-  staticCheck('types', 'types'),
-  staticCheck('dead-code', 'dead'),
-  staticCheck('format', 'format:check'),
+  staticCheck('lint', 'npm run -s lint'),
+  staticCheck('types', 'npm run -s types'),
+  staticCheck('dead-code', 'npm run -s dead'),
+  staticCheck('format', 'npm run -s format:check'),
   ...[simVolumes(50), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')].map(brief),
 ];
 
 const group = (name: string, suites: readonly Suite[]): Group => ({ name, suites });
 
 /** These suites share the disks of their machines. */
-const machines = (name: string, scenarios: string, cores = 1) =>
+const onMachines = (suite: Suite) =>
   needing('debootstrap podman postgres redis restic', {
-    ...program(name, `machines/main.js ${scenarios}`, cores),
+    ...suite,
     lock: 'machines',
     usesRegistry: true,
   });
+
+const machines = (name: string, scenarios: string, cores = 1) =>
+  onMachines(program(name, `machines/main.js ${scenarios}`, cores));
 
 /** Repeats tests of Podman's suites, to which their files belong, on Docker (test/apps/engine-name.ts). */
 function onDocker(engine: string, name: string, files: readonly string[], workers = 1): Suite {
@@ -114,6 +117,8 @@ export const groups: readonly Group[] = [
       ),
       timeout: '75m',
     }),
+    needing('drbd podman postgres uml', program('sync-upgrade', 'sync/main.js --upgrade', allCores)),
+    needing('drbd podman uml', program('sync-released', 'sync/released-main.js 0.4.0', allCores)),
     program('chaos-volumes', 'chaos/main.js --scenario volumes'),
     needing(
       'file-systems',
@@ -136,6 +141,11 @@ export const groups: readonly Group[] = [
   ]),
 
   group('apps', [
+    // Five apps start, pause and recover at once.
+    needing(
+      'compose docker real-apps registry',
+      onMachines(program('real-apps', 'real-apps/main.js', allCores)),
+    ),
     needing(appPrograms, { ...tests('apps-podman', ['test/apps/'], 2), timeout: '75m' }),
     needing(`docker ${appPrograms}`, {
       // Without the file that starts no container. The flag --exclude does not override the setting of a project.
@@ -223,6 +233,7 @@ export const groups: readonly Group[] = [
     program('fuzz', 'fuzz/main.js --runs 500'),
     needing('chromium', tests('clusters', filesIn('web', 'clusters'))),
     needing('chromium code-server', tests('vscode', filesIn('vscode', 'editor'), 2)),
+    needing('actionlint', staticCheck('workflow', '"$ORION_TEST_PROGRAMS/actionlint/bin/actionlint"')),
     needing('jco', tests('wasm', ['test/wasm/'], 2)),
   ]),
 
@@ -236,7 +247,7 @@ export const groups: readonly Group[] = [
     }),
     needing('restic', tests('releases', filesIn('e2e', 'released-installed releases upgrades'))),
     // Alone: next to other suites, an agent may need over 10 s to restart, and loses its replicas.
-    needing('podman', {
+    needing('podman restic', {
       ...program('upgrade-older', 'upgrade/main.js --older', allCores),
       usesRegistry: true,
     }),
