@@ -162,6 +162,17 @@ const stories = {
     ['b', 2, 1, 0],
     ['c', 1, 2, 1],
   ],
+  'a service waits for a rollout, which waits for a lower priority that its claim blocks': [
+    ['b', 4, 1, 1],
+    ['a', 3, 3, 2],
+    ['e', 1, 2, 3],
+    ['b', 2, 0, 1],
+    ['b', 4, 2, 1],
+    ['a', 4, 4, 3],
+    ['c', 4, 1, 3],
+    ['c', 3, 2, 3],
+    ['e', 2, 2, 1],
+  ],
 } satisfies Record<string, Ask[]>;
 
 test('whatever is asked for, preemption ends, and leaves no replica that lower priorities could make room for', async () => {

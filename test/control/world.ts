@@ -230,7 +230,10 @@ export class World {
     await drained();
     for (let quietTicks = 0, ticks = 0; quietTicks < 60; quietTicks += 1, ticks += 1) {
       assert(ticks < 5_000, 'the controllers do not come to rest');
-      while (await this.commit()) quietTicks = 0;
+      for (let commits = 0; await this.commit(); commits += 1) {
+        assert(commits < 5_000, 'the controllers do not stop proposing');
+        quietTicks = 0;
+      }
       for (const node of this.#dropped) this.connect(node);
       for (const node of this.control.liveNodes) if (this.agent(node)) quietTicks = 0;
       await this.tick();

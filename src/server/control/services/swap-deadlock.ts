@@ -7,6 +7,8 @@
 //     cycle independently find the same one.
 // X3. No replica waits for old replicas of its own service in other slots, for a rollout that cannot advance,
 //     or for a lower priority, which it preempts (preemption.ts).
+// X4. No chain of waiting services leads to a lower priority either. The claim of the first one (D8 of scheduler.ts)
+//     could block that service, so the first one would withdraw and renew its claim for ever.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isLive, priorityOf } from '../../../model/services/replica.ts';
@@ -130,7 +132,8 @@ function blockedService(name: string, view: View, pass: SchedulingPass): Blocked
     const others = leaving.filter(({ spec }) => spec.service !== name);
     if (pass.wouldPlace(service, index, [...old, ...others]).kind === 'unplaced') continue;
     if (others.some(({ spec }) => spec.desired === 'stopped')) return undefined;
-    for (const { spec } of others) blockers.add(spec.service);
+    for (const { spec } of others)
+      if (priorityOf(view.services.get(spec.service)) >= priorityOf(service)) blockers.add(spec.service); // X4
   }
   return { service, index, old, blockers: [...blockers] };
 }
