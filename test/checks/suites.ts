@@ -188,7 +188,7 @@ export const groups: readonly Group[] = [
       sizes: { SOAK_MINUTES: [5, 60] },
       timeout: '75m',
     },
-    program('chaos-alerts', 'chaos/main.js --scenario alerts'),
+    program('chaos-alerts', 'chaos/main.js --scenario alerts', 0.25),
     program('chaos-address', 'chaos/main.js --scenario shared-address'),
     withSizes({ ROLLOUTS: [2, 5] }, tests('hosts-rollouts', filesIn('hosts', 'rollouts'))),
     tests('hosts-changes', filesIn('hosts', 'changes')),
