@@ -71,11 +71,12 @@ fetch() {
   "${apt[@]}" install --download-only --no-install-recommends "$1"
 }
 
-network() {
-  [ -e "/run/netns/$lan" ] && return
+network() (
+  mkdir -p "$dir"; exec 7> "$dir/network.lock"; flock 7 # A server and its client may ask at once.
+  [ ! -e "/run/netns/$lan" ] || exit 0
   ip netns add "$lan"; ip -n "$lan" link set lo up
   ip -n "$lan" link add br0 type bridge mcast_snooping 0; ip -n "$lan" addr add 10.77.0.1/24 dev br0; ip -n "$lan" link set br0 up
-}
+)
 
 # PID 1 of machine $1 as the host sees it; fails if the machine is off.
 pid1() {
