@@ -62,11 +62,10 @@ export function forecastFailover(
   const group = { node, volumes: [...(current?.volumes ?? []), ...due], users: unit.members };
   if (group.volumes.length === 0) return undefined;
   const now = current && forecastNow(current, facts);
-  // A failover does not check images, nor the requirements of a stopped unit.
   const { to, obstacles } =
     now?.to === undefined
       ? forecastLater(unit, group, holders, facts)
-      : { to: now.to, obstacles: misfitsOn(unit, [now.to], facts) };
+      : forecastStart(unit, group, now.to, facts);
   const waiting = due.length > 0 ? [pending(`${volumesHave(due)} not been created yet`)] : [];
   const settings = settingObstacles(group, now?.refusal, facts);
   const mirrors = isDown(node, facts.view) ? [] : mirrorObstacles(group, facts);
@@ -74,6 +73,13 @@ export function forecastFailover(
   const isCatchingUp = mirrors.length > 0 && all.every(({ isPassing }) => isPassing);
   const mirror = group.volumes.map(({ status }) => status.mirror?.node).find(Boolean);
   return { to: isCatchingUp ? mirror : to, obstacles: all, refusal: now?.refusal };
+}
+
+/** A failover does not check images, nor the requirements of a stopped unit. Without copies, the services choose the node. */
+function forecastStart(unit: Unit, group: VolumeGroup, target: string, facts: SurvivalFacts): Forecast {
+  const others = group.volumes.some(isCopied) ? [] : openNodes(facts).filter((one) => one !== group.node);
+  const to = [target, ...others].find((one) => fitsOn(unit, one, facts)) ?? target;
+  return { to, obstacles: misfitsOn(unit, [to], facts) };
 }
 
 /** Until its conversion, a volume fails over like any other. */
