@@ -210,6 +210,47 @@ const spawners = new Set([
 /** It uses only a Unix socket. */
 const localConnector = 'agent/volumes/devices/tunnel.ts';
 
+/** The build, and scripts that remove their own temporary directory before orion is installed. */
+const beforeOrion = /^src\/(tooling\/|features\/releases\/install-script\.ts)/;
+
+/** Files that call rmdir: the one that removes trees, and those that remove a single, empty directory. */
+const directoryRemovers = new Set([
+  'src/platform/fs/remove-tree.ts',
+  'agent/mounts/guard.ts',
+  'agent/runtimes/containers/mounted-files.ts',
+  'agent/runtimes/process/cgroups.ts',
+  'agent/trials/overlays.ts',
+  'agent/volumes/files/install.ts',
+  'agent/volumes/seeding.ts',
+  'src/cli/install/services.ts',
+  'src/cli/install/uninstall-command.ts',
+]);
+
+const recursiveRemoval =
+  /\brm(dir)?(Sync)?\((?:[^;()]|\((?:[^()]|\([^()]*\))*\))*\brecursive\b|[[(]\s*'rm',\s*['.]|(?<!sudo )\brm( -\S+)* (-[a-z]*[rR]|--recursive)|(?<!'[bc]', '\)', ')(?<=[ '])-delete\b|\brsync\b.*--delete/;
+
+test('only one function removes trees, so that none is removed across a mount', () => {
+  const found = files
+    .filter((file) => product(file) && !beforeOrion.test(file))
+    .filter(
+      (file) =>
+        recursiveRemoval.test(textOf(file)) ||
+        (/\brmdir(Sync)?\(/.test(textOf(file)) && !directoryRemovers.has(file)),
+    );
+  expect(found, 'use src/platform/fs/remove-tree.ts').toEqual([]);
+});
+
+test.each([
+  'fs.rmSync(join(a, b()), {\n  force: true,\n  recursive: true,\n});',
+  'await rm(path, { recursive: true });',
+  "run(['rm', '-rf', path]);",
+  "system.run(\n  'rm',\n  '-r',\n);",
+  'podman unshare rm -f -r "$1"',
+  'find . -mindepth 1 -delete',
+])('%j removes a tree', (text) => {
+  expect(text).toMatch(recursiveRemoval);
+});
+
 const bans: readonly Ban[] = [
   {
     where: (file) => /^(src|agent|tui)\//.test(file) && !spawners.has(file),

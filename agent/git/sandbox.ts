@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { removalCommand, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { dropProtection } from '../protection.ts';
 import { commandAs, resolveGitUser, type SystemUser } from '../users/users.ts';
@@ -54,8 +55,8 @@ program=$!
 { read -r _ <&3 || kill -KILL $program; } &
 wait $program`;
 
-const plainScript = `{ read -r _ <&3; rm -rf "$1"; kill -KILL 0; } &
-shift
+const plainScript = `{ read -r _ <&3; "$1" "$2" "$3"; kill -KILL 0; } > /dev/null &
+shift 3
 exec "$@" 3<&-`;
 
 const namespaces = ['--pid', '--fork', '--kill-child', '--mount-proc', '--propagation=slave', '--ipc'];
@@ -125,9 +126,13 @@ export class Sandbox {
     }
     const home = fs.mkdtempSync(join(fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'orion-git-'));
     try {
-      return await execute(['/bin/sh', '-c', plainScript, 'orion-git', home, ...argv], home, program);
+      return await execute(
+        ['/bin/sh', '-c', plainScript, 'orion-git', ...removalCommand(home), ...argv],
+        home,
+        program,
+      );
     } finally {
-      fs.rmSync(home, { recursive: true, force: true });
+      removeTreeSync(home);
     }
   }
 }

@@ -1,12 +1,13 @@
 // The directory in which one commit is prepared. It is the agent's, and its parts `checkout` and `plan` are the git user's.
 //
-// Why du(1) and rm(1): they follow no link even while the tree changes, and handle trees of any depth.
+// Why du(1): it follows no link even while the tree changes, and handles trees of any depth.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrionError } from '../../src/lib/errors.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
+import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { bulkTool, tryRun } from '../../src/platform/process/run.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
 import { gitLimits } from './limits.ts';
@@ -16,7 +17,7 @@ const parentIn = (directory: string): string => join(directory, 'git');
 
 /** Removes those that a killed agent has left in its `directory`. */
 export async function removeWorkDirectories(directory: string): Promise<void> {
-  if (fs.existsSync(parentIn(directory))) await tryRun(['rm', '-rf', parentIn(directory)], bulkTool);
+  await removeTree(parentIn(directory)).catch(() => {});
 }
 
 /** Aborts `use` when the directory is too large (`TOO_LARGE`) or the disk is full, and removes the directory afterwards. */
@@ -42,7 +43,7 @@ export async function withWorkDirectory<T>(
   } finally {
     size.abort();
     await watching;
-    await tryRun(['rm', '-rf', work], bulkTool);
+    await removeTree(work).catch(() => {}); // The next agent tries again.
   }
 }
 

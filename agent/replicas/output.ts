@@ -9,6 +9,7 @@ import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import { jobLimits } from '../../src/lib/limits.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { ReplicaReason } from '../../src/model/services/replica.ts';
+import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { createFileFor, takeDirectory } from '../users/ownership.ts';
 import type { SystemUser } from '../users/users.ts';
 import type { Records } from './records.ts';
@@ -42,7 +43,7 @@ export const outputRemovalStep = (records: Records): ReplicaStep => ({
   name: 'output removal',
   teardown({ assignmentId, workload }, cause) {
     if (cause !== 'removed' || !hasOutput(workload)) return;
-    fs.rmSync(outputDirectoryOf(records.runFileOf(assignmentId)), { recursive: true, force: true });
+    removeTreeSync(outputDirectoryOf(records.runFileOf(assignmentId)));
   },
 });
 

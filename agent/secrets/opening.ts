@@ -10,11 +10,12 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Workload } from '../../src/model/objects.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
+import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import { makePrivate } from '../private-directory.ts';
-import { giveDirectory, removeTree, takeTree } from '../users/ownership.ts';
+import { giveDirectory, takeTree } from '../users/ownership.ts';
 import { performNowAs } from '../users/user-files.ts';
 import type { SystemUser } from '../users/users.ts';
 import { makeSecretDirectory, pruneSecretFiles, secretDirectory, unlinkSecretFiles } from './secret-files.ts';
@@ -98,7 +99,7 @@ export class SecretOpening {
     else if (workload.image === undefined && fs.existsSync(directory)) {
       performNowAs(this.#user, { kind: 'unlinkSecrets', directory, files });
     }
-    removeTree(directory);
+    removeTreeSync(directory);
   }
 
   /** Takes the files of running containers away from the user of `--run-as`, who owned them before a conversion. */
@@ -121,7 +122,7 @@ export class SecretOpening {
 
   /** Removes the request and the files of a start that has made no links on the node. */
   forget(assignmentId: string): void {
-    removeTree(this.filesOf(assignmentId));
+    removeTreeSync(this.filesOf(assignmentId));
     fs.rmSync(this.#requestOf(assignmentId), { force: true });
   }
 

@@ -11,8 +11,9 @@ import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
+import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { makePrivate } from '../private-directory.ts';
-import { removeTree, takeDirectory } from '../users/ownership.ts';
+import { takeDirectory } from '../users/ownership.ts';
 import type { SystemUser } from '../users/users.ts';
 
 const memory = '/dev/shm';
@@ -48,7 +49,7 @@ export function makeSecretDirectory(
 /** F3. Also removes the files of removed replicas. */
 export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string) => boolean): void {
   for (const name of namesIn(own)) {
-    if (name !== ownerName && !isAssigned(decodeURIComponent(name))) removeTree(join(own, name));
+    if (name !== ownerName && !isAssigned(decodeURIComponent(name))) removeTreeSync(join(own, name));
   }
   for (const name of namesIn(memory).filter((one) => one.startsWith(prefix))) {
     const directory = join(memory, name);
@@ -56,7 +57,7 @@ export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string)
     const isEmpty = namesIn(directory).length === 0;
     if (directory === own || isEmpty || fs.existsSync(join(directory, ownerName))) continue;
     try {
-      removeTree(directory);
+      removeTreeSync(directory);
     } catch {
       // Another agent that starts at the same time removes it, too. The next start removes what is left.
     }

@@ -48,7 +48,7 @@ export class Sources implements Lifecycle {
 
   constructor(host: ModuleHost) {
     this.#host = host;
-    this.#versions = new Versions(host.directory, host.log, { isSplit: host.machine.user !== undefined });
+    this.#versions = new Versions(host.directory, host.log);
     endLeft(host.agentId, `${buildVariable}=`);
   }
 

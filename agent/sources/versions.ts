@@ -11,7 +11,6 @@
 //     choose another path, which applies from the replica's next start.
 
 import * as fs from 'node:fs';
-import { rm, rmdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
@@ -19,13 +18,13 @@ import type { Log } from '../../src/lib/log.ts';
 import { releaseInfoFile } from '../../src/model/release.ts';
 import { normalPath } from '../../src/model/services/binding.ts';
 import type { Source } from '../../src/model/services/source-schema.ts';
+import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { builtPath } from '../../src/platform/helper-programs.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
 import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
 import { bootId } from '../runtimes/process/process-table.ts';
-import { commandAs } from '../users/users.ts';
 import { buildVariablesOf } from './build-variables.ts';
 
 /** The inputs of a version's directory. */
@@ -80,11 +79,8 @@ export class Versions {
   /** Contains all versions. */
   readonly directory: string;
   readonly #log: Log;
-  readonly #remove: (path: string) => Promise<void>;
 
-  /** `isSplit`: the agent runs with `--run-as`. */
-  constructor(agentDirectory: string, log: Log, { isSplit } = { isSplit: false }) {
-    this.#remove = isSplit ? removeAsOwner : removeAll;
+  constructor(agentDirectory: string, log: Log) {
     this.directory = directoryOf(agentDirectory);
     this.#log = log;
     makeDirectory(this.directory);
@@ -169,7 +165,7 @@ export class Versions {
       fs.renameSync(path, aside);
       return [aside];
     });
-    for (const path of gone) await this.#remove(path);
+    for (const path of gone) await removeTree(path);
   }
 
   /** D2: syncs the versions that the previous agent had not synced. */
@@ -208,17 +204,3 @@ export class Versions {
 
 /** A record survives a reboot only if its files were synced (D2). */
 const isValid = ({ isSynced, boot }: SourceRecord): boolean => isSynced || boot === bootId;
-
-const removeAll = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
-
-/** Root leaves the content of a directory to its owner: a service could swap a part of it for a link during the removal. */
-async function removeAsOwner(path: string): Promise<void> {
-  const entry = fs.lstatSync(path, { throwIfNoEntry: false });
-  if (entry?.isDirectory() !== true || entry.uid === 0) return removeAll(path);
-  // Go and others make their directories read-only.
-  const script = 'chmod -R u+rwX .; find . -mindepth 1 -delete';
-  const command = commandAs({ uid: entry.uid, gid: entry.gid, groups: [] }, ['/bin/sh', '-c', script]);
-  fs.chmodSync(path, 0o700);
-  await run(command, { ...bulkTool, cwd: path, env: { PATH: process.env['PATH'] } });
-  await rmdir(path);
-}

@@ -3,7 +3,8 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { removeTree, takeDirectory, takeTree } from './ownership.ts';
+import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
+import { takeDirectory, takeTree } from './ownership.ts';
 import type { SystemUser } from './users.ts';
 
 const memory = '/dev/shm';
@@ -19,7 +20,7 @@ export function openMemoryDirectory(agentId: string, user: SystemUser): string {
   const isNew = fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== 0;
   takeDirectory(directory, { mode: 0o710, gid: user.gid });
   if (!isNew) return directory;
-  for (const name of fs.readdirSync(directory)) removeTree(join(directory, name));
+  for (const name of fs.readdirSync(directory)) removeTreeSync(join(directory, name));
   // Services keep their event-loop file open, so it can move.
   for (const { name } of filesInMemory()) {
     if (name !== `orion-lease-${agentId}` && !name.startsWith(`orion-lag-${agentId}-`)) continue;

@@ -58,12 +58,6 @@ export function takeTree(path: string, fileMode?: number): void {
   }
 }
 
-/** Removes a small tree that another user may be changing. The parent of `path` is the agent's. */
-export function removeTree(path: string): void {
-  if (process.getuid?.() === 0) takeTree(path);
-  fs.rmSync(path, { recursive: true, force: true });
-}
-
 /** Makes `path` a directory of `user`. Its parent is root's. */
 export function giveDirectory(path: string, { uid, gid }: SystemUser, mode: number): void {
   if (entryAt(path)?.isDirectory() !== true) {

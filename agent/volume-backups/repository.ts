@@ -19,6 +19,7 @@ import { parseJson } from '../../src/lib/json.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
 import { replacedHint } from '../../src/model/volumes/targets.ts';
+import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import type {
   BackupOrder,
   BackupOutcome,
@@ -29,7 +30,7 @@ import { deadlineOf, within } from '../deadline.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeDeviceFiles } from '../volumes/device-files.ts';
-import { isDirectory, removeAll } from '../volumes/directories.ts';
+import { isDirectory } from '../volumes/directories.ts';
 import { dataName } from '../volumes/paths.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
 import { verifyTarget } from './identity.ts';
@@ -279,7 +280,7 @@ export async function unpackSnapshot(
     fs.renameSync(join(target, dataName), data);
   } finally {
     deadline.end();
-    await removeAll(target);
+    await removeTree(target);
   }
 }
 

@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { isErrno } from '../../src/lib/errors.ts';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
-import { bulkTool, run, tryRun } from '../../src/platform/process/run.ts';
+import { type LeftMounts, removeTree, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { dataName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
@@ -86,7 +86,7 @@ export class VolumeDirectories {
     fsyncDirectorySync(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
       if (![dataName, markerName, onDeviceName].includes(entry))
-        fs.rmSync(join(this.pathOf(name), entry), { recursive: true });
+        removeTreeSync(join(this.pathOf(name), entry));
   }
 
   /** Creates, corrects or removes the link to a volume on a named disk (S4 of places/sites.ts). */
@@ -152,8 +152,11 @@ export class VolumeDirectories {
     this.link(name);
   }
 
-  async purge({ uid }: VolumeId): Promise<void> {
-    for (const { root } of this.#sites.present()) await removeAll(join(root, `.deleted.${uid}`));
+  async purge({ uid }: VolumeId): Promise<LeftMounts> {
+    const left: string[] = [];
+    for (const { root } of this.#sites.present())
+      left.push(...(await removeTree(join(root, `.deleted.${uid}`))));
+    return left;
   }
 
   #moveIn(name: string, directory: string): void {
@@ -166,7 +169,7 @@ export class VolumeDirectories {
 
   async #removeStaged(name: string, { root }: Site): Promise<void> {
     for (const entry of fs.readdirSync(root)) {
-      if (entry.startsWith(`.new.${name}.`)) await removeAll(join(root, entry));
+      if (entry.startsWith(`.new.${name}.`)) await removeTree(join(root, entry));
     }
   }
 }
@@ -194,16 +197,4 @@ export function isEmpty(path: string): boolean {
   } finally {
     directory.closeSync();
   }
-}
-
-/** Unlike fs.rm, rm(1) follows no link that a service puts in the place of a directory meanwhile. */
-export async function removeAll(path: string): Promise<void> {
-  try {
-    await fs.promises.access(path); // It may be on a frozen device.
-  } catch {
-    return;
-  }
-  // Only root can empty a read-only directory. If this fails, rm reports why.
-  if (process.getuid?.() !== 0) await tryRun(['chmod', '-R', 'u+rwX', path], bulkTool);
-  await run(['rm', '-rf', '--', path], bulkTool);
 }

@@ -19,9 +19,10 @@ import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
+import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
-import { entriesIn, removeAll } from './directories.ts';
+import { entriesIn } from './directories.ts';
 import { changedName, dataName, markerName, partName, sealName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
@@ -134,7 +135,7 @@ export class VolumeLayout {
     try {
       return await work(directory);
     } finally {
-      await removeAll(directory);
+      await removeTree(directory);
     }
   }
 
@@ -168,7 +169,7 @@ export class VolumeLayout {
     if (!fs.existsSync(path)) return Promise.resolve();
     const entry = `discarded-${randomUUID()}`;
     this.move(path, 'scratch', entry);
-    return removeAll(this.pathOf('scratch', entry));
+    return removeTree(this.pathOf('scratch', entry)).then(() => {});
   }
 
   /** Y1. Turns `directory`, which has a durable `data`, into kept data. */

@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { isErrno } from '../../src/lib/errors.ts';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
 import { fsyncDirectory, fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
+import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
 import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -21,7 +22,7 @@ import type { SystemUser } from '../users/users.ts';
 import { clone, pathIn } from './cloning.ts';
 import { createDataDirectory, isOnBtrfs, isSubvolume } from './copier/subvolumes.ts';
 import { removeDeviceFiles } from './device-files.ts';
-import { isDirectory, isEmpty, removeAll, type VolumeDirectories } from './directories.ts';
+import { isDirectory, isEmpty, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
 
 const isRoot = (): boolean => process.getuid?.() === 0;
@@ -97,7 +98,7 @@ export async function seedLate(
     if (directories.isOnDevice(mount.volume) || isSubvolume(data)) await cloneInto(data, incoming);
     else await moveInto(data, incoming);
     await fsyncDirectory(data);
-    await removeAll(incoming);
+    await removeTree(incoming);
   }
   return (await hasEntries(data)) ? filled : { ...marker, emptyFor: [...emptyFor, assigned.service] };
 }
@@ -127,10 +128,10 @@ async function moveInto(data: string, incoming: string): Promise<void> {
 /** S4. */
 async function cloneInto(data: string, incoming: string): Promise<void> {
   const inner = join(data, '.orion-incoming');
-  await removeAll(inner);
+  await removeTree(inner);
   await clone(incoming, inner, async (directory) => {
     await run(['sync', '-f', data], bulkTool);
     await moveInto(data, directory);
   });
-  await removeAll(inner);
+  await removeTree(inner);
 }

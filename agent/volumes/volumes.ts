@@ -347,7 +347,8 @@ export class Volumes implements Lifecycle {
     try {
       await this.#options.orders.synchronous.remove(volume.uid);
       await this.#turns.take([volume.name], () => this.#directories.retire(volume));
-      await this.#directories.purge(volume);
+      const mounts = await this.#directories.purge(volume);
+      if (mounts.length > 0) this.#options.log({ ...fields, mounts }, 'left the mounts in a deleted volume');
       await this.#options.orders.remove(volume);
       this.#options.log(fields, 'volume removed');
       return true;

@@ -32,6 +32,7 @@ export const helperPrograms = {
   staticHost: 'agent/runtimes/static/host-main.js',
   staticSite: 'agent/runtimes/static/main.js',
   terminal: 'agent/tunnels/terminal-main.js',
+  treeRemover: 'src/platform/fs/remove-tree-main.js',
   typescriptLoader: 'agent/runtimes/typescript/loader.js',
   userFiles: 'agent/users/user-files-main.js',
   volumeFiles: 'agent/volumes/files/main.js',

@@ -12,10 +12,11 @@ import { FrameBuffer, readFrames } from '../../agent/volumes/copier/frames.ts';
 import type { Holder } from '../../agent/volumes/copier/holder-link.ts';
 import { recordedIndexIn } from '../../agent/volumes/copier/ledger.ts';
 import type { Host } from '../../agent/volumes/copier/receiver.ts';
+import { removeAll } from '../../agent/volumes/copier/removal.ts';
 import { type Push, type Pushed, Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { Tree } from '../../agent/volumes/copier/tree.ts';
 import type { Pause, Writers } from '../../agent/volumes/copier/writers.ts';
-import { entriesIn, removeAll } from '../../agent/volumes/directories.ts';
+import { entriesIn } from '../../agent/volumes/directories.ts';
 import type { KeptRecord } from '../../agent/volumes/layout.ts';
 
 export const isRoot = process.getuid?.() === 0;

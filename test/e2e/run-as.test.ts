@@ -383,7 +383,7 @@ describe.skipIf(!canRun)('--run-as', () => {
     expect([fs.readdirSync(outside), read(outside, 'file')]).toEqual([['file'], 'untouched']);
   });
 
-  test('a version that a root agent unpacked goes to the user, and unused files are removed as their owner', async () => {
+  test('a version that a root agent unpacked goes to the user, and unused files are removed without following links', async () => {
     const dataDir = temporaryDirectory();
     const outside = directoryOfNobody();
     fs.writeFileSync(join(outside, 'file'), '');
@@ -394,7 +394,7 @@ describe.skipIf(!canRun)('--run-as', () => {
     fs.chmodSync(join(version, 'cache'), 0o555);
     splitDirectory(dataDir, nobody());
     expect(fs.statSync(join(version, 'cache')).uid).toBe(nobody().uid);
-    await new Versions(dataDir, () => {}, { isSplit: true }).clear([]);
+    await new Versions(dataDir, () => {}).clear([]);
     expect([fs.readdirSync(join(dataDir, 'sources')), fs.readdirSync(outside)]).toEqual([[], ['file']]);
   });
 

@@ -172,5 +172,24 @@ describe.skipIf(!isRoot)('with real mounts', () => {
       expect((await rig.cli('node', 'disk', 'accept', former, '--yes')).exitCode).toBe(0);
       expect(await roles()).toEqual({ owner: node, holder: former });
     });
+
+    step('deleting a volume keeps the files of a share that is mounted in it', async () => {
+      const { owner } = await roles();
+      const { uid } = (await rig.volume('db')).metadata;
+      const left = join(volumesOf(owner), `.deleted.${uid}`, 'data');
+      mount('library', join(rig.dataOf('db', owner), 'share'));
+      mounted.push(join(left, 'share'));
+      await rig.succeeds('delete', 'service', 'db', '--yes');
+      await rig.cluster.until(
+        'the volume can be deleted',
+        async () => (await rig.cli('delete', 'volume', 'db', '--yes')).exitCode === 0,
+      );
+      await rig.cluster.until(
+        'the volume is gone',
+        async () => (await rig.client.listAll('volumes')).items.length === 0,
+      );
+      await rig.cluster.until('only the share is left', () => fs.readdirSync(left).join() === 'share');
+      expect(fs.readFileSync(join(left, 'share/photo'), 'utf8')).toBe('lake');
+    });
   });
 });

@@ -4,9 +4,10 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createOutput, hasOutput } from '../../replicas/output.ts';
-import { removeTree, takeDirectory } from '../../users/ownership.ts';
+import { takeDirectory } from '../../users/ownership.ts';
 import type { SystemUser } from '../../users/users.ts';
 import type { Mounted } from './body-part.ts';
 import { placeInContainer } from './container-body.ts';
@@ -37,7 +38,7 @@ export function writeContainerFiles(
   const { directory: folder, secretDirectory, workingDirectory } = places;
   const { files = [], usedSecrets, container } = workload;
   const executeBits = (path: string): number => (container?.executable?.includes(path) === true ? 0o111 : 0);
-  removeTree(folder);
+  removeTreeSync(folder);
   if (files.length > 0) fs.mkdirSync(folder, { mode: 0o700 });
   const mounted: Mounted[] = [];
   const mount = (from: string, path: string): string => {

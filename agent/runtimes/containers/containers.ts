@@ -13,6 +13,7 @@ import {
   EngineGone,
   isStatus,
 } from '../../../src/platform/engine/engine.ts';
+import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { archiveDirectoryOf } from '../../mounts/file-archives.ts';
@@ -20,7 +21,6 @@ import { MountGuard } from '../../mounts/guard.ts';
 import { withSupplied } from '../../mounts/supplied.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
-import { removeTree } from '../../users/ownership.ts';
 import { diskRootsOf } from '../../volumes/places/disk-records.ts';
 import { isIsolatedId, isolatedApp } from '../isolated.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
@@ -366,8 +366,8 @@ export class Containers {
 
   removeFiles(assignmentId: string): void {
     this.#mountGuard.release(assignmentId);
-    removeTree(this.#directoryOf(assignmentId));
-    fs.rmSync(archiveDirectoryOf(this.#options.runFileOf(assignmentId)), { recursive: true, force: true });
+    removeTreeSync(this.#directoryOf(assignmentId));
+    removeTreeSync(archiveDirectoryOf(this.#options.runFileOf(assignmentId)));
     fs.rmSync(this.positionFileOf(assignmentId), { force: true });
     fs.rmSync(this.#useFileOf(assignmentId), { force: true });
   }
@@ -426,7 +426,7 @@ export class Containers {
     const place = `${assigned.assignmentId}-${randomHex(4)}`;
     const removeFiles = (): void => {
       this.removeFiles(place);
-      fs.rmSync(secrets.filesOf(place), { recursive: true, force: true });
+      removeTreeSync(secrets.filesOf(place));
     };
     try {
       const { container } = await this.#withNetwork(hook, () =>

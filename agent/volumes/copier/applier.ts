@@ -2,10 +2,12 @@
 //
 // A1. Applying a pass again after an interruption gives the same tree, since it names each path once (C1) and only sets values.
 // A2. The tree is durable when `applyPass` resolves.
+// A3. A tree with a mount inside is not changed. The files there are not those of the copy.
 
 import * as fs from 'node:fs';
 import { assert, present, unreachable } from '../../../src/lib/assert.ts';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
 import { writeAttributes } from './attributes.ts';
 import { zeroBlock } from './blocks.ts';
 import { type Change, spaceOf } from './changes.ts';
@@ -13,6 +15,7 @@ import { type Entry, isBelow, parentOf, separator, shown } from './entry.ts';
 import { syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { pagesOf } from './pages.ts';
+import { removeAll } from './removal.ts';
 import { batchTool, requireTool, syncFileSystem, toolHandlePath } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
@@ -33,11 +36,13 @@ export const claiming =
   };
 
 /** `openedFile` is the file that was put last. Throws {@link Damage} if `root` lacks something that the changes build on. */
-export function applyPass<T>(
+export async function applyPass<T>(
   root: string,
   work: Work,
   feed: (apply: Apply, openedFile: () => number) => Promise<T>,
 ): Promise<T> {
+  const mount = mountsWithin(root).find((point) => point !== root); // A3
+  if (mount !== undefined) throw new Error(`something is mounted at ${mount}, inside a copy: unmount it`);
   return Tree.with(root, (tree) =>
     Tree.with(root, async (linked) => {
       const applier = new Applier(tree, linked, work);
@@ -182,13 +187,8 @@ class Applier {
 
   async #remove(path: string): Promise<void> {
     const stats = fs.lstatSync(this.#tree.at(path), { throwIfNoEntry: false });
-    if (stats === undefined) return;
-    if (stats.isDirectory()) {
-      if (!isRoot()) fs.chmodSync(this.#tree.at(path), 0o700);
-      for (const name of this.#tree.namesIn(path)) await this.#remove(path + separator + name);
-      fs.rmdirSync(this.#tree.at(path));
-    } else fs.unlinkSync(this.#tree.at(path));
-    await this.#work.yield();
+    if (stats?.isDirectory() === true) await removeAll(this.#tree.at(path), this.#work);
+    else if (stats !== undefined) fs.unlinkSync(this.#tree.at(path));
   }
 
   /** In this order, since a change of the owner clears setuid bits and capabilities. */

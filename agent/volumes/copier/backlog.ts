@@ -11,6 +11,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { entriesIn } from '../directories.ts';
 import { dataName } from '../paths.ts';
 import { copierLimits } from './limits.ts';
@@ -72,7 +73,7 @@ export class Backlog {
 /** Moves the files of committed passes into a backlog. Can be repeated. */
 export function defer(passes: readonly string[], directory: string, { first, isReplacing }: Deferral): void {
   for (const name of isReplacing ? entriesIn(directory) : [])
-    if (Number.parseInt(name, 10) < first) fs.rmSync(join(directory, name), { recursive: true });
+    if (Number.parseInt(name, 10) < first) removeTreeSync(join(directory, name));
   for (const [position, pass] of passes.entries()) {
     const to = join(directory, String(first + position));
     if (fs.existsSync(stashOf(pass))) fs.renameSync(stashOf(pass), stashOf(to));

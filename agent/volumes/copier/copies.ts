@@ -11,6 +11,7 @@ import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
 import { keptRecordOf } from '../layout.ts';
 import { dependentsOf } from '../thin.ts';
 import { Access } from './access.ts';
@@ -245,13 +246,15 @@ export class Copies {
 
   /**
    * Moves in the directory of a volume that this node has handed over, as a whole copy. False, and nothing changes, unless it is
-   * exactly the `generation` that `from` sent last.
+   * exactly the `generation` that `from` sent last, and has no mounts.
    */
   async adopt(
     { name, uid, generation }: WholeCopy,
     data: string,
     from: Pick<Sender, 'indexOf'>,
   ): Promise<boolean> {
+    // A mount would move along, and leave a hole in the copy at the next boot.
+    if (mountsWithin(data).length > 0) return false;
     const sent = await from.indexOf(uid, generation, data);
     if (sent === undefined) return false;
     const { file, key, digest } = sent;

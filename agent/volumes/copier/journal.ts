@@ -18,12 +18,13 @@ import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { entriesIn, removeAll } from '../directories.ts';
+import { entriesIn } from '../directories.ts';
 import { moveDurably } from '../layout.ts';
 import { defer, deferralSchema } from './backlog.ts';
 import { syncFile } from './frames.ts';
 import { peaksName } from './peaks.ts';
 import { asDamaged, type CopyRecord, filesOf, recordSchema, writeRecord } from './records.ts';
+import { removeAll } from './removal.ts';
 import type { Shelves } from './shelves.ts';
 import { applyStoredPass } from './stored-pass.ts';
 import { isDamage, Work } from './work.ts';
@@ -155,7 +156,7 @@ export class Journal {
     }
     for (const { record } of due) this.releaseKept(record.uid);
     for (const part of this.#parts()) fsyncDirectorySync(part);
-    // First, since rm might remove a pass that has failed before it.
+    // First, since the removal might take a pass that has failed before it.
     if (waiting.length > 0) this.commit(waiting);
     else fs.rmSync(join(this.path, 'commit.json'), { force: true });
     fsyncDirectorySync(this.path);

@@ -11,9 +11,10 @@ import { z } from 'zod';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { entriesIn, removeAll, unlessUnreadable } from '../directories.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
 import type { Extent, Peak } from './collapse.ts';
 import { keySchema, type Sealed } from './records.ts';
+import { removeAll } from './removal.ts';
 
 export const peaksName = 'peaks';
 const recordName = 'peak.json';

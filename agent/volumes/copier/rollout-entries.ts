@@ -3,12 +3,12 @@
 import { dirname, join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
-import { removeAll } from '../directories.ts';
 import { surplusOfRollouts } from '../history/retention.ts';
 import { keptIdOf, keptIn, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
 import { passOn } from '../thin.ts';
 import type { Keep } from './channel.ts';
 import type { CopyStore } from './copy-store.ts';
+import { removeAll } from './removal.ts';
 import { makeThin } from './thin-data.ts';
 
 /** Replaces an earlier entry of the same rollout, and removes those that retention gives up. */

@@ -11,13 +11,13 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isErrno } from '../../../src/lib/errors.ts';
-import { removeAll } from '../directories.ts';
 import { applyPass, requireKind } from './applier.ts';
 import { Hasher, newKey, unreadableHash, zeroHash } from './blocks.ts';
 import { type Change, decodeChange } from './changes.ts';
 import { isBelow } from './entry.ts';
 import { readFrames, syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
+import { removeAll } from './removal.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';

@@ -1,4 +1,4 @@
-// btrfs subvolumes, which can be snapshotted. Without root or btrfs-progs, a volume is a plain directory. rm removes both.
+// btrfs subvolumes, which can be snapshotted. Without root or btrfs-progs, a volume is a plain directory. `removeTree` removes both.
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
@@ -23,11 +23,11 @@ export async function createDataDirectory(path: string): Promise<void> {
   if (created === undefined || created.error !== undefined) fs.mkdirSync(path, 0o755);
 }
 
-/** It is writable, so that rm can remove one that a crash has left. */
+/** It is writable, so that `removeTree` can remove one that a crash has left. */
 export const createSnapshot = (from: string, to: string): Promise<void> =>
   requireTool(['btrfs', 'subvolume', 'snapshot', from, to], bulkTool);
 
-/** Much faster than rm, which does the work if this fails. */
+/** Much faster than `removeTree`, which does the work if this fails. */
 export async function dropSnapshot(path: string): Promise<void> {
   if (fs.existsSync(path)) await tryTool(['btrfs', 'subvolume', 'delete', path], bulkTool);
 }

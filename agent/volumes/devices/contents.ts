@@ -10,9 +10,10 @@ import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durable-file.ts';
+import { removeTree } from '../../../src/platform/fs/remove-tree.ts';
 import { makeDirectory } from '../../files.ts';
 import { failedMountPoints, mountsWithin } from '../../mounts/mount-points.ts';
-import { isDirectory, isEmpty, removeAll, type VolumeDirectories } from '../directories.ts';
+import { isDirectory, isEmpty, type VolumeDirectories } from '../directories.ts';
 import { keptRecordOf, moveDurably } from '../layout.ts';
 import type { VolumeHost } from '../orders/extension.ts';
 import { dataName, onDeviceName } from '../paths.ts';
@@ -113,7 +114,7 @@ export class Contents {
     this.#failures = 0;
     await this.#image.close();
     if (isCopied) return;
-    await removeAll(plain);
+    await removeTree(plain);
     makeDirectory(plain);
     moveDurably(file, join(plain, dataName, `${this.#volume.name}.ext4`));
   }

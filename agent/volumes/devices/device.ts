@@ -11,8 +11,9 @@ import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
+import { removeTree } from '../../../src/platform/fs/remove-tree.ts';
 import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
-import { removeAll, unlessUnreadable } from '../directories.ts';
+import { unlessUnreadable } from '../directories.ts';
 import type { Work } from '../replication/jobs.ts';
 import { Contents, type ContentsHost } from './contents.ts';
 import { goAlone } from './drbd.ts';
@@ -349,7 +350,7 @@ export class Device {
         if (work.signal.aborted) return;
         this.problems.background = messageOf(error);
         this.#retryMs.background = performance.now() + slowRetryMs;
-        await removeAll(this.image.pathOf('plain')).catch(() => {});
+        await removeTree(this.image.pathOf('plain')).catch(() => {});
       }
     };
     this.#background = prepare().finally(() => {

@@ -12,6 +12,7 @@ import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeClaim, VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
+import { removeTree } from '../../../src/platform/fs/remove-tree.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -20,7 +21,7 @@ import type { Lifecycle } from '../../lifecycle.ts';
 import type { ModuleHost } from '../../module.ts';
 import { unmountOverlays } from '../../trials/overlays.ts';
 import { clockReading } from '../clocks.ts';
-import { removeAll, VolumeDirectories } from '../directories.ts';
+import { VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import { volumesDirectoryOf } from '../paths.ts';
 import type { Pausing } from '../pausing/pausing.ts';
@@ -143,7 +144,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     options.on('volumes.orders', (message) => this.#onOrders(message));
     for (const entry of this.layout.entriesOf('scratch')) {
       unmountOverlays(this.layout.pathOf('scratch', entry));
-      this.#inBackground(removeAll(this.layout.pathOf('scratch', entry)));
+      this.#inBackground(removeTree(this.layout.pathOf('scratch', entry)));
     }
   }
 
@@ -402,7 +403,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
         this.#inBackground(this.layout.discard(path));
   }
 
-  #inBackground(removal: Promise<void>): void {
+  #inBackground(removal: Promise<unknown>): void {
     removal.catch((error: unknown) =>
       this.#options.log({ error: messageOf(error) }, 'failed to remove data'),
     );

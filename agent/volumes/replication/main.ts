@@ -4,7 +4,6 @@
 import { setFlagsFromString } from 'node:v8';
 import type { Log } from '../../../src/lib/log.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
-import { mountsWithin } from '../../mounts/mount-points.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
 import { Copies } from '../copier/copies.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
@@ -127,8 +126,6 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
     take: (loan) => holding.take(loan.volumes, (taken) => owning.inherit(taken, () => lend(loan)(taken))),
     adopt: async (copy) => {
       const data = directories.dataOf(copy.name);
-      // A mount would move along, and leave a hole in the copy at the next boot.
-      if (mountsWithin(data).length > 0) return;
       if (await copies.adopt(copy, data, sender).finally(onChange)) void holding.verify(copy);
     },
     revert: ({ name, uid, epoch, id, to }) =>

@@ -8,10 +8,10 @@ import {
   mkdirSync,
   readdirSync,
   renameSync,
-  rmSync,
   symlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { agentDirectory, clusterFile, homeDirectory, peerDirectory } from './machine.ts';
 import type { System } from './system.ts';
 
@@ -74,7 +74,7 @@ export function ensureHome(directory: string, account: Account, system: System):
 /** `directory` was the home before. What the user kept there, such as a rootless engine's storage, stays at its path and is linked. */
 function createHome(directory: string, { uid }: Account): void {
   const staged = `${homeDirectory(directory)}.new`;
-  rmSync(staged, { recursive: true, force: true });
+  removeTreeSync(staged);
   mkdirSync(staged, { mode: 0o700 });
   const ours = new Set([peerDirectory(directory), agentDirectory(directory), clusterFile(directory)]);
   for (const name of readdirSync(directory)) {

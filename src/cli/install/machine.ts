@@ -12,12 +12,13 @@
 // B1. The file `unfinished` exists during setup. If a command finds it, an earlier one died, and its data is
 //     removed. Directories that this program did not create are never touched.
 
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readDiskRecords } from '../../../agent/volumes/places/disk-records.ts';
 import { formatAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { readOr } from '../../platform/process/proc-files.ts';
 import { withMovedPeer } from '../connection/moved-peer.ts';
 
@@ -158,6 +159,12 @@ export const volumeRoots = (directory: string): readonly string[] => [
   ...readDiskRecords(agentDirectory(directory)).flatMap(({ root, isUsed }) => (isUsed ? root : [])),
 ];
 
+/** One of orion's own directories, after its entries. If it is a mount point, its removal alone would keep them. */
+export function withEntries(path: string): readonly string[] {
+  const isDirectory = lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  return [...(isDirectory ? readdirSync(path).map((name) => join(path, name)) : []), path];
+}
+
 const visibleIn = (path: string): readonly string[] =>
   existsSync(path) ? readdirSync(path).filter((name) => !name.startsWith('.')) : [];
 
@@ -187,7 +194,7 @@ const entriesBesideVolumes = (path: string): readonly string[] =>
 /** The agent's directory, or if it has volumes, everything else in it. */
 export const agentFiles = (directory: string): readonly string[] =>
   volumesIn(directory).length === 0
-    ? [agentDirectory(directory)]
+    ? withEntries(agentDirectory(directory))
     : entriesBesideVolumes(agentDirectory(directory));
 
 /** Moves the peer's backups out of the reach of {@link clearMachine}. They may be the last copies of the state. */
@@ -201,10 +208,12 @@ export function keepBackups(directory: string): void {
 
 /** Removes the files that describe the machine, and its data except volumes. */
 export function clearMachine(directory: string): void {
-  const own = [clusterFile, variablesFile, restoredFile, peerDirectory, homeDirectory, logDirectory];
-  // A process that was just killed may have made one more file.
-  const patience = { maxRetries: 10, retryDelay: 100 };
-  for (const path of [...own.map((pathIn) => pathIn(directory)), ...agentFiles(directory)])
-    rmSync(path, { recursive: true, force: true, ...patience });
+  const own = [clusterFile, variablesFile, restoredFile, homeDirectory, logDirectory];
+  for (const path of [
+    ...own.map((pathIn) => pathIn(directory)),
+    ...withEntries(peerDirectory(directory)),
+    ...agentFiles(directory),
+  ])
+    removeTreeSync(path);
   finishMachine(directory);
 }

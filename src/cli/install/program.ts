@@ -11,6 +11,7 @@ import {
   programIn,
   releaseInfoIn,
 } from '../../platform/fs/installed-releases.ts';
+import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import type { System } from './system.ts';
 
 /** The second is for machines whose /opt/orion is a clone of another user. */
@@ -63,7 +64,7 @@ export function forServices(program: Program, system: System): Program {
   }
   const source = packageDirectory(program.mainFile);
   const [staged, previous] = [`${target}.new`, `${target}.old`];
-  for (const leftOver of [staged, previous]) fs.rmSync(leftOver, { recursive: true, force: true });
+  for (const leftOver of [staged, previous]) removeTreeSync(leftOver);
   makeDirectories(staged, 0o755);
   for (const part of parts) copyTree(join(source, part), join(staged, part));
   for (const directory of packagesOf(source)) {
@@ -79,7 +80,7 @@ export function forServices(program: Program, system: System): Program {
   // Running replicas load files from these paths, so the directory is missing only between two renames.
   if (fs.existsSync(target)) fs.renameSync(target, previous);
   fs.renameSync(staged, target);
-  fs.rmSync(previous, { recursive: true, force: true });
+  removeTreeSync(previous);
   return { node: join(target, 'node'), mainFile: join(target, relative(source, program.mainFile)) };
 }
 

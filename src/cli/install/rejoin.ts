@@ -3,13 +3,14 @@
 // J1. Only a peer or agent whose key the cluster refuses gets a new one, so a repeated command uses no invitation.
 // J2. Nothing changes before the cluster has admitted the machine. The old data of its peer is set aside, and the agent keeps everything.
 
-import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { allowClusterChange } from '../../../agent/session/cluster-change.ts';
 import { parseAddress } from '../../lib/address.ts';
 import { present } from '../../lib/assert.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
+import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { parseInvitation } from '../../platform/pki/invitation.ts';
 import { joinCluster, type JoiningMachine } from '../../platform/pki/joining.ts';
@@ -76,7 +77,7 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     allowClusterChange(agentDirectory(directory));
     return { machine, invitation: response?.next };
   } finally {
-    rmSync(staging, { recursive: true, force: true });
+    removeTreeSync(staging);
   }
 }
 

@@ -5,12 +5,13 @@
 // V2. The agent is stopped last, and only briefly: after ten seconds without it, other nodes would replace
 //     its replicas.
 
-import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmdirSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { moveReplicaGroups } from '../../../agent/runtimes/process/cgroups.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { InstalledReleases } from '../../platform/fs/installed-releases.ts';
+import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import {
   type Account,
   accountOf,
@@ -210,7 +211,7 @@ export class Services implements Runner {
       paths.includes(unitPath(name, system)),
     );
     if (units.length > 0) system.run('systemctl', 'disable', '--now', ...units);
-    for (const path of paths) rmSync(path, { recursive: true, force: true });
+    for (const path of paths) removeTreeSync(path);
     for (const directory of dropIns.map((name) => dirname(unitPath(name, system))))
       if (existsSync(directory) && readdirSync(directory).length === 0) rmdirSync(directory);
     if (units.length > 0) system.run('systemctl', 'daemon-reload');

@@ -4,6 +4,7 @@ import { Option } from 'clipanion';
 import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { MachineNames } from '../../../agent/network/names/machine-names.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { confirm } from '../confirm.ts';
 import { removeAccounts } from './accounts.ts';
 import { MachineCommand } from './machine-command.ts';
@@ -20,6 +21,7 @@ import {
   variablesFile,
   volumeRoots,
   volumesIn,
+  withEntries,
 } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import { directoryLeftBehind, Services } from './services.ts';
@@ -88,16 +90,15 @@ export class UninstallCommand extends MachineCommand {
     if (releases.length > 0) this.say(`the program is kept; \`sudo rm -r ${releases.join(' ')}\` removes it`);
     if (!hasData) return;
     if (!this.volumes) keepBackups(directory);
-    // Unlike rmSync, rm follows no link that a surviving process puts in the place of a directory.
-    this.system.run(
-      'rm',
-      '-rf',
-      '--',
+    const mounts = [
       homeDirectory(directory),
       joiningKeysFile(directory),
       ...(hasBackups ? [backups] : []),
-      ...(hasVolumes ? [...volumeRoots(directory), agentDirectory(directory)] : agentFiles(directory)),
-    );
+      ...(hasVolumes
+        ? [...volumeRoots(directory), agentDirectory(directory)].flatMap(withEntries)
+        : agentFiles(directory)),
+    ].flatMap((path) => removeTreeSync(path));
+    for (const point of new Set(mounts)) this.say(`${point} is a mount point, and is kept`);
     clearMachine(directory);
     if (readdirSync(directory).length === 0) rmdirSync(directory);
     const removal = `\`orion uninstall --data --volumes --data-dir ${directory}\` removes them`;

@@ -7,6 +7,7 @@ import { type ReleaseInfo, releaseInfoFile, releaseInfoSchema } from '../../mode
 import { readOr } from '../process/proc-files.ts';
 import { bulkTool, run } from '../process/run.ts';
 import { makeDirectories } from './directories.ts';
+import { removeTree } from './remove-tree.ts';
 
 export const releasesDirectory = '/opt/orion-releases';
 
@@ -52,7 +53,7 @@ export class InstalledReleases {
       fs.renameSync(staged, this.pathOf(build));
       await run(['sync', this.directory], bulkTool);
     } finally {
-      await fs.promises.rm(staging, { recursive: true, force: true });
+      await removeTree(staging);
     }
   }
 
@@ -63,7 +64,7 @@ export class InstalledReleases {
     // An interrupted removal must not leave half a release under its name.
     const trash = fs.mkdtempSync(join(this.directory, '.trash-'));
     fs.renameSync(path, trash);
-    await fs.promises.rm(trash, { recursive: true, force: true });
+    await removeTree(trash);
   }
 
   /** Removes everything that neither a process nor one of the `kept` programs uses. */

@@ -2,11 +2,12 @@
 //
 // Why not `git submodule update`: it cannot fetch shallowly from every server, and leaves LFS pointers in submodules.
 
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { boundedCommit, type Commit } from '../../model/commit.ts';
+import { removeTreeSync } from '../fs/remove-tree.ts';
 import { type Git, gitIn, recordsOf, withoutPassword } from './git.ts';
 import { fetchLfsFiles, withoutLfs } from './lfs.ts';
 import { type IndexEntry, parseIndex } from './tracked-files.ts';
@@ -43,7 +44,7 @@ export function gitPlaceOf(source: string, base: string): GitPlace | undefined {
 /** Uses a temporary directory. Throws like `checkOutInto`. */
 export async function checkOut(place: GitPlace): Promise<Checkout> {
   const directory = mkdtempSync(join(tmpdir(), 'orion-git-'));
-  const remove = (): void => rmSync(directory, { recursive: true, force: true });
+  const remove = (): void => void removeTreeSync(directory);
   try {
     const details = await checkOutInto(directory, place);
     return { directory, commit: details.id, details, remove };

@@ -6,7 +6,7 @@
 //     new agent does not repeat a program that runs at most once.
 
 import { createReadStream, readFileSync } from 'node:fs';
-import { readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { makeGenesis } from '../../../raft/genesis.ts';
 import { asPeerId, type Member } from '../../../raft/types.ts';
@@ -21,6 +21,7 @@ import { uidOf } from '../../model/uid.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
+import { removeTree } from '../../platform/fs/remove-tree.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { type BackupChunk, type BackupHeader, readBackup } from '../../protocol/backup.ts';
 import type { BackupFiles, CheckedBackup, Restored, RestoreOptions } from '../../protocol/recovery.ts';
@@ -63,7 +64,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
   const { header, nodes, secure } = await openBackup(options); // V1
   makeParent(directory);
   const partial = `${directory}.partial`;
-  await rm(partial, { recursive: true, force: true });
+  await removeTree(partial);
   try {
     const peerId = asPeerId(listed.id);
     const storage = await openStorage({ directory: partial, peerId });
@@ -103,7 +104,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
       }
       if (commands.length > 0) await appendCommands(storage, base, commands);
       await storage.close();
-      await rm(directory, { recursive: true, force: true }); // empty, if it exists
+      await removeTree(directory); // empty, if it exists
       await rename(partial, directory); // V2
       await fsyncDirectory(dirname(directory));
       const access =
@@ -115,7 +116,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
       await storage.close();
     }
   } finally {
-    await rm(partial, { recursive: true, force: true });
+    await removeTree(partial);
   }
 }
 

@@ -4,6 +4,7 @@ import { constants, promises as fs } from 'node:fs';
 import { dirname } from 'node:path';
 import { readDiskSpace } from '../../platform/fs/disk-space.ts';
 import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
+import { removeTree } from '../../platform/fs/remove-tree.ts';
 import type { Disk, DiskFile } from './disk.ts';
 
 const isErrno = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code;
@@ -97,7 +98,7 @@ export const nodeDisk: Disk = {
 
   unlink: (path) => fs.unlink(path),
 
-  removeDirectory: (path) => fs.rm(path, { recursive: true, force: true }),
+  removeDirectory: async (path) => void (await removeTree(path)),
 
   rename: (from, to) => fs.rename(from, to),
 

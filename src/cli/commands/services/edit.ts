@@ -8,7 +8,7 @@
 import { Option } from 'clipanion';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
@@ -16,6 +16,7 @@ import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { renderManifests } from '../../../model/manifest/manifest.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
 import type { Job, Service } from '../../../model/objects.ts';
+import { removeTree } from '../../../platform/fs/remove-tree.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { applyOver } from '../../../views/live/apply-over.ts';
 import { parseTarget } from '../../kinds.ts';
@@ -59,11 +60,11 @@ export class EditCommand extends FollowCommand {
       response = await this.#untilApplied(client, draft, object);
     } catch (error) {
       const left = await draft.text().catch(() => undefined); // undefined: unreadable, but still the user's
-      if (left !== undefined && draft.isUntouched(left)) await rm(directory, { recursive: true });
+      if (left !== undefined && draft.isUntouched(left)) await removeTree(directory);
       else this.say(`nothing was changed; your text is kept in ${draft.file}`); // E1
       throw error;
     }
-    await rm(directory, { recursive: true });
+    await removeTree(directory);
     if (response === undefined) return this.say('nothing was changed');
     await this.show(response, applyViews);
     this.warn(response.warnings ?? []);

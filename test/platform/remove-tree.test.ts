@@ -1,0 +1,64 @@
+// The removal of trees. test/copier/mounts.test.ts has the mounts, which need root.
+
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { removalSteps, removeTree, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
+
+/** `tree/inner/file`, and next to it `outside/file`. */
+function prepare(): Record<'root' | 'tree' | 'outside', string> {
+  const root = fs.mkdtempSync(join(tmpdir(), 'orion-removal-'));
+  onTestFinished(() => fs.rmSync(root, { recursive: true }));
+  const [tree, outside] = [join(root, 'tree'), join(root, 'outside')];
+  for (const directory of [join(tree, 'inner'), outside]) {
+    fs.mkdirSync(directory, { recursive: true });
+    fs.writeFileSync(join(directory, 'file'), '');
+  }
+  return { root, tree, outside };
+}
+
+test.each([removeTree, removeTreeSync])(
+  '%o removes links, read-only directories and names that are not UTF-8',
+  async (remove) => {
+    const { root, tree, outside } = prepare();
+    fs.symlinkSync(outside, join(tree, 'link'));
+    fs.symlinkSync(outside, join(root, 'link'));
+    fs.mkdirSync(Buffer.from(`${tree}/inner/\xff\n`, 'latin1'), 0);
+    fs.chmodSync(join(tree, 'inner'), 0o500);
+    for (const name of ['tree', 'link', 'absent', 'absent/child', 'outside/file/child'])
+      expect(await remove(join(root, name))).toEqual([]);
+    expect(fs.readdirSync(root, { recursive: true })).toEqual(['outside', 'outside/file']);
+  },
+);
+
+test('a tree may be deeper than the longest path', () => {
+  const { root, tree } = prepare();
+  for (let depth = 0; depth < 1_500; depth++) {
+    fs.mkdirSync(join(root, 'next'));
+    fs.renameSync(tree, join(root, 'next/deeper'));
+    fs.renameSync(join(root, 'next'), tree);
+  }
+  removeTreeSync(tree);
+  expect(fs.readdirSync(root)).toEqual(['outside']);
+});
+
+test.each([1, 2, 3])('a link that replaces a directory after step %i is not followed', (steps) => {
+  const { root, tree, outside } = prepare();
+  let done = 0;
+  for (const _ of removalSteps(Buffer.from(tree))) {
+    if (++done !== steps) continue;
+    fs.renameSync(join(tree, 'inner'), join(tree, 'moved'));
+    fs.symlinkSync(outside, join(tree, 'inner'));
+  }
+  expect(fs.readdirSync(root, { recursive: true })).toEqual(['outside', 'outside/file']);
+});
+
+test('a directory that is moved away does not lead the removal into its new parent', () => {
+  const { tree, outside } = prepare();
+  const steps = removalSteps(Buffer.from(tree));
+  for (const _ of ['tree', 'inner']) steps.next();
+  fs.renameSync(join(tree, 'inner'), join(outside, 'inner'));
+  expect(() => [...steps]).toThrow(/inner was moved during its removal/);
+  expect(fs.readdirSync(outside)).toEqual(['file', 'inner']);
+});
