@@ -65,7 +65,9 @@ async function stop({ modules: { network, git }, session }: Components): Promise
   await git.finished();
 }
 
-async function stopAll({ modules: { network, git }, session, supervisor }: Components): Promise<void> {
+async function stopAll({ modules, session, supervisor }: Components): Promise<void> {
+  const { network, reconciler, git } = modules;
+  reconciler.synchronous.devices?.beginShutdown();
   await network.address.leave({ keepsServing: false });
   await session.stop();
   await git.finished();
@@ -75,6 +77,7 @@ async function stopAll({ modules: { network, git }, session, supervisor }: Compo
 
 async function shutDown({ modules, departure, supervisor, masking, session }: Components): Promise<void> {
   const { network, reconciler, git } = modules;
+  reconciler.synchronous.devices?.beginShutdown();
   await network.address.leave({ keepsServing: false });
   const beganMs = performance.now();
   const announced = departure.begin();

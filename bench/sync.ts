@@ -1,10 +1,10 @@
-// A synchronous volume on emulated kernels (test/sync/guest.ts): its commits beside those of plain DRBD, the stall after the loss of
+// A synchronous volume on emulated kernels (test/sync/guest.ts): its commits and bulk writes beside those of plain DRBD, the stall after the loss of
 // its mirror, and the time from the owner's plug to the next commit. It needs root.
 
 import { renderTable } from '../src/cli/output/table.ts';
 import type { Client } from '../test/sync/clients.ts';
 import { enterNamespaces, Fleet, sqliteCommand } from '../test/sync/fleet.ts';
-import type { Guest } from '../test/sync/guest.ts';
+import { agentDirectory, type Guest } from '../test/sync/guest.ts';
 import { median } from './median.ts';
 
 const plainPort = 2_002;
@@ -42,6 +42,14 @@ const commitsPerSecond = (client: Client, guest: Guest, port?: number): Promise<
     port,
   );
 
+/** Of a file that is synced once, at its end. */
+async function megabytesPerSecond(guest: Guest, directory: string): Promise<number> {
+  const output = await guest.run(
+    `cd ${directory}; dd if=/dev/zero of=bulk bs=1M count=32 conv=fsync; rm bulk; sync -f .`,
+  );
+  return (32 * 1.048_576) / Number(/copied, ([\d.]+) s/.exec(output)?.[1]);
+}
+
 /** The longest time between two commits since the one with the index `from`. */
 const gapSeconds = ({ acknowledged }: Client, from: number): number =>
   Math.max(
@@ -69,6 +77,16 @@ export async function benchSync(runs: number): Promise<void> {
         (await commitsPerSecond(fleet.clients[0], owner)) / plain,
       );
     }
+    for (const flushMs of [0, 5]) {
+      for (const { drive } of [owner, mirror]) drive.delayFlushes(flushMs);
+      for (let round = 0; round < 2 * runs; round++)
+        for (const [name, directory] of [
+          ['plain DRBD', '/run/plain'],
+          ['orion', `${agentDirectory}/volumes/notes/data`],
+        ] as const)
+          note(`MB/s of ${name}, with flushes of ${flushMs} ms`, await megabytesPerSecond(owner, directory));
+    }
+    for (const { drive } of [owner, mirror]) drive.delayFlushes(0);
     for (const client of fleet.clients) client.start();
     for (let run = 0; run < 2 * runs; run++) {
       await fleet.untilWrites();

@@ -9,9 +9,10 @@ import { isFirstRuntime } from '../../src/model/services/runtime-names.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
 import type { SharedParts } from '../shared-parts.ts';
-import { findSyncProblem } from '../volumes/devices/support.ts';
+import { findSyncProblem, findWeakness } from '../volumes/devices/support.ts';
+import { volumesDirectoryOf } from '../volumes/paths.ts';
 
-interface InventoryOptions extends Pick<SharedParts, 'machine' | 'runtimes' | 'timing'> {
+interface InventoryOptions extends Pick<SharedParts, 'directory' | 'machine' | 'runtimes' | 'timing'> {
   /** The features that the agent cannot offer without root. Absent if it is root. */
   readonly lacks?: readonly string[] | undefined;
   /** The leader needs a new hello. */
@@ -23,7 +24,7 @@ interface InventoryOptions extends Pick<SharedParts, 'machine' | 'runtimes' | 't
 export class Inventory {
   readonly #options: InventoryOptions;
   #installed: readonly RuntimeName[] = [];
-  #syncProblem: string | undefined;
+  #sync: NonNullable<MachineFacts['sync']> = {};
   /** In the last hello. */
   #reported = '';
   #reportedDevices: readonly string[] = [];
@@ -51,8 +52,7 @@ export class Inventory {
     const { devices = [], git: _git, ...older } = this.#facts;
     this.#reportedDevices = devices;
     if (!known.has('level2')) return { runtimes: this.#installed.filter(isFirstRuntime) };
-    const problem = this.#syncProblem;
-    const sync = known.has('level4') && { sync: problem === undefined ? {} : { problem } };
+    const sync = known.has('level4') && { sync: this.#sync };
     return {
       runtimes: [...this.#installed],
       facts: known.has('level3') ? { ...this.#facts, ...sync } : older,
@@ -84,15 +84,17 @@ export class Inventory {
   }
 
   async #look(): Promise<void> {
-    const { machine, runtimes } = this.#options;
+    const { directory, machine, runtimes } = this.#options;
     await machine.look();
-    this.#syncProblem = findSyncProblem();
+    const problem = await findSyncProblem();
+    const weakness = problem === undefined ? await findWeakness(volumesDirectoryOf(directory)) : undefined;
+    this.#sync = { ...(problem !== undefined && { problem }), ...(weakness !== undefined && { weakness }) };
     this.#installed = await findInstalled(runtimes);
   }
 
   /** The facts that placement depends on. A disk or device that comes and goes is no reason for a new session. */
   get #current(): string {
     const { disks: _disks, devices: _devices, ...facts } = this.#facts;
-    return JSON.stringify([this.#installed, facts, this.#syncProblem]);
+    return JSON.stringify([this.#installed, facts, this.#sync]);
   }
 }

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { closeLoopback, readKernel, readRequests } from '../../agent/volumes/devices/drbd.ts';
 import { LostRequests } from '../../agent/volumes/devices/lost-requests.ts';
+import { findWeakness } from '../../agent/volumes/devices/support.ts';
 import { canHost } from '../hosts/hosts.ts';
 
 test.each([
@@ -43,6 +44,21 @@ test.each([
     .split('')
     .map((sample, at) => requests.sample({ all: '.w!'.indexOf(sample), local: 1, remote: 0 }, at * 2_000));
   expect(results.at(-1)).toBe(result);
+});
+
+test.each([
+  ['6.1.0-18-amd64', 'ext4 none rw', undefined],
+  ['6.12.9', 'xfs none rw', undefined],
+  ['7.0', 'btrfs none rw', undefined],
+  ['5.15.0-91-generic', 'ext4 none rw', /Linux 5\.15/],
+  ['6.8.12-pve', 'zfs tank rw', /zfs/],
+  ['6.8.0', 'fuse.mergerfs pool rw', /mergerfs/],
+  ['6.8.0', 'ext4 none rw,nobarrier,errors=remount-ro', /without barriers/],
+])('on Linux %s with %s, the weakness is %s', async (kernel, mount, weakness) => {
+  const mountInfo = `21 1 0:30 / / rw - ${mount}\n22 21 0:31 / /other rw - ext4 none rw,nobarrier\n`;
+  expect(await findWeakness('/no/such/image', { kernel, mountInfo })).toEqual(
+    weakness && expect.stringMatching(weakness),
+  );
 });
 
 // The kernels of test/sync/ have only iptables.

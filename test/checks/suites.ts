@@ -118,7 +118,13 @@ export const groups: readonly Group[] = [
       timeout: '75m',
     }),
     needing('drbd podman postgres uml', program('sync-upgrade', 'sync/main.js --upgrade', allCores)),
-    needing('drbd podman uml', program('sync-released', 'sync/released-main.js 0.4.0', allCores)),
+    needing('drbd uml', program('sync-released', 'sync/released-main.js 0.4.0', allCores)),
+    ...['ext4 --upgrade --outages', 'xfs', 'btrfs'].map((words) =>
+      needing(
+        'drbd file-systems uml',
+        program(`sync-cuts-${words.split(' ')[0]}`, `sync/cuts-main.js ${words}`, allCores),
+      ),
+    ),
     program('chaos-volumes', 'chaos/main.js --scenario volumes'),
     needing(
       'file-systems',

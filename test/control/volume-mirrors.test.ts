@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { ownerStep } from '../../agent/volumes/devices/link.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { obstacleToOperation } from '../../src/model/volumes/operations.ts';
-import type { DeviceReport } from '../../src/protocol/agent/device-orders.ts';
+import type { DeviceOrder, DeviceReport } from '../../src/protocol/agent/device-orders.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { namesAt } from '../releases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
@@ -21,22 +21,33 @@ interface Setup {
   readonly volumes?: readonly (Record<string, unknown> & { name: string })[];
   /** By node: how its reports differ from those of a node that does all at once. */
   readonly says?: Record<string, Partial<DeviceReport>>;
+  readonly level?: number;
 }
 
-type World = CopyWorld & Required<Pick<Setup, 'says'>>;
+type World = CopyWorld & Required<Pick<Setup, 'says'>> & { readonly uptimesMs: Record<string, number> };
 
 /** The app has run on n1 with plain volumes, and with copies on n2, before it asks for `volumes`. */
-async function start({ agents = {}, volumes = [synchronous], says = {} }: Setup = {}): Promise<World> {
+async function start({
+  agents = {},
+  volumes = [synchronous],
+  says = {},
+  level = 4,
+}: Setup = {}): Promise<World> {
   const services = { db: mounting(...volumes.map(({ name }) => name)) };
-  const world = Object.assign(await CopyWorld.with({ services }), { says });
+  const world: World = Object.assign(await CopyWorld.with({ services }), {
+    says,
+    uptimesMs: {},
+  });
   const [connect, onReport] = [world.connect.bind(world), world.states.onReport.bind(world.states)];
   const reports = new Map<string, DeviceReport[]>();
   world.connect = (node) => connect(node, agents[node] ?? able);
   world.states.onReport = (node, state) => {
     reports.set(node, answersOf(world, node) ?? reports.get(node) ?? []);
-    onReport(node, { ...state, devices: reports.get(node) });
+    const uptimeMs = world.uptimesMs[node];
+    const clock = uptimeMs === undefined ? undefined : { wallMs: world.states.wallMs(), uptimeMs };
+    onReport(node, { ...state, devices: reports.get(node), clock });
   };
-  world.lab.raiseLevel(4);
+  world.lab.raiseLevel(level);
   for (const node of nodes) world.connect(node);
   expect(world.applyApp({ services, volumes }).kind).not.toBe('refused');
   await world.pass(6);
@@ -203,6 +214,97 @@ test.each([
     [expect.stringMatching(age)],
   ]);
   expect(world.row().status.device).toMatchObject({ since: 2, keepsBefore: 2 });
+});
+
+const orderOn = (world: World, node: string): DeviceOrder | undefined =>
+  ordersByNode(world.facts).get(node)?.devices?.[0];
+
+describe('after a power cut of both nodes', () => {
+  /** The mirror has returned, and reports `says`. */
+  async function cutBoth(says: Partial<DeviceReport>, level = 5, uptimeMs = 1_000): Promise<World> {
+    const world = await start({ level });
+    await world.pass(20);
+    for (const node of ['n1', 'n3']) world.kill(node);
+    await world.pass(15);
+    [world.says['n3'], world.uptimesMs['n3']] = [says, uptimeMs];
+    world.connect('n3');
+    await world.pass(30);
+    return world;
+  }
+
+  test.each<[string, Partial<DeviceReport>, number, string]>([
+    ['a write-through mirror takes over', { isSuspect: true, isWriteThrough: true }, 1_000, 'n3'],
+    ['any other waits', { isSuspect: true }, 1_000, 'n1'],
+    ['unless it has closed its image', { isSuspect: false }, 1_000, 'n3'],
+    ['a mirror of 0.4.0 waits', {}, 1_000, 'n1'],
+    ['unless its machine has kept running', {}, 3_600_000, 'n3'],
+  ])('%s', async (_, says, uptimeMs, owner) => {
+    expect((await cutBoth(says, 5, uptimeMs)).row().status.node).toBe(owner);
+  });
+
+  test.each([4, 5])('the owner is preferred to a mirror that may lack writes, at level %i', async (level) => {
+    const world = await cutBoth({ isSuspect: true }, level);
+    const { device, epoch } = world.row().status;
+    world.says['n1'] = { phase: 'closed', link: device?.link };
+    world.connect('n1');
+    await world.pass(2);
+    expect(roles(world)).toBe('n1, n3 missing, n2');
+    const next = orderOn(world, 'n3')?.device;
+    const keepsImage = next?.id !== device?.id && epoch < (next?.keepsBefore ?? 0);
+    expect(keepsImage).toBe(level === 5);
+  });
+
+  test('a user can choose that mirror, and is told of the loss', async () => {
+    const world = await cutBoth({ isSuspect: true });
+    expect(world.status().warnings).toEqual([expect.stringMatching(/in a power cut.*stale mirror on n3/)]);
+    expect(world.failOver({ force: true })).toBeUndefined();
+    expect(world.events('VolumeFailedOver')).toEqual([expect.stringMatching(/to n3.*are lost/)]);
+    expect(world.row().status.device).toMatchObject({ keepsBefore: 2 });
+  });
+});
+
+test.each<[Setup, RegExp | undefined]>([
+  [{}, undefined],
+  [{ says: { n3: { weakness: 'its file system is zfs' } } }, /may lack the last synced writes.*on n3.*zfs/],
+  [{ agents: { n1: { ...able, capabilities: namesAt(4) } } }, /may lack.*agent of n1 is too old/],
+])('the status names a weaker promise: %j', async (setup, warning) => {
+  const { warnings } = (await start({ ...setup, level: 5 })).status();
+  expect(warnings).toEqual(warning && [expect.stringMatching(warning)]);
+});
+
+test.each([4, 5])('an owner learns of a write-through mirror only at level 5: %i', async (level) => {
+  const world = await start({ level, says: { n3: { isWriteThrough: true } } });
+  expect(orderOn(world, 'n1')?.peer?.isWriteThrough).toBe(level === 5 || undefined);
+});
+
+test('a mirror that was cut off lets its owner return', async () => {
+  const world = await start();
+  for (const node of ['n1', 'n3']) world.cut(node);
+  await world.pass(60);
+  world.says['n3'] = { phase: 'broken', wasCutOff: true };
+  world.connect('n3');
+  await world.pass(5);
+  expect(world.row().status.node).toBe('n1');
+  world.says['n3'] = { phase: 'broken' };
+  await world.pass(2);
+  expect(world.row().status.node).toBe('n3');
+});
+
+test('a resync after a crash waits for a fresh copy, and has no limit', async () => {
+  const world = await start();
+  expect(orderOn(world, 'n3')?.megabytesPerSecond).toBe(50);
+  world.kill('n3');
+  await world.pass(25);
+  Object.assign(world.says, { n1: { phase: 'ready' }, n3: { phase: 'ready', isSuspect: true } });
+  world.connect('n3');
+  const seen = new Set<string>();
+  for (let second = 0; second < 5; second++) {
+    const copied = world.row().status.results?.some(({ kind }) => kind === 'copy') === true;
+    if (world.states.current.has('n3')) seen.add(`${copied} ${orderOn(world, 'n1')?.peer !== undefined}`);
+    await world.pass(1);
+  }
+  expect([...seen]).toEqual(['false false', 'true true']);
+  expect(['n1', 'n3'].map((node) => orderOn(world, node)?.megabytesPerSecond)).toEqual([4_000, 4_000]);
 });
 
 test('a stale mirror begins no resync with an owner that has fallen silent', async () => {

@@ -118,6 +118,20 @@ test('agents register again with the entry that raises the level', async () => {
   expect(await agent.next('redirect')).toMatchObject({ leader: null });
 });
 
+test('the weakness of a node is logged from level 5 on, for which its agent registers again', async () => {
+  const facts = { arch: 'x64', gpus: [], disks: [], runtimes: [], sync: { weakness: 'it has zfs' } };
+  const row = nodeRow('n1');
+  peer.write({ after: { ...row, status: { ...row.status, capabilities: [] } } });
+  peer.view.level = 4;
+  const agent = await joined('n1', { facts });
+  expect(peer.proposed.at(-1)).toHaveProperty('facts.sync', {});
+  peer.view.level = 5;
+  peer.write();
+  await agent.next('redirect');
+  await joined('n1', { facts });
+  expect(peer.proposed.at(-1)).toHaveProperty('facts.sync', facts.sync);
+});
+
 test('an agent that cannot open secrets is not told of replicas that need them', async () => {
   const usedSecrets = { env: {}, files: [], versions: { db: 'v' }, bytes: 0 };
   const toldTo = async (node: string, release: Release): Promise<number | undefined> => {

@@ -383,19 +383,29 @@ describe('x-orion', () => {
     expect(started(withExtension({ sync: true })).text).toMatch(/EDIT: .*add a size/);
   });
 
-  test('is suggested for a database without sync, if two nodes can mirror it', () => {
-    const node = { metadata: { name: 'pi' }, status: { sync: {} } } as Node;
-    const suggestion = (image: string, nodes: readonly Node[], extension = {}): string | undefined => {
+  test('is suggested for a database without sync, if two nodes can keep the whole promise', () => {
+    const nodeWith = (status: object): Node =>
+      ({ metadata: { name: 'pi' }, status: { sync: {}, capabilities: ['level5'], ...status } }) as Node;
+    const node = nodeWith({});
+    const suggestion = (
+      image: string,
+      nodes: readonly Node[],
+      extension = {},
+      level = 5,
+    ): string | undefined => {
       const file = {
         services: { db: { image, volumes: ['db:/data'] } },
         volumes: { db: {} },
         'x-orion': extension,
       };
-      return suggestSync(started(projectOf({}, file)).draft, nodes);
+      return suggestSync(started(projectOf({}, file)).draft, nodes, level);
     };
     expect(suggestion('postgres:17', [node, node])).toContain('"db": { sync: true');
     expect(suggestion('postgres:17', [node])).toBeUndefined();
     expect(suggestion('postgres:17', [node, node], { sync: false })).toBeUndefined();
+    for (const weaker of [{ sync: { weakness: 'its file system is zfs' } }, { capabilities: ['level4'] }])
+      expect(suggestion('postgres:17', [node, nodeWith(weaker)])).toBeUndefined();
+    expect(suggestion('postgres:17', [node, node], {}, 4)).toBeUndefined();
     expect(suggestion('mongo-express', [node, node])).toBeUndefined();
   });
 

@@ -1,5 +1,5 @@
 # The part of machines.sh for a machine with a kernel of its own: User-Mode Linux, which `.ci/install uml` unpacks (x86 only).
-# It needs no KVM. It has pure cgroup v2 with all controllers, and a page cache that a pulled plug loses. It has one CPU, slow system calls,
+# It needs no KVM. It has pure cgroup v2 with all controllers, and a page cache and a drive's cache that a pulled plug loses. It has one CPU, slow system calls,
 # and no /nas. Debian builds it without the nftables families ip and inet, so NAME.orion does not work, and Podman uses iptables-legacy.
 
 uml=${ORION_TEST_PROGRAMS:-$(dirname "$self")/../../.orion/runtimes}/uml
@@ -10,7 +10,9 @@ has_kernel() { [ -f "$dir/$1/disk.img" ]; }
 format() {
   local n=$1 files=$dir/$1 unit program
   [ -d "$uml" ] || { echo "User-Mode Linux is missing: run .ci/install uml" >&2; return 1; }
-  mkdir -p "$files"/{disk,work,root}; mount_root "$n"
+  mkdir -p "$files"/{disk,work,root}; rm -f "$files/disk.img.undo"
+  cc -O2 -shared -fPIC -Wl,-z,now -o "$files/drive.so" "$(dirname "$self")/uml-drive.c"
+  mount_root "$n"
   mkdir -p share usr/lib/modules root/.ssh; cp -a "$uml/usr/lib/uml/modules/." usr/lib/modules
   echo 'none /share hostfs ro' > etc/fstab
   ssh-keygen -q -t ed25519 -N '' -f "$files/key"; cp "$files/key.pub" root/.ssh/authorized_keys
@@ -44,7 +46,8 @@ boot_kernel() {
   # The kernel traces its processes, which is faster on the same CPU. The first machine gets the first one, and the others the last.
   cpus=$(sed -n 's/^Cpus_allowed_list:\s*//p' /proc/self/status)
   if [ "$n" = 1 ]; then cpu=${cpus%%[,-]*}; else cpu=${cpus##*[,-]}; fi
-  TMPDIR=/dev/shm nsenter "--net=/run/netns/$lan" taskset -c "$cpu" "$uml/usr/bin/linux.uml" mem=1536M "ubd0=$files/disk.img" root=/dev/ubda rw \
+  TMPDIR=/dev/shm nsenter "--net=/run/netns/$lan" taskset -c "$cpu" env "LD_PRELOAD=$files/drive.so" "DRIVE=$files/disk.img" \
+    "$uml/usr/bin/linux.uml" mem=1536M "ubd0=$files/disk.img" root=/dev/ubda rw \
     "hostfs=$dir/share" uml_dir=/dev/shm "vec0:transport=tap,ifname=pi$n,mac=$(mac_of "$n")" con=null con0=null,fd:1
 }
 

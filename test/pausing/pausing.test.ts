@@ -62,6 +62,19 @@ describe.each(mechanisms())('with $name', (mechanism) => {
     await expectAllPaused(await start(), {});
   });
 
+  test('a hold takes over from a pause, and refuses the next', async () => {
+    const rig = await start();
+    await rig.run(writer, bystander);
+    await rig.call('pause', hourMs);
+    await rig.call('hold');
+    expect(await rig.call('resume')).toBe(false);
+    await expect(rig.call('pause', hourMs)).rejects.toThrow('frozen');
+    await rig.untilCounts('clock', 5, 'other');
+    await expectStill(rig, ['main']);
+    await rig.call('endHold');
+    await rig.untilCounts('main');
+  });
+
   test('a replica continues if the agent hangs, if it is killed, and if its guard is killed too', async () => {
     const rig = await start();
     const pid = await rig.run(writer, bystander);

@@ -1,6 +1,6 @@
 // Keeps a cluster with a synchronous volume (test/sync/pair.ts), as a power cut of all its machines leaves it:
 //   node dist/test/released/make-mirrored.js VERSION
-// Writes test/released/mirrored/VERSION.tar.br, for test/sync/released-main.ts. It needs root, and `.ci/install drbd podman uml`.
+// Writes test/released/mirrored/VERSION.tar.br, for test/sync/released-main.ts. It needs root, and `.ci/install drbd uml`.
 
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -18,12 +18,7 @@ await enterNamespaces();
 const pair = new Pair(build);
 await pair.start();
 const client = new (await build.client()).OrionClient({ peers: [pair.peer.api] });
-await pair.until('both nodes have DRBD', async () => {
-  const { items } = await client.list('nodes');
-  return (
-    items.filter(({ status }) => status.sync !== undefined && status.sync.problem === undefined).length === 2
-  );
-});
+await pair.untilAble();
 await client.apply(manifest, { format: 'json' });
 const { owner } = await pair.untilMirrored();
 assert.deepEqual(await pair.rowsOn(owner), []);

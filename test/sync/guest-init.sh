@@ -1,6 +1,6 @@
 #!/bin/sh
 # PID 1 of a guest (guest.ts). Its root file system is that of the host, read-only, below a layer in memory. Only /var/lib is on its disk.
-# The kernel's command line sets: name, address, programs, and `start`, the script that runs its agent.
+# The kernel's command line sets: name, address, programs, fileSystem, hasPodman, and `start`, the script that runs its agent.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root
 modules=$programs/uml/usr/lib/uml/modules
 mount -t proc proc /proc
@@ -15,7 +15,7 @@ dev /dev devtmpfs
 shm /dev/shm tmpfs X-mount.mkdir
 pts /dev/pts devpts X-mount.mkdir
 run /run tmpfs
-/dev/ubda /var/lib ext4 noatime,noinit_itable
+/dev/ubda /var/lib $fileSystem noatime$([ "$fileSystem" != ext4 ] || echo ,noinit_itable)
 END
 pivot_root . mnt; cd /; mount -a; mount --make-rshared /
 mkdir -p /lib/modules /run/podman /run/lock /run/drbd /var/lib/drbd
@@ -32,6 +32,8 @@ link set vec0 up
 route add default dev vec0
 END
 busybox nc -ll -p 2000 -e /bin/sh &
-podman system service --time 0 &
-until [ -S /run/podman/podman.sock ]; do sleep 0.5; done
+if $hasPodman; then
+  podman system service --time 0 &
+  until [ -S /run/podman/podman.sock ]; do sleep 0.5; done
+fi
 while :; do [ -e /run/no-agent ] || sh "$start"; sleep 2; done

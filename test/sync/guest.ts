@@ -1,6 +1,6 @@
-// A machine with a kernel of its own, which has DRBD: User-Mode Linux. A power cut loses its page cache.
+// A machine with a kernel of its own, which has DRBD: User-Mode Linux. A power cut loses its page cache, and that of its drive.
 //
-// It runs an agent and Podman, and no systemd, since this kernel starts programs slowly. Its peer is a process of the host.
+// It runs an agent and perhaps Podman, and no systemd, since this kernel starts programs slowly. Its peer is a process of the host.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,18 +13,26 @@ import { prioritize } from '../e2e/priority.ts';
 import { type Program, projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { run } from '../machines/machine.ts';
+import { Drive, type FileSystem } from './drive.ts';
 
 export const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 
 export const agentDirectory = '/var/lib/orion';
 
+interface GuestSetup {
+  readonly fileSystem: FileSystem;
+  readonly hasPodman: boolean;
+}
+
 export class Guest {
   readonly name: string;
   readonly address: string;
   readonly peer: Peer;
+  readonly drive: Drive;
   readonly #number: number;
   readonly #agent: Program;
   #cpu: number;
+  #setup: GuestSetup = { fileSystem: 'ext4', hasPodman: true };
   #kernel: ChildProcess | undefined;
 
   /** `agent` is never started on the host. It has the credentials and the arguments. */
@@ -32,23 +40,20 @@ export class Guest {
     this.name = agent.id;
     this.address = `10.78.0.${10 + number}`;
     this.peer = peer;
+    this.drive = new Drive(agent.id, agent.dataDir);
     this.#number = number;
     this.#agent = agent;
     this.#cpu = number % availableParallelism();
-  }
-
-  get #disk(): string {
-    return `/dev/shm/${this.name}.img`;
   }
 
   get isOn(): boolean {
     return this.#kernel !== undefined;
   }
 
-  async create(): Promise<void> {
+  async create(setup = this.#setup): Promise<void> {
     const { dataDir } = this.#agent;
-    fs.cpSync(dataDir, `${dataDir}.disk/orion`, { recursive: true });
-    await run('mke2fs', ['-q', '-t', 'ext4', '-m', '0', '-d', `${dataDir}.disk`, this.#disk, '3G']);
+    this.#setup = setup;
+    await this.drive.create(setup.fileSystem, dataDir);
     await run('sh', [
       '-ec',
       `ip tuntap add ${this.name} mode tap vnet_hdr; ip link set ${this.name} master lan up`,
@@ -71,26 +76,26 @@ export class Guest {
   }
 
   /** While it is off: copies the agent's directory from its disk back to the host. */
-  async saveAgentDirectory(): Promise<void> {
-    const script =
-      'mount -o loop "$1" "$2.disk"; rm -r "$2"; cp -a --sparse=always "$2.disk/orion" "$2"; umount "$2.disk"';
-    await run('sh', ['-ec', script, 'sh', this.#disk, this.#agent.dataDir]);
+  saveAgentDirectory(): Promise<void> {
+    return this.drive.save(this.#agent.dataDir);
   }
 
   async powerOn(): Promise<void> {
     if (!this.peer.running) this.peer.start();
     prioritize(this.peer.pid);
     if (this.isOn) return;
-    const { name, address } = this;
+    const { name, address, drive } = this;
     const kernel = [
+      'env',
+      ...drive.variables,
       `${programs}/uml/usr/bin/linux.uml`,
-      ...`mem=1024M rootfstype=hostfs ro ubd0=${this.#disk} uml_dir=/dev/shm con=null con0=null,fd:1`.split(
+      ...`mem=1024M rootfstype=hostfs ro ubd0=${drive.file} uml_dir=/dev/shm con=null con0=null,fd:1`.split(
         ' ',
       ),
       `vec0:transport=tap,gro=1,ifname=${name},mac=02:78:00:00:00:0${this.#number}`,
       `init=${projectRoot}/test/sync/guest-init.sh`,
-      ...Object.entries({ name, address, programs, start: `${this.#agent.dataDir}.sh` }).map((pair) =>
-        pair.join('='),
+      ...Object.entries({ name, address, programs, ...this.#setup, start: `${this.#agent.dataDir}.sh` }).map(
+        (pair) => pair.join('='),
       ),
     ];
     // The kernel traces its processes, which is several times faster on one CPU. They all end with PID 1.
@@ -110,7 +115,7 @@ export class Guest {
     this.#cpu = cpu % availableParallelism();
     await run('sh', [
       '-c',
-      `for pid in $(pgrep -f 'ubd[0]=${this.#disk}'); do taskset -pc ${this.#cpu} $pid || :; done`,
+      `for pid in $(pgrep -f 'ubd[0]=${this.drive.file}'); do taskset -pc ${this.#cpu} $pid || :; done`,
     ]);
   }
 
@@ -162,6 +167,11 @@ export class Guest {
 
   async killTunnel(): Promise<void> {
     await this.run('kill -9 $(pgrep -f "devices/tunnel-mai[n]")');
+  }
+
+  /** From its next link until its next boot, its images are not write-through. */
+  async ignoreSyncAttribute(): Promise<void> {
+    await this.run(`chattr -S ${agentDirectory}/volumes/.devices/*/image; ln -sf true /usr/bin/chattr`);
   }
 
   /** Lets this share of DRBD's writes to its disk fail. */

@@ -255,9 +255,10 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await settle();
     },
 
-    async 'flushes end when the mirror hangs up, and when its disk fails'() {
-      const { mirror } = await fleet.spread();
+    async 'flushes end when a tunnel dies, and when its disk fails'() {
+      const { owner, mirror } = await fleet.spread();
       const commitOnSlowDisk = 'syswrite F, "x"; $began = time; do { F->sync } while time == $began';
+      assert.equal(await hangsAfter('F->sync', () => owner.killTunnel()), false);
       assert.equal(await hangsAfter(commitOnSlowDisk, () => mirror.killTunnel()), false);
       assert.equal(await hangsAfter(commitOnSlowDisk, () => mirror.failWrites(100)), false);
       await mirror.failWrites(0);
@@ -265,8 +266,11 @@ export function life(fleet: Fleet): Record<string, Step[1]> {
       await fleet.compareImages();
     },
 
-    async 'flushes that the kernel has lost are reported, and a reboot ends that'() {
-      const { owner } = await fleet.roles();
+    async 'with the weaker promise, flushes that the kernel has lost are reported, and a reboot ends that'() {
+      const { owner, mirror } = await fleet.roles();
+      await mirror.ignoreSyncAttribute();
+      await mirror.killTunnel();
+      await untilShown('describe volume notes', /may lack the last synced writes/);
       await fleet.until('the kernel loses a flush', () => hangsAfter('F->sync', () => owner.killTunnel()));
       await untilShown('describe volume notes', /lost a request.*reboot/);
       await owner.stopAgent('USR2');

@@ -2,34 +2,39 @@
 // Its addresses are fixed, and it is insecure, so that no certificate of a stored one expires.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
+import { messageOf } from '../../src/lib/errors.ts';
 import type { Volume } from '../../src/model/objects.ts';
-import { losslessTargetOf } from '../../src/model/volumes/mirrors.ts';
+import { losslessTargetOf, obstacleToSync } from '../../src/model/volumes/mirrors.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { configOf, makePeer, type Peer } from '../e2e/peer.ts';
 import { until } from '../e2e/until.ts';
 import type { Build } from '../released/build.ts';
 import { manifestOf, sh } from '../released/samples/sample.ts';
 import { Client, sqlite } from './clients.ts';
-import { patienceMs, peerAddresses, sqliteCommand } from './fleet.ts';
+import type { FileSystem } from './drive.ts';
+import { patienceMs, peerAddresses, sqliteCommand, type Step } from './fleet.ts';
 import { Guest } from './guest.ts';
 
-export const manifest = manifestOf('notes', {
-  volumes: [{ name: 'notes', sync: true, size: '64Mi' }],
-  services: [
-    {
-      name: 'notes',
-      path: '/',
-      command: sh(sqliteCommand(sqlite.port, '$ORION_VOLUME_NOTES')),
-      mounts: [{ volume: 'notes' }],
-    },
-  ],
-});
+export const manifestWith = (volume: object): string =>
+  manifestOf('notes', {
+    volumes: [{ name: 'notes', sync: true, size: '64Mi', ...volume }],
+    services: [
+      {
+        name: 'notes',
+        path: '/',
+        command: sh(sqliteCommand(sqlite.port, '$ORION_VOLUME_NOTES')),
+        mounts: [{ volume: 'notes' }],
+      },
+    ],
+  });
+
+export const manifest = manifestWith({});
 
 /** expected.json of a stored pair. */
 export interface Expected {
@@ -37,6 +42,8 @@ export interface Expected {
   readonly rows: readonly number[];
   readonly volume: Volume;
 }
+
+const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 export class Pair {
   readonly directory = mkdtempSync(join(tmpdir(), 'orion-pair-'));
@@ -64,13 +71,38 @@ export class Pair {
   }
 
   /** Each guest gets the directory of its name as that of its agent. */
-  async start(): Promise<void> {
-    for (const guest of this.guests) await guest.create();
+  async start(fileSystem: FileSystem = 'ext4'): Promise<void> {
+    for (const guest of this.guests) await guest.create({ fileSystem, hasPodman: false });
     await Promise.all(this.guests.map((guest) => guest.powerOn()));
+  }
+
+  async untilAble(): Promise<void> {
+    await this.until('both nodes have DRBD', async () => {
+      const { items } = await this.client.list('nodes');
+      return items.filter((node) => obstacleToSync(node) === undefined).length === 2;
+    });
   }
 
   async pullPlugs(): Promise<void> {
     await Promise.all([...this.guests.map((guest) => guest.pullPlug()), this.peer.kill()]);
+  }
+
+  /** Until one fails. Then it ends this program. */
+  async play(steps: readonly Step[]): Promise<never> {
+    write(`logs in ${this.directory}/logs`);
+    const counts = { passed: 0, failed: 0 };
+    for (const [name, step] of steps) {
+      const startedMs = performance.now();
+      const failure = await step().then(() => undefined, messageOf);
+      const seconds = Math.round((performance.now() - startedMs) / 1_000);
+      write(`${name} (${seconds} s): ${failure === undefined ? 'passed' : `failed: ${failure}`}`);
+      counts[failure === undefined ? 'passed' : 'failed'] += 1;
+      if (failure !== undefined) break;
+    }
+    await this.pullPlugs();
+    if (counts.failed === 0) rmSync(this.directory, { recursive: true });
+    write(`${counts.passed} passed, ${counts.failed} failed`);
+    process.exit(counts.failed === 0 ? 0 : 1);
   }
 
   /** Reads seldom, since the guests need the CPU. */

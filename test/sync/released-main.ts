@@ -1,11 +1,10 @@
 // The synchronous volume that a release has left (test/released/make-mirrored.ts) works in this build, on real kernels:
 //   node dist/test/sync/released-main.js VERSION
-// It needs root, and `.ci/install drbd podman uml`. Ends with a line "N passed, N failed", and exits with status 1 after a failure.
+// It needs root, and `.ci/install drbd uml`. Ends with a line "N passed, N failed", and exits with status 1 after a failure.
 
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../src/lib/errors.ts';
 import { supportedLevel } from '../../src/model/level.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { currentBuild, isRelease } from '../released/build.ts';
@@ -16,10 +15,8 @@ import { type Expected, manifest, Pair } from './pair.ts';
 const release = process.argv[2] ?? '';
 assert.ok(isRelease(release), 'the argument is a released version');
 await enterNamespaces();
-const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 const pair = new Pair(currentBuild);
-write(`logs in ${pair.directory}/logs`);
 unpack(`mirrored/${release}`, pair.directory);
 const expected = JSON.parse(readFileSync(join(pair.directory, 'expected.json'), 'utf8')) as Expected;
 const laterRows = [100, 101, 102];
@@ -52,16 +49,4 @@ const steps: Record<string, Step[1]> = {
   },
 };
 
-const counts = { passed: 0, failed: 0 };
-for (const [name, step] of Object.entries(steps)) {
-  const startedMs = performance.now();
-  const failure = await step().then(() => undefined, messageOf);
-  const seconds = Math.round((performance.now() - startedMs) / 1_000);
-  write(`${name} (${seconds} s): ${failure === undefined ? 'passed' : `failed: ${failure}`}`);
-  counts[failure === undefined ? 'passed' : 'failed'] += 1;
-  if (failure !== undefined) break;
-}
-await pair.pullPlugs();
-if (counts.failed === 0) rmSync(pair.directory, { recursive: true });
-write(`${counts.passed} passed, ${counts.failed} failed`);
-process.exit(counts.failed === 0 ? 0 : 1);
+await pair.play(Object.entries(steps));

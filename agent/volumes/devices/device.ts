@@ -2,9 +2,11 @@
 //
 // D1. A frozen device blocks whatever reads its files, and only these steps thaw it. So no step, and nothing else on the agent's
 //     event loop, waits for the files of a bound device.
-// D2. An owner that is frozen and has lost the leader may have been replaced. It closes the device, which ends its stale reads.
-// D3. Writes do not stall when only the mirror's disk has failed. So that owner first asks to continue alone, and freezes only if the
-//     answer is late (K3 of drbd.ts).
+// D2. An owner that is frozen and has lost the leader may have been replaced. It pauses its replicas, which ends their stale reads,
+//     until the device thaws. A shutdown cannot wait for that, and closes the device.
+// D3. Writes do not stall when only the mirror's disk has failed, so that owner freezes itself. Unless it drops flushes, it first asks
+//     to continue alone, and freezes only if the answer is late (K3 of drbd.ts).
+// D4. A mirror that has been cut off for long says so for a while. Its owner may have been cut off, too, and is then about to return.
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -25,8 +27,10 @@ import type { Passage } from './tunnel.ts';
 const retryMs = 2_000;
 /** For work that the services do not wait for. */
 const slowRetryMs = 60_000;
-/** D2. A new agent needs a moment to get its lease. */
-const frozenMsMax = 5_000;
+/** D2 and D4. A new agent needs a moment to get its lease. */
+const graceMs = 5_000;
+/** D4. Several attempts of an agent to connect. */
+const returnMs = 10_000;
 /** D3. */
 const releaseMs = 2_000;
 
@@ -41,6 +45,8 @@ export interface DeviceHost extends ContentsHost {
   readonly isCutOff: () => boolean;
   /** Kills the replicas on a device, and returns whether any still runs or starts. */
   readonly evict: (name: string) => boolean;
+  /** D2. Can be repeated. */
+  readonly setPaused: (name: string, isPaused: boolean) => void;
   readonly updateTunnel: () => Promise<void>;
   readonly onChange: () => void;
   readonly log: Log;
@@ -66,6 +72,7 @@ export class Device {
   progress: Omit<Progress, 'id'> | undefined;
   /** The files are changing their place, so nothing may start on them. */
   isSwitching = false;
+  isShuttingDown = false;
   readonly #host: DeviceHost;
   readonly #contents: Contents;
   readonly #linker: Linker;
@@ -76,7 +83,11 @@ export class Device {
   #running: Promise<void> | undefined;
   #background: Promise<void> | undefined;
   readonly #retryMs = { step: 0, background: 0 };
-  readonly #stays = { frozen: lasting(frozenMsMax), unmirrored: lasting(releaseMs) };
+  readonly #stays = { frozen: lasting(graceMs), cutOff: lasting(graceMs), unmirrored: lasting(releaseMs) };
+  /** D2. */
+  #isPaused = false;
+  /** D4. */
+  #cutOffAtMs = -Infinity;
   #isEnded = false;
 
   constructor(volume: VolumeId, host: DeviceHost) {
@@ -105,6 +116,11 @@ export class Device {
   }
 
   review(): void {
+    const { isFrozen } = this.image;
+    const isCutOff = this.#host.isCutOff();
+    if (this.#stays.cutOff(isCutOff)) this.#cutOffAtMs = performance.now();
+    this.#isPaused = this.#stays.frozen(isFrozen) && (isCutOff || this.#isPaused);
+    this.#host.setPaused(this.volume.name, this.#isPaused);
     if (performance.now() < this.#retryMs.step) return;
     this.#running ??= this.#follow().finally(() => (this.#running = undefined));
   }
@@ -114,6 +130,7 @@ export class Device {
     this.#isEnded = true;
     this.#wish.abort();
     await this.#running;
+    this.#linker.reviewDoorbell(undefined);
   }
 
   /** Whether this node has nothing of it, and needs nothing. */
@@ -133,9 +150,14 @@ export class Device {
       kernel?.disk === 'good' &&
       !kernel.isPrimary &&
       !this.#host.isBarred(this.volume.uid);
+    const checked = record?.link === (this.#answer.link ?? record?.link) ? record : undefined;
     return {
       ...this.volume,
       ...this.#answer,
+      ...(checked?.isWriteThrough === true && { isWriteThrough: true }),
+      ...(checked?.weakness !== undefined && { weakness: checked.weakness }),
+      isSuspect: record?.isSuspect === true,
+      ...(performance.now() - this.#cutOffAtMs < returnMs && { wasCutOff: true }),
       ...(isWhole && { whole: record.id }),
       ...(record?.isWhole === false && record.isComplete && { spoiledIn: record.link }),
       ...(this.#drafted !== undefined && { drafted: this.#drafted }),
@@ -151,6 +173,7 @@ export class Device {
 
   async remove(): Promise<void> {
     await this.image.close();
+    this.#host.setPaused(this.volume.name, false);
     const removal = this.#host.layout.discard(this.image.pathOf(''));
     this.image.forget();
     this.#drafted = undefined;
@@ -163,6 +186,7 @@ export class Device {
     try {
       while (!this.#isEnded) {
         link = this.#order?.device?.link;
+        this.#linker.reviewDoorbell(this.#order);
         const next = this.#next();
         if (typeof next === 'string') return this.#rest({ phase: next, link }, undefined);
         log({ volume: this.volume.name, step: next[0], link }, 'synchronous volume');
@@ -189,11 +213,11 @@ export class Device {
   }
 
   #next(): Step | Phase {
-    const { nodeId, directories, isBarred, isCutOff } = this.#host;
+    const { nodeId, directories, isBarred } = this.#host;
     const { name, uid } = this.volume;
     const [order, { kernel }] = [this.#order, this.image];
     const close: Step = ['close', () => this.image.close()];
-    if (this.#stays.frozen(kernel?.isFrozen === true) && isCutOff()) return close; // D2
+    if (this.#isPaused && this.isShuttingDown && kernel !== undefined) return close; // D2
     if (this.image.isHalfOpen) return close;
     if (order === undefined) return 'idle';
     if (isBarred(uid)) {
@@ -263,7 +287,8 @@ export class Device {
     const step = ownerStep(facts);
     const { record, kernel } = image;
     const wouldFreeze = 'action' in step && step.action === 'freeze';
-    const isReleaseLate = this.#stays.unmirrored(wouldFreeze) || this.#host.isCutOff();
+    const mayFreeze =
+      this.#stays.unmirrored(wouldFreeze) || this.#linker.dropsFlushes || this.#host.isCutOff();
     const hasGrown =
       record !== undefined && this.#background === undefined && image.reservedBytes > record.sizeBytes;
     if (kernel?.isPrimary === true && kernel.disk === 'good' && record?.isWhole === true) {
@@ -276,10 +301,15 @@ export class Device {
       this.#prepareWish(order);
     }
     if ('phase' in step) {
+      // The mirror's word comes after the binding if an agent or the cluster was upgraded in this link.
+      if (step.phase === 'complete')
+        this.#linker
+          .dropFlushes(order)
+          .catch((error: unknown) => (this.problems.background = messageOf(error)));
       const needsLink = hasGrown || !this.#contents.isMounted;
       return step.phase === 'complete' && needsLink ? 'broken' : step.phase;
     }
-    if (wouldFreeze && !isReleaseLate) return 'broken'; // D3
+    if (wouldFreeze && !mayFreeze) return 'broken'; // D3
     return [step.action, () => this.#linker.actions[step.action](order)];
   }
 

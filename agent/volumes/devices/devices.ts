@@ -130,6 +130,11 @@ export class Devices {
     this.#devices.delete(uid);
   }
 
+  /** Before the services are stopped, which a frozen device would prevent (D2 of device.ts). */
+  beginShutdown(): void {
+    for (const device of this.#all) device.isShuttingDown = true;
+  }
+
   /** After the services have ended. The mirror gets their unsynced writes, too, unless D2 of device.ts closes the device first. */
   async shutDown(): Promise<void> {
     const onError = (error: unknown): void =>

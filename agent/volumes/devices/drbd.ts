@@ -3,9 +3,12 @@
 // K1. With the policy `resource-and-stonith`, a primary that loses its peer freezes, and calls a helper. orion's helper decides
 //     nothing: the agent thaws the device once the log allows it. So no result of an earlier call can thaw it.
 // K2. DRBD has no TLS, and talks only to the tunnel, on loopback addresses that the firewall closes to all users but root.
-// K3. DRBD loses a flush that is on its way to the disk when the device freezes: a thaw completes only requests with data. The caller
-//     of that fsync then waits until the next boot, and so does whatever drains the device, such as a resync. So a device freezes
-//     only after its writes have stalled, wherever orion has a choice.
+// K3. DRBD completes a flush without waiting for the peer, and loses one that is on its way to the disk when the device freezes: a
+//     thaw completes only requests with data. The caller of that fsync then waits until the next boot, and so does whatever drains
+//     the device, such as a resync. So an owner drops all flushes if both images are write-through. Otherwise a device freezes only
+//     after its writes have stalled, wherever orion has a choice.
+// K4. A secondary makes each write wait for those that had completed before it began. It flushes between them unless its own image is
+//     write-through. So an owner that drops flushes by mistake can cost a mirror its last writes, but not its order.
 
 import * as fs from 'node:fs';
 import { quote } from '../../../src/lib/shell.ts';
@@ -113,13 +116,30 @@ export const closeLoopback = `rule='OUTPUT -d ${network} -m owner --uid-owner 1-
     chain output { type filter hook output priority 0; ip daddr ${network} meta skuid != 0 reject; }; }' 2> /dev/null ||
     iptables -w -C $rule 2> /dev/null || iptables -w -I $rule`;
 
+const cacheFileOf = (minor: number): string => `/sys/block/drbd${minor}/queue/write_cache`;
+
+/** K4. */
+export const flushBetweenWrites = (minor: number, isNeeded: boolean): Promise<string> =>
+  tool('drbdsetup', 'disk-options', minor, `--disk-flushes=${isNeeded ? 'yes' : 'no'}`);
+
+/** K3, until the next connection. From Linux 6.11 on, this waits while the device is frozen. */
+export const dropFlushes = (minor: number): Promise<string> =>
+  script(`echo 'write through' > ${cacheFileOf(minor)}`);
+
+/** Waits for the open requests. It would thaw a frozen device. */
+export const drain = (minor: number): Promise<string> => tool('drbdsetup', 'resume-io', minor);
+
+/** A resync starts at this rate at most, and speeds up while the disks and the network keep pace. */
+const firstKibPerSecond = 50_000;
+
 /** A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the other. */
 export async function connectToTunnel(minor: number, megabytesPerSecond: number): Promise<void> {
   const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
   const lines = `${closeLoopback}
-    drbdsetup disk-options $1 --c-max-rate=$2 --resync-rate=$2 --c-min-rate=$(($2 / 2)) --c-fill-target=4M
+    echo 'write back' > ${cacheFileOf(minor)}
+    drbdsetup disk-options $1 --c-max-rate=$2 --resync-rate=${Math.min(kibPerSecond, firstKibPerSecond)} --c-min-rate=$(($2 / 2)) --c-fill-target=4M
     drbdsetup connect $3 $4 $5 --protocol=C --ping-int=1 --ping-timeout=20 --connect-int=1 --socket-check-timeout=3 \\
-      --csums-alg=sha256 --max-buffers=8000 --after-sb-1pri=discard-secondary --always-asbp=yes`;
+      --csums-alg=sha256 --max-buffers=32000 --after-sb-1pri=discard-secondary --always-asbp=yes`;
   await script(lines, minor, kibPerSecond, resourceOf(minor), ...addressesOf(minor));
 }
 

@@ -9,8 +9,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { present } from '../../../src/lib/assert.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
+import { weaknessCharsMax } from '../../../src/model/volumes/mirrors.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { fileSize, makeDirectory, readWhole, writeWhole } from '../../files.ts';
 import { readMountTable } from '../../paths/mount-table.ts';
@@ -23,6 +25,7 @@ import {
   createMinor,
   devicePathOf,
   disconnect,
+  flushBetweenWrites,
   goAlone,
   readKernel,
   readRequests,
@@ -33,6 +36,7 @@ import type { KernelState } from './link.ts';
 import { lostRequestProblem, LostRequests, type RequestHealth } from './lost-requests.ts';
 import { type ImageRecord, readImageRecord, recordFileIn } from './record.ts';
 import { script, tool } from './tools.ts';
+import { makeWriteThrough } from './write-through.ts';
 
 /** Lasts until the next boot. `loops` is absent while the image is being opened or closed. */
 const slotSchema = z.object({ minor: z.int(), loops: z.array(z.string()).optional() });
@@ -93,6 +97,11 @@ export class Image {
 
   get kernel(): KernelState | undefined {
     return this.#slot?.loops && readKernel(this.#slot.minor);
+  }
+
+  /** Also while it is being closed. */
+  get isFrozen(): boolean {
+    return this.#slot !== undefined && readKernel(this.#slot.minor)?.isFrozen === true;
   }
 
   sampleRequests(): RequestHealth {
@@ -225,6 +234,15 @@ export class Image {
       root,
     );
     return root;
+  }
+
+  /** Records whether that has worked. An image that cannot be write-through is still used, with the weaker promise. */
+  async writeThrough(): Promise<void> {
+    const [loop = ''] = this.#slot?.loops ?? [];
+    const weakness = await makeWriteThrough(this.pathOf('image'), loop).catch(messageOf);
+    await this.flush();
+    await flushBetweenWrites(this.minor, weakness !== undefined);
+    this.update({ isWriteThrough: weakness === undefined, weakness: weakness?.slice(0, weaknessCharsMax) });
   }
 
   /** Makes all that DRBD has written durable. A resync does not. */

@@ -1,4 +1,4 @@
-// The next step of an owner and of a mirror in their link (M1 to M6 of src/model/volumes/mirrors.ts). Pure.
+// The next step of an owner and of a mirror in their link (M1 to M7 of src/model/volumes/mirrors.ts). Pure.
 
 import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
 import type { ImageRecord } from './record.ts';
@@ -16,15 +16,17 @@ export interface KernelState {
 export interface LinkFacts {
   readonly device: NonNullable<DeviceOrder['device']>;
   readonly peer: DeviceOrder['peer'];
-  readonly record: Pick<ImageRecord, 'id' | 'link' | 'isComplete' | 'isWhole'> | undefined;
+  readonly record: Pick<ImageRecord, 'id' | 'link' | 'isComplete' | 'isWhole' | 'isWriteThrough'> | undefined;
   readonly kernel: KernelState | undefined;
+  /** Of a mirror that waits for its owner in this link (doorbell.ts). */
+  readonly doorbell?: { readonly hasRung: boolean } | undefined;
 }
 
 /** Either something to do, or what to report. */
 export type LinkStep<Action> = { readonly action: Action } | { readonly phase: DeviceReport['phase'] };
 
 /** `spoil` records that the image is not whole. */
-export type CommonAction = 'open' | 'close' | 'disconnect' | 'spoil';
+export type CommonAction = 'open' | 'close' | 'disconnect' | 'spoil' | 'writeThrough';
 
 export const isInLink = ({ device, record }: LinkFacts): boolean =>
   record?.id === device.id && record.link === device.link;
@@ -35,12 +37,17 @@ export const isBound = (facts: LinkFacts): boolean =>
   (facts.record?.id === facts.device.id && facts.record.link > facts.device.link) ||
   (isInLink(facts) && facts.record?.isComplete === true);
 
+/** M7. Only a link that an agent of 0.4.0 has connected. Once the connection has ended, the image may have lost writes. */
+const isUnchecked = ({ record, kernel }: LinkFacts): boolean =>
+  record?.isWriteThrough === undefined && kernel?.connection === 'equal';
+
 export function ownerStep(
   facts: LinkFacts,
 ): LinkStep<CommonAction | 'freeze' | 'release' | 'promote' | 'connect' | 'bind'> {
   const { peer, record, kernel } = facts;
   if (record?.isWhole !== true) return { phase: 'failed' };
   if (facts.device.isSpoiled === true && isInLink(facts)) return { action: 'spoil' }; // M6
+  if (isUnchecked(facts)) return { action: 'writeThrough' };
   if (isBound(facts)) {
     if (kernel?.isPrimary !== true) return { phase: 'closed' };
     if (kernel.disk !== 'good') return { action: 'spoil' }; // Its writes reach only the mirror.
@@ -59,20 +66,26 @@ export function ownerStep(
 }
 
 /** Also for a node that has an image, but no role, and so no peer. */
-export function mirrorStep(facts: LinkFacts): LinkStep<CommonAction | 'listen' | 'confirm'> {
-  const { peer, record, kernel } = facts;
+export function mirrorStep(facts: LinkFacts): LinkStep<CommonAction | 'expect' | 'listen' | 'confirm'> {
+  const { device, peer, record, kernel, doorbell } = facts;
   const isExpected = peer !== undefined && !isBound(facts);
   if (kernel?.isPrimary === true) return { action: 'close' };
   if (record?.isWhole === true) {
-    if (kernel === undefined) return { action: isExpected ? 'listen' : 'open' };
-    if (kernel.disk !== 'good') return { action: 'spoil' };
+    if (kernel === undefined && !isExpected) return { action: 'open' };
+    if (kernel !== undefined && kernel.disk !== 'good') return { action: 'spoil' };
   }
   if (kernel?.disk === 'failed') return { action: 'close' };
   const { connection = 'none' } = kernel ?? {};
   if (connection !== 'none' && (!isInLink(facts) || (connection === 'waiting' && !isExpected)))
     return { action: 'disconnect' };
+  if (isUnchecked(facts)) return { action: 'writeThrough' };
   if (isBound(facts)) return { phase: connection === 'equal' ? 'complete' : 'broken' };
-  if (connection === 'none') return isExpected ? { action: 'listen' } : { phase: 'idle' };
+  if (connection === 'none') {
+    if (!isExpected) return { phase: 'idle' };
+    if (record?.isWhole !== true || record.id !== device.id || doorbell?.hasRung === true)
+      return { action: 'listen' };
+    return doorbell === undefined ? { action: 'expect' } : { phase: 'ready' };
+  }
   if (connection === 'equal' && peer?.isBound === true) return { action: 'confirm' }; // M1
   return { phase: connection === 'waiting' ? 'ready' : 'syncing' };
 }

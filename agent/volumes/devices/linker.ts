@@ -3,7 +3,16 @@
 import * as fs from 'node:fs';
 import { present } from '../../../src/lib/assert.ts';
 import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
-import { connectToTunnel, disconnect, freezeOnLoss, goAlone, loopbackOf } from './drbd.ts';
+import { Doorbell } from './doorbell.ts';
+import {
+  connectToTunnel,
+  disconnect,
+  drain,
+  dropFlushes,
+  freezeOnLoss,
+  goAlone,
+  loopbackOf,
+} from './drbd.ts';
 import { type Image, roundedSize } from './image.ts';
 import { isBound, isInLink, type LinkFacts } from './link.ts';
 import { tool } from './tools.ts';
@@ -15,23 +24,31 @@ interface LinkerHost {
   readonly updateTunnel: () => Promise<void>;
   /** Creates the directory of the image. */
   readonly create: () => Promise<void>;
+  readonly onChange: () => void;
 }
 
 export class Linker {
   readonly #image: Image;
   readonly #host: LinkerHost;
   #isBinding = false;
+  /** Since this agent has started: the last link in which it has dropped flushes. */
+  #dropping:
+    | { readonly link: number | undefined; readonly done: Promise<unknown>; isDone: boolean }
+    | undefined;
+  #waiting: { readonly link: number | undefined; readonly doorbell: Doorbell } | undefined;
 
   readonly actions = {
     open: () => this.#image.open(),
     close: () => this.#image.close(),
     disconnect: () => disconnect(this.#image.minor),
     spoil: () => this.#image.update({ isWhole: false, isSuspect: true }),
+    writeThrough: () => this.#image.writeThrough(),
     freeze: () => tool('drbdsetup', 'suspend-io', this.#image.minor),
     release: (order) => goAlone(this.#image.minor).then(() => this.#enterLink(order)),
     promote: () => this.#image.promote(),
     connect: (order) => this.#connect(order),
-    bind: () => this.#bind(),
+    bind: (order) => this.#bind(order),
+    expect: (order) => this.#expect(order),
     listen: (order) => this.#listen(order),
     confirm: () => this.#confirm(),
   } satisfies Record<string, (order: DeviceOrder) => Promise<unknown> | void>;
@@ -43,7 +60,37 @@ export class Linker {
 
   factsOf({ device, peer }: DeviceOrder): LinkFacts {
     const { record, kernel } = this.#image;
-    return { device: present(device, 'it is synchronous'), peer, record, kernel };
+    return {
+      device: present(device, 'it is synchronous'),
+      peer,
+      record,
+      kernel,
+      doorbell: this.#waiting?.doorbell,
+    };
+  }
+
+  /** K3 of drbd.ts. */
+  get dropsFlushes(): boolean {
+    return this.#dropping?.isDone === true && this.#dropping.link === this.#image.record?.link;
+  }
+
+  /** For a connected owner. It does nothing unless both images are write-through. A bound one must not wait for it (D1 of device.ts). */
+  async dropFlushes({ peer }: DeviceOrder): Promise<void> {
+    const { link, isWriteThrough } = this.#image.record ?? {};
+    if (isWriteThrough !== true || peer?.isWriteThrough !== true) return;
+    if (this.#dropping === undefined || this.#dropping.link !== link)
+      this.#dropping = { link, done: dropFlushes(this.#image.minor), isDone: false };
+    const dropping = this.#dropping;
+    await dropping.done;
+    dropping.isDone = true;
+  }
+
+  /** Stops waiting for the owner, unless `order` still announces it. */
+  reviewDoorbell(order: DeviceOrder | undefined): void {
+    const isDue = order?.peer !== undefined && order.device?.link === this.#waiting?.link;
+    if (isDue && this.#image.kernel !== undefined) return;
+    this.#waiting?.doorbell.close();
+    this.#waiting = undefined;
   }
 
   /** A complete link has none, so nothing connects it again. */
@@ -51,7 +98,8 @@ export class Linker {
     const { uid, owner, device, peer } = order;
     if (device === undefined || peer === undefined || this.#isBinding) return undefined;
     const facts = this.factsOf(order);
-    if (facts.kernel === undefined || !isInLink(facts) || isBound(facts)) return undefined;
+    const isDue = isInLink(facts) || this.#waiting?.link === device.link;
+    if (facts.kernel === undefined || !isDue || isBound(facts)) return undefined;
     const common = { key: `${uid} ${device.id} ${device.link}`, host: loopbackOf(this.#image.minor) };
     if (owner !== this.#host.nodeId) return { ...common, node: owner };
     const { address, port } = peer;
@@ -60,7 +108,15 @@ export class Linker {
 
   #enterLink({ device, epoch }: DeviceOrder): void {
     const { id, link, pair } = present(device, 'it is synchronous');
-    this.#image.update({ id, link, pair, epoch, isComplete: false });
+    this.#image.update({
+      id,
+      link,
+      pair,
+      epoch,
+      isComplete: false,
+      isWriteThrough: undefined,
+      weakness: undefined,
+    });
   }
 
   async #connect({ megabytesPerSecond }: DeviceOrder): Promise<void> {
@@ -69,15 +125,19 @@ export class Linker {
       await tool('drbdsetup', 'invalidate-remote', image.minor);
       image.update({ isSuspect: false });
     }
+    await image.writeThrough();
+    this.#dropping = undefined;
     await this.#host.updateTunnel();
     await connectToTunnel(image.minor, megabytesPerSecond);
   }
 
   /** The connection that is there afterwards is the last one of this link, and its end freezes the device. */
-  async #bind(): Promise<void> {
+  async #bind(order: DeviceOrder): Promise<void> {
     this.#isBinding = true;
     try {
       await this.#host.updateTunnel();
+      await this.dropFlushes(order);
+      if (this.dropsFlushes) await drain(this.#image.minor);
       await freezeOnLoss(this.#image.minor);
       if (this.#image.kernel?.connection === 'equal') this.#image.update({ isComplete: true });
       else await goAlone(this.#image.minor);
@@ -86,14 +146,34 @@ export class Linker {
     }
   }
 
-  async #listen(order: DeviceOrder): Promise<void> {
+  /** Returns the size of the owner's image. */
+  async #reserve(order: DeviceOrder): Promise<number> {
     const image = this.#image;
-    const facts = this.factsOf(order);
     const { sizeBytes } = present(order.peer, 'a mirror listens for its peer');
     if (sizeBytes > roundedSize(order.sizeBytes ?? Infinity))
       throw new Error('its image is larger than its `size`: raise that');
     if (image.record === undefined || !fs.existsSync(image.pathOf('root'))) await this.#host.create();
     await image.reserve(sizeBytes);
+    return sizeBytes;
+  }
+
+  async #expect(order: DeviceOrder): Promise<void> {
+    const image = this.#image;
+    await this.#reserve(order);
+    // An image that cannot be opened is of no use to a failover, and the resync replaces its metadata.
+    if (image.kernel === undefined) await image.open().catch(this.actions.spoil);
+    if (image.kernel?.disk !== 'good') return;
+    const doorbell = new Doorbell(this.#host.onChange);
+    await doorbell.listen(image.minor);
+    this.#waiting = { link: order.device?.link, doorbell };
+    await this.#host.updateTunnel();
+  }
+
+  async #listen(order: DeviceOrder): Promise<void> {
+    const image = this.#image;
+    const facts = this.factsOf(order);
+    this.reviewDoorbell(undefined);
+    const sizeBytes = await this.#reserve(order);
     await image.close();
     const { id, pair, isSuspect, isOpen } = present(image.record, 'it was created');
     // A second attempt in one link may follow a handshake in which DRBD has found the images unrelated.

@@ -1,10 +1,12 @@
-// Whether this machine can have synchronous volumes. It starts no program, and loads no kernel module.
+// Whether this machine can have synchronous volumes, and keep their whole promise. It loads no kernel module.
 
 import * as fs from 'node:fs';
 import { release } from 'node:os';
-import { namesIn } from '../../../src/platform/fs/directories.ts';
+import { basename, dirname } from 'node:path';
 import { findExecutable } from '../../../src/platform/process/find-executable.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
+import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
+import { fileSystemOf, readMountTable } from '../../paths/mount-table.ts';
 
 const packages = { drbdsetup: 'drbd-utils', losetup: 'mount', resize2fs: 'e2fsprogs' } as const;
 
@@ -12,15 +14,31 @@ export const systemPath = (): string => `${process.env['PATH'] ?? '/usr/bin:/bin
 
 const has = (program: string): boolean => findExecutable(program, systemPath()) !== undefined;
 
+/** By the time of the modules' index, since the agent asks every few seconds. */
+let installed: { readonly indexMs: number; readonly version: string | undefined } | undefined;
+
+/** Of the module that `modprobe` would load. One from another package takes the place of the kernel's own. */
+async function installedVersion(): Promise<string | undefined> {
+  const indexMs = fs.statSync(`/lib/modules/${release()}/modules.dep`, { throwIfNoEntry: false })?.mtimeMs;
+  if (indexMs === undefined) return undefined;
+  if (installed?.indexMs === indexMs) return installed.version;
+  const options = { ...quickTool, env: { PATH: systemPath() } };
+  const { stdout, error } = await tryRun(['modinfo', '--field', 'version', 'drbd'], options);
+  const version = error === undefined ? stdout.trim() : undefined;
+  if (error === undefined || error.kind === 'exited') installed = { indexMs, version };
+  return version;
+}
+
 /** What it lacks, with a hint. */
-export function findSyncProblem(isRoot = process.getuid?.() === 0): string | undefined {
+export async function findSyncProblem(isRoot = process.getuid?.() === 0): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'they need Linux';
   if (!isRoot) return 'its agent is not root';
-  const version = /^version: (\S+)/.exec(readOr('/proc/drbd'))?.[1];
-  if (version?.startsWith('8.4') === false)
-    return `it has loaded DRBD ${version}, and orion needs 8.4, which is part of Linux`;
-  if (version === undefined && namesIn(`/lib/modules/${release()}/kernel/drivers/block/drbd`).length === 0)
+  const loaded = /^version: (\S+)/.exec(readOr('/proc/drbd'))?.[1];
+  const version = loaded ?? (await installedVersion());
+  if (version === undefined)
     return 'its kernel lacks the module drbd; on Ubuntu, install linux-modules-extra for it';
+  if (!version.startsWith('8.4'))
+    return `it ${loaded === undefined ? 'would load' : 'has loaded'} DRBD ${version}, and orion needs 8.4, which is part of Linux`;
   if (fs.existsSync('/run/systemd/container')) return 'it is a container, which cannot create block devices';
   const missing: string[] = Object.entries(packages).flatMap(([program, name]) => (has(program) ? [] : name));
   if (!has('nft') && !has('iptables')) missing.push('nftables');
@@ -28,3 +46,34 @@ export function findSyncProblem(isRoot = process.getuid?.() === 0): string | und
     ? undefined
     : `install the ${missing.length === 1 ? 'package' : 'packages'} ${missing.join(' and ')}`;
 }
+
+/**
+ * Why an image at `path` cannot be write-through (write-through.ts), with a hint. A disk shows no sign of a write that it has only
+ * cached, so this admits only what has survived power cuts in tests. The loop devices of older kernels ignore the attribute.
+ */
+export async function findWeakness(
+  path: string,
+  { kernel = release(), mountInfo = readOr('/proc/self/mountinfo') } = {},
+): Promise<string | undefined> {
+  const [major = 0, minor = 0] = kernel.split('.', 2).map((part) => Number.parseInt(part, 10));
+  if (major < 6 || (major === 6 && minor < 1))
+    return `it runs Linux ${major}.${minor}; upgrade to 6.1 or later`;
+  const {
+    id,
+    type = 'unknown',
+    source = '',
+  } = fileSystemOf(await resolved(path), readMountTable(mountInfo)) ?? {};
+  if (!['ext4', 'xfs', 'btrfs'].includes(type)) return `its file system is ${type}; use ext4, XFS or btrfs`;
+  if (new RegExp(`^${id} .*,(nobarrier|barrier=0)(,|$)`, 'm').test(mountInfo))
+    return 'its file system is mounted without barriers; remove that option';
+  const device = `/sys/class/block/${basename(await resolved(source))}`;
+  // A partition has the queue of its disk.
+  const sectorBytes = Number(
+    readOr(`${device}/queue/logical_block_size`) || readOr(`${device}/../queue/logical_block_size`),
+  );
+  return sectorBytes > 512 ? `its disk has sectors of ${sectorBytes} bytes; use one with 512` : undefined;
+}
+
+/** The nearest ancestor stands for a path that does not exist. */
+const resolved = (path: string): Promise<string> =>
+  fs.promises.realpath(path).catch(() => (dirname(path) === path ? path : resolved(dirname(path))));

@@ -9,10 +9,12 @@ import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
 import type { Devices, DevicesHost } from '../devices/devices.ts';
+import type { Pausing } from '../pausing/pausing.ts';
 import type { ExtensionState, Staging, VolumeExtension } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
 interface Options extends ModuleHost, Pick<DevicesHost, 'isUsed' | 'run' | 'onChange'> {
+  readonly pausing: Pausing;
   readonly members: () => Members | undefined;
 }
 
@@ -78,7 +80,8 @@ export class Synchronous implements VolumeExtension {
 
   #host(): DevicesHost {
     const { place, disks, layout, directories, ownership, faults, copier } = this.#parts;
-    const { directory, credentials, members, insecure, lease, supervisor, isUsed } = this.#options;
+    const { directory, credentials, members, insecure, lease, supervisor, isUsed, pausing, log } =
+      this.#options;
     return {
       ...this.#options,
       layout,
@@ -92,6 +95,14 @@ export class Synchronous implements VolumeExtension {
         place.problem !== undefined ||
         disks.isFaulty(layout.sites.around(layout.pathOf('devices', uid))) ||
         faults.isHeldBack(uid),
+      setPaused: (name, isPaused) => {
+        if (!isPaused) return pausing.endHold(name);
+        pausing
+          .hold(name)
+          .catch((error: unknown) =>
+            log({ volume: name, error: messageOf(error) }, 'failed to pause replicas'),
+          );
+      },
       evict: (name) => {
         if (!directories.isOnDevice(name)) return false;
         for (const { assigned, process, runtime } of supervisor().running)

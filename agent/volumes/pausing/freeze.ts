@@ -21,6 +21,8 @@ export interface FreezeOptions {
   /** For the guard's record. */
   readonly directory: string;
   readonly maxMs: number;
+  /** Does not wait until they stand still. A process that waits for a frozen device stops only once that thaws. */
+  readonly mayBeBlocked?: boolean;
   /** Called once, after the thaw. */
   readonly onEnd: (outcome: Outcome) => void;
 }
@@ -117,6 +119,7 @@ export class Freeze {
     for (let running of rounds) {
       for (let tries = 0; running.length > 0; tries += 1) {
         for (const target of running) target.freeze(); // The v1 freezer may need several requests.
+        if (this.#options.mayBeBlocked === true) break;
         await (tries === 0 ? nextTurn() : sleep(1));
         this.#checkNotEnded();
         running = running.filter((target) => !target.isFrozen());

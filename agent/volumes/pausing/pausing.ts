@@ -4,9 +4,11 @@
 // P2. Nothing starts during a pause of its volumes, and no pause begins while something starts: a search could miss it.
 // P3. A signal to a replica ends its pause, since a frozen process handles none. With cgroup v1 it even outlives SIGKILL.
 // P4. A pause ends at its deadline, whatever happens to the copier or the agent (guard.ts).
+// P5. A *hold* pauses the readers of a volume, too, for as long as its device is frozen. No signal ends it, and no pause overlaps it.
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { PausedTime } from '../../checks/repeated-check.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
@@ -22,6 +24,8 @@ import { mappedInodesOf, openInodesOf, ProcessSearch } from './processes.ts';
 /** How long a pause waits for programs that are starting (P2). */
 const startWaitMs = 30_000;
 const pollMs = 10;
+/** A hold that is still wanted then begins again. */
+const holdMsMax = 7 * 86_400_000;
 
 export interface PausingOptions extends Pick<SharedParts, 'directory' | 'agentId' | 'cgroups'> {
   /** All replicas on this node, running or not. */
@@ -53,6 +57,8 @@ export class Pausing implements Lifecycle {
   /** By assignment: the sum of its past pauses. */
   readonly #pausedMs = new Map<string, number>();
   #current: Current | undefined;
+  /** P5, by volume. */
+  readonly #holds = new Map<string, Pick<Current, 'assignmentIds' | 'freeze'>>();
   #isClosed = false;
 
   /** Keeps a start and a pause of its volumes from overlapping (P2). */
@@ -112,9 +118,34 @@ export class Pausing implements Lifecycle {
   }
 
   pausedTimeOf(assignmentId: string): PausedTime {
-    const freeze = this.#freezeOf(assignmentId);
+    const hold = [...this.#holds.values()].find(({ assignmentIds }) => assignmentIds.includes(assignmentId));
+    const freeze = hold?.freeze ?? this.#freezeOf(assignmentId);
     const totalMs = (this.#pausedMs.get(assignmentId) ?? 0) + (freeze?.milliseconds ?? 0);
     return { isPaused: freeze !== undefined, totalMs };
+  }
+
+  /** P5. Does nothing if the volume has one. */
+  async hold(volume: string): Promise<void> {
+    if (this.#isClosed || this.#holds.has(volume)) return;
+    this.resumeAll();
+    const assignmentIds = this.#usersOf([volume], mounts).map(({ assignmentId }) => assignmentId);
+    const freeze = new Freeze({
+      search: this.#searchFor([volume], mounts),
+      cgroups: this.#options.cgroups,
+      directory: this.#records,
+      maxMs: holdMsMax,
+      mayBeBlocked: true,
+      onEnd: ({ milliseconds }) => {
+        this.#holds.delete(volume);
+        this.#count(assignmentIds, milliseconds);
+      },
+    });
+    this.#holds.set(volume, { assignmentIds, freeze });
+    await freeze.begin();
+  }
+
+  endHold(volume: string): void {
+    this.#holds.get(volume)?.freeze.interrupt();
   }
 
   /** Ends and spoils the current pause. */
@@ -125,6 +156,7 @@ export class Pausing implements Lifecycle {
   close(): void {
     this.#isClosed = true;
     this.resumeAll();
+    for (const volume of this.#holds.keys()) this.endHold(volume);
   }
 
   async #enter(key: string | symbol, activity: Activity): Promise<void> {
@@ -144,6 +176,7 @@ export class Pausing implements Lifecycle {
   async #pause(volumes: readonly string[], maxMs: number): Promise<Pause> {
     for (let waitedMs = 0; ; await sleep(pollMs)) {
       if (this.#isClosed) throw new Error('the agent is stopping');
+      if (volumes.some((one) => this.#holds.has(one))) throw new Error('its device is frozen'); // P5
       if (this.#current !== undefined) continue; // P1
       const starting = this.#activitiesOn(volumes).find(({ isStarting }) => isStarting);
       if (starting === undefined) break;
@@ -162,16 +195,18 @@ export class Pausing implements Lifecycle {
       maxMs,
       onEnd: ({ milliseconds }) => {
         this.#current = undefined;
-        for (const { assignmentId: id } of this.#options.assigned()) {
-          if (assignmentIds.includes(id))
-            this.#pausedMs.set(id, (this.#pausedMs.get(id) ?? 0) + milliseconds);
-        }
+        this.#count(assignmentIds, milliseconds);
         for (const waiter of waiters) waiter();
       },
     });
     this.#current = { volumes, assignmentIds, freeze, waiters };
     await freeze.begin();
     return { resume: async () => freeze.resume() };
+  }
+
+  #count(assignmentIds: readonly string[], milliseconds: number): void {
+    for (const { assignmentId: id } of this.#options.assigned())
+      if (assignmentIds.includes(id)) this.#pausedMs.set(id, (this.#pausedMs.get(id) ?? 0) + milliseconds);
   }
 
   #pidsOf(volumes: readonly string[]): readonly number[] {
@@ -184,9 +219,9 @@ export class Pausing implements Lifecycle {
       .map(({ pid }) => pid);
   }
 
-  #searchFor(volumes: readonly string[]): ProcessSearch {
+  #searchFor(volumes: readonly string[], uses = writesTo): ProcessSearch {
     const { agentId, running } = this.#options;
-    const users = this.#usersOf(volumes);
+    const users = this.#usersOf(volumes, uses);
     return new ProcessSearch({
       agentId,
       assignmentIds: users.map(({ assignmentId }) => assignmentId),
@@ -196,14 +231,14 @@ export class Pausing implements Lifecycle {
         ...this.#activitiesOn(volumes).flatMap(({ mark }) => mark ?? []),
       ],
       pids: running()
-        .filter(({ assigned, process }) => writesTo(assigned, volumes) && isAlive(process))
+        .filter(({ assigned, process }) => uses(assigned, volumes) && isAlive(process))
         .map(({ process }) => process.pid),
     });
   }
 
   /** A hook may outlive its replica. */
-  #usersOf(volumes: readonly string[]): readonly Assigned[] {
-    const replicas = this.#options.assigned().filter((assigned) => writesTo(assigned, volumes));
+  #usersOf(volumes: readonly string[], uses = writesTo): readonly Assigned[] {
+    const replicas = this.#options.assigned().filter((assigned) => uses(assigned, volumes));
     return [...replicas, ...this.#activitiesOn(volumes).map(({ assigned }) => assigned)];
   }
 
@@ -215,6 +250,9 @@ export class Pausing implements Lifecycle {
     return this.#current?.assignmentIds.includes(assignmentId) === true ? this.#current.freeze : undefined;
   }
 }
+
+const mounts = ({ workload }: Assigned, volumes: readonly string[]): boolean =>
+  volumes.some((one) => mountsVolume(workload, one));
 
 /** Only a container's mount enforces `readOnly`. */
 function writesTo({ workload }: Assigned, volumes: readonly string[]): boolean {

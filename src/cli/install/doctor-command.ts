@@ -78,7 +78,7 @@ export class DoctorCommand extends MachineCommand {
     if (this.fix) await this.#openFirewall(host(), machine !== undefined);
     const node = cluster?.nodes?.find(({ metadata }) => metadata.name === machine?.name);
     // The agent may be root although this command is not.
-    const syncProblem = findSyncProblem(node?.status.lacks === undefined);
+    const syncProblem = await findSyncProblem(node?.status.lacks === undefined);
     const findings = [
       ...(isByHand ? [] : await examine({ machine, directory, neighbours, system })),
       ...(await runChecks(

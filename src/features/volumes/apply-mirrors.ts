@@ -1,4 +1,4 @@
-// The commands of synchronous volumes (M1 to M6 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
+// The commands of synchronous volumes (M1 to M7 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { usersOf } from '../../model/volumes/operations.ts';
@@ -47,6 +47,16 @@ function changeMirror(
   if (device.isSpoiled === true) return stale('only its mirror has all writes'); // M6
   if (change.kind === 'spoil') {
     overlay.put('volume', { ...volume, status: { ...status, device: { ...device, isSpoiled: true } } });
+    return { kind: 'done' };
+  }
+  if (change.kind === 'renew') {
+    const renewed = withNewDevice(overlay, volume);
+    if (overlay.level < 5 || renewed.device === undefined) return stale('it cannot get a new device');
+    const keeping = { ...renewed.device, keepsBefore: status.epoch + 1 };
+    const missing = { node, state: 'missing', since: overlay.time } as const;
+    overlay.put('volume', { ...volume, status: { ...status, device: keeping, mirror: missing } });
+    const message = `it continues on ${status.node}, because a power cut may have cost its mirror the last writes; ${node} keeps that data`;
+    report(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
     return { kind: 'done' };
   }
   if (change.kind !== 'state') {

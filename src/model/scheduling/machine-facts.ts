@@ -38,6 +38,11 @@ export const engineProblemCharsMax = 1_024;
 
 export const syncSupportSchema = z.strictObject({
   problem: z.string().max(1_024).optional().describe('What it lacks for them. Absent: nothing.'),
+  weakness: z
+    .string()
+    .max(1_024)
+    .optional()
+    .describe("From level 5 on: why those in its agent's directory would have the weaker promise."),
 });
 
 export const machineFactsSchema = z.strictObject({
@@ -61,3 +66,10 @@ export type Gpu = z.infer<typeof gpuSchema>;
 export type GpuUsage = z.infer<typeof gpuUsageSchema>;
 export type MachineFacts = z.infer<typeof machineFactsSchema>;
 export type RuntimeVersion = z.infer<typeof runtimeVersionSchema>;
+
+/** Omits what the peers of a lower level do not know. They would store it as they get it. */
+export function factsAt(level: number, facts: MachineFacts): MachineFacts {
+  if (level >= 5 || facts.sync === undefined) return facts;
+  const { weakness: _weakness, ...sync } = facts.sync;
+  return { ...facts, sync };
+}

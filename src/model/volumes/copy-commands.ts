@@ -55,6 +55,8 @@ export type MirrorChange =
   | { readonly kind: 'state'; readonly state: Mirror['state'] }
   /** M6 of mirrors.ts. */
   | { readonly kind: 'spoil' }
+  /** M7, from level 5 on: a new device, so that the mirror sets its image aside. */
+  | { readonly kind: 'renew' }
   /** These two begin a link. */
   | { readonly kind: 'release' }
   | { readonly kind: 'pair'; readonly node: string };

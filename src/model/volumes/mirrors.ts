@@ -5,14 +5,17 @@
 //
 // M1. A mirror becomes current only in a link to which the owner is bound, and only once it has flushed what the resync wrote.
 // M2. A bound owner acknowledges a write that the mirror lacks only in a later link. The entry that begins it ends `current`.
-//     After an I/O error of the mirror, it goes on for up to four seconds. That mirror no longer offers its image.
+//     After an I/O error of the mirror, it goes on until its agent has frozen it. That mirror no longer offers its image.
 // M3. A mirror is promoted without a user only while it is current. That entry begins a link, too, with the roles swapped.
 // M4. Each of these entries names the link that it was decided on, so of M2 and M3 only one succeeds.
 // M5. An owner without an acknowledged fence may write without a quorum. While it is down, older data takes its place only if a user
 //     says that it is off: by `force`, or by removing the node.
 // M6. An owner whose disk fails goes on writing to its current mirror, and may be unable to record that. So the log does, and then
 //     only a new epoch ends that link.
+// M7. DRBD does not wait until the mirror has flushed, so only a *write-through* image has every synced write after a power cut. Any
+//     other mirror counts as stale once its machine has restarted. If the owner then continues, the mirror's image is set aside.
 
+import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
 import { isCache } from './policy.ts';
 
@@ -23,7 +26,11 @@ export const mirrorLimits = {
   silenceMs: 2_500,
   /** A mirror that is missing for this long is replaced. A reboot should be quicker. */
   replaceMs: 60_000,
+  /** How long a resync waits for a fresh copy. */
+  copyMs: 30_000,
 } as const;
+
+export const weaknessCharsMax = 1_024;
 
 /** The node that has every synced write of the volume, besides its owner. */
 export const currentMirrorOf = ({ status: { mirror } }: Volume): string | undefined =>
@@ -38,6 +45,13 @@ export function losslessTargetOf(volumes: readonly Volume[]): string | undefined
 /** M5. */
 export const mayWriteUnseen = ({ status: { device, fence } }: Volume): boolean =>
   device !== undefined && fence?.acknowledged !== true;
+
+/** M7, for the agent's directory. Nodes have no `weakness` below level 5. */
+export const canWriteThrough = (node: Node, level: number): boolean =>
+  level >= 5 &&
+  agentSupports(node, 'level5') &&
+  obstacleToSync(node) === undefined &&
+  node.status.sync?.weakness === undefined;
 
 /** Why the node can be neither the owner nor the mirror of a synchronous volume. */
 export function obstacleToSync({ metadata: { name }, status: { sync } }: Node): string | undefined {

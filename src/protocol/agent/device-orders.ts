@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
+import { weaknessCharsMax } from '../../model/volumes/mirrors.ts';
 
 /** Sent to the owner, to the mirror, and to each other node that has an image of the volume. */
 export const deviceOrderSchema = volumeEpochSchema.extend({
@@ -27,7 +28,14 @@ export const deviceOrderSchema = volumeEpochSchema.extend({
   promotes: z.string().optional(),
   /** The other one of owner and mirror, once it is ready for this link. */
   peer: z
-    .strictObject({ address: z.string(), port: z.int().optional(), sizeBytes: z.int(), isBound: z.boolean() })
+    .strictObject({
+      address: z.string(),
+      port: z.int().optional(),
+      sizeBytes: z.int(),
+      isBound: z.boolean(),
+      /** From level 5 on (M7). */
+      isWriteThrough: z.literal(true).optional(),
+    })
     .optional(),
   /** To a node without a role: two other nodes have the data. */
   isUnneeded: z.literal(true).optional(),
@@ -46,6 +54,14 @@ export const deviceReportSchema = volumeIdSchema.extend({
   whole: z.string().max(128).optional(),
   /** The complete link in which its image has had I/O errors. */
   spoiledIn: z.int().optional(),
+  /** M7. In `link`, its image has cached no write. */
+  isWriteThrough: z.literal(true).optional(),
+  /** Why it cannot be write-through, with a hint. */
+  weakness: z.string().max(weaknessCharsMax).optional(),
+  /** Its image was not closed, as after a power cut, so the next resync compares all blocks. Absent: an agent of 0.4.0. */
+  isSuspect: z.boolean().optional(),
+  /** The node has only just returned from a long time without a leader. */
+  wasCutOff: z.literal(true).optional(),
   /** The owner has copied most files for the switch to this. */
   drafted: z.enum(['device', 'directory']).optional(),
   /** Of the image. */

@@ -22,6 +22,7 @@ import type { Pacer } from '../../lib/pacer.ts';
 import { type Capability, listNames, parseTolerant } from '../../model/capabilities.ts';
 import type { Event } from '../../model/objects.ts';
 import { devicesMatter } from '../../model/scheduling/devices.ts';
+import { factsAt } from '../../model/scheduling/machine-facts.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import {
@@ -195,7 +196,7 @@ export class Session implements AgentSession {
     if (this.#state.kind !== 'live') return false;
     const { view } = this.#host.controlPlane;
     const node = view.nodes.get(this.#state.agent.nodeId);
-    if (view.level >= 3 && this.#level < Math.min(view.level, 4)) return true;
+    if (view.level >= 3 && this.#level < Math.min(view.level, 5)) return true;
     return view.level >= 2 && node !== undefined && node.status.capabilities === undefined;
   }
 
@@ -454,7 +455,7 @@ export class Session implements AgentSession {
         runtimes: isPlain ? runtimes.filter(isFirstRuntime) : runtimes,
         ...(!isPlain && {
           capabilities: listNames(this.capabilities),
-          ...(facts !== undefined && { facts }),
+          ...(facts !== undefined && { facts: factsAt(this.#level, facts) }),
         }),
         running: hello.running.map(({ assignmentId }) => assignmentId),
       });

@@ -62,6 +62,7 @@ interface ClusterState {
   readonly nodes: readonly Node[];
   readonly volumes: readonly Volume[];
   readonly localNode: string | undefined;
+  readonly level: number;
 }
 
 /** The user has stopped waiting for a conversion, which continues. */
@@ -138,7 +139,8 @@ export class ComposeStart {
     const { draft } = this;
     const plan = this.#plan;
     await this.#confirmLosses(manifests);
-    const suggestion = this.#protection.isAsked ? suggestSync(draft, this.#state.nodes) : undefined;
+    const { nodes, level } = this.#state;
+    const suggestion = this.#protection.isAsked ? suggestSync(draft, nodes, level) : undefined;
     if (suggestion !== undefined) say(printable(suggestion));
     if (plan !== undefined && plan.rows.length > 0) {
       say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
@@ -313,7 +315,7 @@ async function readCluster(client: OrionClient): Promise<ClusterState> {
     listenerOn: name === undefined ? undefined : describeHolder,
     data: dataFactsOf({ ...clusterSizeOf(status), services: [...services, ...jobs.map(asService)], volumes }),
   };
-  return { cluster, nodes, volumes, localNode: name };
+  return { cluster, nodes, volumes, localNode: name, level: clusterSizeOf(status).level };
 }
 
 function localNodesOf(nodes: readonly Node[]): readonly string[] {

@@ -13,6 +13,7 @@ import { type SpareBytesOf, HolderPass } from './holders.ts';
 import { mirrorSteps } from './mirrors.ts';
 import { noticeSteps } from './notices.ts';
 import { recoverySteps } from './recovery.ts';
+import { refreshSteps } from './refresh.ts';
 
 interface VolumeControllerOptions extends VolumeFacts {
   readonly propose: Propose;
@@ -42,7 +43,10 @@ export class VolumeController extends LeaderLoop {
     this.#dueMs = nowMs() + copyLimits.passMs;
     const steps = planVolumes(this.#options, spareBytesOf).slice(0, copyLimits.stepsMax);
     const take = async (step: VolumeStep): Promise<void> => {
-      const { result } = await propose(term, { ...step, fence: { term } });
+      const { result } = await propose(
+        term,
+        step.kind === 'volume.startTask' ? step : { ...step, fence: { term } },
+      );
       if (result.kind === 'refused' && result.code !== 'STALE')
         throw new OrionError(result.code, result.message);
     };
@@ -64,6 +68,7 @@ function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly V
         ...fenceSteps(group, facts),
         ...taskSteps(group, facts),
         ...holders.stepsOf(group),
+        ...refreshSteps(group, facts),
         ...mirrorSteps(group, facts, spareBytesOf),
       );
     steps.push(...noticeSteps(group, facts));

@@ -21,7 +21,7 @@ export interface VolumeFacts {
 type Unfenced<Command> = Command extends Fenced ? Omit<Command, 'fence'> : never;
 
 /** A command of the controller. */
-export type VolumeStep = Unfenced<CopyCommand>;
+export type VolumeStep = Unfenced<CopyCommand> | Extract<CopyCommand, { kind: 'volume.startTask' }>;
 
 export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volume): VolumeEpoch => ({
   name,

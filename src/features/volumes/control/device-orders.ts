@@ -1,9 +1,11 @@
 // Derives the orders about synchronous volumes (src/protocol/agent/device-orders.ts). Pure.
 //
 // O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves the volume. The last
-//     report of a dead owner lasts until its session times out, so a resync begins only while its node is `ready`, too. That still
-//     leaves the first seconds after its death.
+//     report of a dead owner lasts until its session times out, so a resync begins only while its node is `ready`, too. From 0.5.0
+//     on, the mirror also waits for the owner's connection, and the owner for a fresh copy (refresh.ts).
 // O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided about the owner.
+// O3. DRBD counts the blocks that it only compares against the rate of a resync. So a mirror that has had the data gets no limit: it
+//     receives only what the services have written since, which no limit would have slowed either.
 
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -13,6 +15,10 @@ import { policyOf } from '../../../model/volumes/policy.ts';
 import type { DeviceOrder } from '../../../protocol/agent/device-orders.ts';
 import { isServed, volumeEpoch, type VolumeFacts } from './copies.ts';
 import { deviceOn, phaseOn } from './mirror-facts.ts';
+import { awaitsFreshCopy } from './refresh.ts';
+
+/** O3. The most that DRBD takes. */
+const unlimitedMegabytesPerSecond = 4_000;
 
 /** With the node that gets each. */
 export const deviceOrdersOf = (
@@ -46,13 +52,15 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
   const { node: owner } = group;
   const isCurrent = currentMirrorOf(volume) !== undefined;
   const hasRole = node === owner || node === mirror?.node;
-  const peer = hasRole ? peerOf(volume, node, facts) : undefined;
+  const isHeldUp = node === owner && awaitsFreshCopy(volume, group, facts); // O1
+  const peer = hasRole && !isHeldUp ? peerOf(volume, node, facts) : undefined;
+  const hasHadData = mirror?.node !== undefined && device?.stale?.node === mirror.node;
   const isPlain =
     device === undefined && isServed(group, facts.states) && deviceOn(owner, volume, facts) === undefined;
   return {
     ...volumeEpoch(volume),
     owner,
-    megabytesPerSecond: policyOf(spec).megabytesPerSecond,
+    megabytesPerSecond: hasHadData ? unlimitedMegabytesPerSecond : policyOf(spec).megabytesPerSecond,
     ...(spec.disk !== undefined && { disk: spec.disk }),
     ...(spec.sync === true && { sizeBytes: spec.size }),
     ...(device !== undefined && {
@@ -87,5 +95,11 @@ function sideOn(volume: Volume, node: string | undefined, facts: VolumeFacts): D
   const isReady = phase === 'ready' || phase === 'syncing' || phase === 'complete'; // O1
   if (!isReady || report === undefined || address === undefined) return undefined;
   const { port, capacityBytes: sizeBytes } = report;
-  return { address, sizeBytes, isBound: phase === 'complete', ...(port !== undefined && { port }) };
+  return {
+    address,
+    sizeBytes,
+    isBound: phase === 'complete',
+    ...(port !== undefined && { port }),
+    ...(facts.view.level >= 5 && report.isWriteThrough === true && { isWriteThrough: true }),
+  };
 }

@@ -24,7 +24,7 @@ import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './can
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { commandOf, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
-import { isPromotionDue } from './mirror-facts.ts';
+import { isPromotionDue, mayLackWrites } from './mirror-facts.ts';
 import { unreportedNodes } from './survivors.ts';
 
 export type Choice<Chosen> =
@@ -146,10 +146,8 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
 const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
   view.level >= 4 && agentSupports(view.nodes.get(node), 'level4');
 
-function obstacleToAutomatic(
-  { node, volumes, users }: VolumeGroup,
-  { view }: VolumeFacts,
-): string | undefined {
+function obstacleToAutomatic({ node, volumes, users }: VolumeGroup, facts: VolumeFacts): string | undefined {
+  const { view } = facts;
   const manual = decidingVolumes(volumes, view.level).find(({ spec }) => !failsOverByItself(spec));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
@@ -157,6 +155,9 @@ function obstacleToAutomatic(
   if (bound !== undefined) return `${bound.metadata.name} also has data in a directory of ${node}`;
   if (volumes.some((volume) => isUnconfirmed(volume, view.clusterId)))
     return `${node} has not reported it since the cluster was restored`;
+  const unsure = volumes.find((one) => mayLackWrites(one, facts));
+  if (unsure !== undefined)
+    return `the mirror of ${unsure.metadata.name} may have lost the last writes in a power cut`; // M7 of mirrors.ts
   if (losslessTargetOf(volumes) !== undefined) return undefined;
   const behind = volumes.find((one) => one.status.device !== undefined && currentMirrorOf(one) === undefined);
   if (behind !== undefined) return `the mirror of ${behind.metadata.name} is not current`;

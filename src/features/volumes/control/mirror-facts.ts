@@ -27,6 +27,15 @@ export function phaseOn(
   return report?.link !== undefined && report.link === volume.status.device?.link ? report.phase : undefined;
 }
 
+/** M7: the log calls the mirror current, but its machine has restarted, and its disk may have cached the last writes. */
+export function mayLackWrites(volume: Volume, facts: VolumeFacts): boolean {
+  const node = currentMirrorOf(volume);
+  const report = deviceOn(node, volume, facts);
+  if (node === undefined || report === undefined || report.isWriteThrough === true) return false;
+  const currentMs = Math.abs(facts.states.wallMs() - Date.parse(volume.status.mirror?.since ?? ''));
+  return report.isSuspect ?? (facts.states.times.uptimeMs(node) ?? Infinity) < currentMs;
+}
+
 /** Whether a group has synchronous volumes, and others that only their copies protect. */
 export const isMixed = ({ volumes }: VolumeGroup): boolean =>
   volumes.some(({ spec }) => spec.sync === true) &&
@@ -45,10 +54,14 @@ export function mirrorAsCopy(
   } = volume;
   if (device === undefined || deviceOn(node, volume, facts)?.whole !== device.id) return undefined;
   const wasCurrent = currentMirrorOf(volume) === node;
-  const isCurrent = wasCurrent && !isUnconfirmed(volume, view.clusterId);
-  let time = device.stale?.node === node ? device.stale.time : undefined;
-  if (wasCurrent) time = isCurrent ? new Date(states.wallMs()).toISOString() : mirror?.since;
   const copies = [...states.current.values()].flatMap((state) => copyIn(state, metadata) ?? []);
+  const isConfirmed = wasCurrent && !isUnconfirmed(volume, view.clusterId);
+  const isCurrent = isConfirmed && !mayLackWrites(volume, facts);
+  let time = device.stale?.node === node ? device.stale.time : undefined;
+  if (wasCurrent) time = mirror?.since;
+  // It was connected until the power cut, whose time is unknown.
+  if (isConfirmed) time = [time ?? '', ...copies.map((copy) => copy.time)].toSorted().at(-1);
+  if (isCurrent) time = new Date(states.wallMs()).toISOString();
   if (time === undefined || (!isCurrent && copies.some((copy) => copy.time > time))) return undefined;
   const number = 1 + Math.max(0, ...copies.map((copy) => copy.number));
   return {
@@ -60,11 +73,14 @@ export function mirrorAsCopy(
 
 /**
  * Whether a group with current mirrors on `to` should continue there. Any answer is safe. An owner that has restarted yields, too:
- * its disk may have failed before, so that the last writes reached only the mirror.
+ * its disk may have failed before, so that the last writes reached only the mirror. A silent one gets the time to return if the mirror
+ * was cut off, too, since its services could just continue.
  */
 export function isPromotionDue({ node, volumes }: VolumeGroup, to: string, facts: VolumeFacts): boolean {
   const has = (side: string, ...phases: readonly DeviceReport['phase'][]): boolean =>
     volumes.some((volume) => phases.some((phase) => phase === phaseOn(side, volume, facts)));
-  if (isDown(node, facts.view) || has(node, 'closed', 'failed')) return true;
+  if (has(node, 'closed', 'failed')) return true;
+  if (volumes.some((volume) => deviceOn(to, volume, facts)?.wasCutOff === true)) return false;
+  if (isDown(node, facts.view)) return true;
   return has(to, 'broken') && facts.states.silentMs(node) >= mirrorLimits.silenceMs;
 }

@@ -1,11 +1,17 @@
 // Describes the protection of synchronous volumes, for their status, alerts and forecasts. It decides nothing. Pure.
 
 import { MiB } from '../../../lib/limits.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { exactSize } from '../../../model/quantity.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
-import { losslessTargetOf, mirrorLimits, obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import {
+  currentMirrorOf,
+  losslessTargetOf,
+  mirrorLimits,
+  obstacleToSync,
+} from '../../../model/volumes/mirrors.ts';
 import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
 import type { VolumeFacts } from './copies.ts';
 import { planFailover } from './failover-plan.ts';
@@ -93,6 +99,20 @@ export const usedPercentOf = (volume: Volume, facts: VolumeFacts): number | unde
 export const fullText = (percent: number): string =>
   `is ${percent} % full: raise its \`size\`, or delete files`;
 
+/** M7. Why a volume with a current mirror has only the weaker promise. The roles can swap, so both nodes count. */
+function weaknessesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
+  const mirror = currentMirrorOf(volume);
+  return (mirror === undefined ? [] : [volume.status.node ?? '', mirror]).flatMap((node) => {
+    const report = deviceOn(node, volume, facts);
+    if (report?.weakness !== undefined) return `on ${node}, ${report.weakness}`;
+    const isOld = !agentSupports(facts.view.nodes.get(node), 'level5');
+    return isOld ? `the agent of ${node} is too old; upgrade it` : [];
+  });
+}
+
+const weakerPromise =
+  'after a power cut of both nodes, its mirror may lack the last synced writes, so it waits for its own node';
+
 export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly string[] {
   const { sync, size = Infinity } = volume.spec;
   if (sync !== true) return [];
@@ -102,6 +122,9 @@ export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly str
   const isLarger = volume.status.device !== undefined && capacityBytes >= size + 2 * MiB; // An image is rounded up.
   return [
     ...(gap === undefined ? [] : [`it ${gapText(gap)}`]),
+    ...weaknessesOf(volume, facts)
+      .slice(0, 1)
+      .map((weakness) => `${weakerPromise}: ${weakness}`),
     ...(percent >= mirrorLimits.fullPercent ? [`it ${fullText(percent)}`] : []),
     ...(isLarger
       ? [`it is larger than its \`size\`, and never shrinks: set \`size: ${exactSize(capacityBytes)}\``]

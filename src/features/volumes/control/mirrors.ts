@@ -9,6 +9,7 @@ import type { MirrorChange } from '../../../model/volumes/copy-commands.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import {
+  canWriteThrough,
   currentMirrorOf,
   losslessTargetOf,
   mirrorLimits,
@@ -17,7 +18,7 @@ import {
 import { disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { canRun, isDown, volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
 import type { SpareBytesOf } from './holders.ts';
-import { deviceOn, isMixed, phaseOn } from './mirror-facts.ts';
+import { deviceOn, isMixed, mayLackWrites, phaseOn } from './mirror-facts.ts';
 import { spareBytesOn } from './space.ts';
 
 export function mirrorSteps(
@@ -60,9 +61,8 @@ function changeOf(
     // The controller asks only if the mirror was not promoted. It still may be, once it has reported.
     const target = losslessTargetOf(group.volumes);
     const isAwaited = target !== undefined && (other ?? 'idle') === 'idle' && !isDown(target, facts.view);
-    return isAwaited || facts.view.nodes.get(group.node)?.status.leaving === true
-      ? undefined
-      : { kind: 'release' };
+    if (isAwaited || facts.view.nodes.get(group.node)?.status.leaving === true) return undefined;
+    return { kind: facts.view.level >= 5 && mayLackWrites(volume, facts) ? 'renew' : 'release' }; // M7
   }
   if (owner === 'broken') return { kind: 'release' };
   if (chosen !== undefined && chosen !== mirror.node) return { kind: 'pair', node: chosen };
@@ -125,13 +125,19 @@ function chooseMirror(
       name !== group.node && isUp && spec.drain === undefined && obstacle === undefined && hasSpace(name)
     );
   };
-  const meritOf = ({ metadata: { name }, spec, status }: Node): number => {
+  const meritOf = (node: Node): number => {
+    const {
+      metadata: { name },
+      spec,
+      status,
+    } = node;
     const isHolder = holdersOf(group).includes(name);
     return [
       name !== present || (!isOverdue && spec.drain === undefined),
       canRun(group, name, view) || (name === present && isSettling),
       isHolder || !isMixed(group),
       name === present,
+      canWriteThrough(node, view.level),
       status.arch === view.nodes.get(group.node)?.status.arch,
       !isHolder,
     ].reduce((sum, one) => sum * 2 + Number(one), 0);

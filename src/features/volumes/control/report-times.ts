@@ -51,6 +51,11 @@ export class ReportTimes {
     return baseMs === undefined ? undefined : baseMs + this.#clock.monotonicMs() - this.#clock.wallMs();
   }
 
+  /** In the node's last report. */
+  uptimeMs(node: string): number | undefined {
+    return this.#reports.get(node)?.state.clock?.uptimeMs;
+  }
+
   /** Whether the recorded date of the copy is in the future by every clock (T4). */
   isAgeUnknown(node: string, uid: string): boolean {
     return this.#reports.get(node)?.moments.get(uid)?.basis === 'unknown';

@@ -31,10 +31,8 @@ interface Memory extends Pick<DeviceReport, 'phase' | 'link' | 'drafted'> {
   order?: DeviceOrder | undefined;
   /** The first order of this epoch and device. */
   first?: DeviceOrder | undefined;
-  frozenSinceMs?: number | undefined;
+  doorbell?: { readonly link: number; hasRung: boolean } | undefined;
 }
-
-const frozenMsMax = 5_000;
 
 export class SimDevice {
   kernel: SimDrbd | undefined;
@@ -101,19 +99,22 @@ export class SimDevice {
       link,
       drafted,
       whole,
+      ...(image?.isWriteThrough && { isWriteThrough: true }),
       capacityBytes: 64 * 1024 ** 2,
       port: 7_172,
     };
   }
 
   /** Runs one part of a step. */
-  advance(nowMs: number, isCutOff: boolean): void {
+  advance(): void {
     const memory = this.#memory;
     if (memory.step.length === 0) {
+      const { order, doorbell } = memory;
+      if (order?.peer === undefined || order.device?.link !== doorbell?.link || this.kernel === undefined)
+        memory.doorbell = undefined;
+      else if (doorbell !== undefined && this.kernel.isCalled) doorbell.hasRung = true;
       this.#updateTunnel();
-      memory.frozenSinceMs = this.kernel?.isFrozen ? (memory.frozenSinceMs ?? nowMs) : undefined;
-      const mayBeReplaced = isCutOff && nowMs - (memory.frozenSinceMs ?? nowMs) > frozenMsMax; // D2
-      const next = mayBeReplaced ? [() => this.#close()] : this.#next();
+      const next = this.#next();
       if (typeof next === 'string') Object.assign(memory, { phase: next, link: memory.order?.device?.link });
       else memory.step = next;
     }
@@ -122,12 +123,15 @@ export class SimDevice {
 
   #facts(): LinkFacts | undefined {
     const { device, peer } = this.#memory.order ?? {};
-    return device && { device, peer, record: this.image, kernel: this.kernel };
+    return (
+      device && { device, peer, record: this.image, kernel: this.kernel, doorbell: this.#memory.doorbell }
+    );
   }
 
   #updateTunnel(): void {
     const facts = this.#facts();
-    const isOpen = facts?.peer !== undefined && isInLink(facts) && !isBound(facts);
+    const isOpen =
+      facts?.peer !== undefined && (isInLink(facts) || facts.doorbell !== undefined) && !isBound(facts);
     this.#set({ passage: isOpen ? `${facts.device.id} ${facts.device.link}` : undefined });
   }
 
@@ -174,6 +178,7 @@ export class SimDevice {
     if ('phase' in step) return step.phase;
     const entered = { id: facts.device.id, link: facts.device.link, epoch, isComplete: false };
     const isEqual = (): boolean => this.kernel?.connection === 'equal';
+    const writeThrough = (): void => this.#update({ isWriteThrough: true });
     const connect = (): void => this.#set({ connection: 'waiting' });
     return {
       open: [() => this.#open()],
@@ -183,16 +188,23 @@ export class SimDevice {
       freeze: [() => this.#set({ isFrozen: true })],
       release: [() => this.kernel?.disconnect(), () => this.#goAlone(), () => this.#update(entered)],
       promote: [() => this.#set({ isPrimary: this.kernel?.disk === 'good' })],
-      connect: [connect],
+      writeThrough: [writeThrough],
+      connect: [writeThrough, connect],
       bind: [
         () => this.#set({ passage: undefined }),
         () => this.#set({ hasFencing: true }),
         () => (isEqual() ? this.#update({ isComplete: true }) : this.#goAlone()),
       ],
+      expect: [
+        () => this.kernel ?? this.#open(),
+        () => (this.#memory.doorbell = { link: facts.device.link, hasRung: false }),
+      ],
       listen: [
+        () => (this.#memory.doorbell = undefined),
         () => this.#close(),
         () => this.#update({ ...entered, isWhole: false }),
         () => this.#open(),
+        writeThrough,
         connect,
       ],
       confirm: [() => this.#flush(), () => isEqual() && this.#update({ isComplete: true, isWhole: true })],

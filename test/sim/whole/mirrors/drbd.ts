@@ -1,6 +1,6 @@
 // A model of one open DRBD device with protocol C, and of its tunnel. Both work without the agent.
 //
-// K1. A write succeeds once this disk and a connected peer have flushed it. It waits while the peer is silent or the device is frozen.
+// K1. A write succeeds once this disk and a connected peer have it: both are write-through. It waits while the peer is silent or the device is frozen.
 // K2. Each side notices the end of a connection by itself. A primary with fencing then freezes; fencing that is set later does nothing.
 // K3. A primary and a secondary connect if both wait, and their tunnels admit the same link. That thaws the primary.
 // K4. A resync ruins the secondary's image until it ends, and flushes nothing.
@@ -20,6 +20,8 @@ export class SimDrbd implements KernelState {
   hasFencing = false;
   /** The link that its tunnel admits. */
   passage: string | undefined;
+  /** A primary that waits for it has reached its tunnel in the last tick. */
+  isCalled = false;
   readonly #image: Image;
   readonly #prng: Prng;
   readonly #writes: (() => void)[] = [];
@@ -50,6 +52,13 @@ export class SimDrbd implements KernelState {
 
   /** `reached`: the devices of this volume on the nodes that it can reach. */
   tick(nowMs: number, reached: readonly SimDrbd[]): void {
+    this.isCalled = reached.some(
+      (one) =>
+        one.isPrimary &&
+        one.connection === 'waiting' &&
+        one.passage !== undefined &&
+        one.passage === this.passage,
+    );
     if (this.isPrimary && this.connection === 'waiting') this.#connect(nowMs, reached);
     const peer = this.#peer;
     if (peer !== undefined) {

@@ -1,6 +1,5 @@
 // A simulated node with synchronous volumes: their devices, a program that syncs each row, and reports and orders that may be late.
 
-import { agentLimits } from '../../../../agent/limits.ts';
 import { present } from '../../../../src/lib/assert.ts';
 import type { VolumeClaim } from '../../../../src/model/services/volume-schema.ts';
 import type { AgentDown, Assigned } from '../../../../src/protocol/agent/agent.ts';
@@ -76,7 +75,7 @@ export class SyncNode extends NodeVolumes {
 
   /** `reached`: the nodes that its devices can reach. */
   tick(reached: readonly SyncNode[]): void {
-    const { box, time, prng } = this.#options;
+    const { time, prng } = this.#options;
     for (const kind of ['reports', 'orders'] as const) {
       const queue = this.#queues[kind];
       while ((queue[0]?.sentMs ?? Infinity) + this.lagMs[kind] <= time.now) queue.shift()?.deliver();
@@ -86,8 +85,7 @@ export class SyncNode extends NodeVolumes {
         time.now,
         reached.flatMap(({ devices }) => devices.get(uid)?.kernel ?? []),
       );
-      if (this.#hasAgent && prng.chance(0.7))
-        device.advance(time.now, time.now - box.heardMs >= agentLimits.leaseMs);
+      if (this.#hasAgent && prng.chance(0.7)) device.advance();
       const directory = this.place.disk.directories.get(uid);
       if (directory?.device !== undefined) directory.device = device.isReadable ? 'readable' : 'unreadable';
     }

@@ -28,7 +28,8 @@ export interface Directory extends Data {
 }
 
 /** Of a synchronous volume. A resync leaves it without rows until it ends. */
-export interface Image extends Data, Pick<ImageRecord, 'id' | 'epoch' | 'link' | 'isComplete' | 'isWhole'> {
+export interface Image
+  extends Data, Pick<ImageRecord, 'id' | 'epoch' | 'link' | 'isComplete' | 'isWhole' | 'isWriteThrough'> {
   rows: readonly number[];
   /** The rows that a power cut leaves. */
   flushed: readonly number[];
