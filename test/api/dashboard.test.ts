@@ -229,6 +229,21 @@ describe('sessions', () => {
     expect([await statusFor(ticket), await statusFor(phone)]).toEqual([401, 401]);
   });
 
+  test.each([
+    '/api/tokens',
+    '/api/invites',
+    '/api/security/rotate',
+    '/api/cluster/peers',
+    '/api/clusters',
+    '/api/hubs',
+  ])("an admin's phone gives no access that outlives it at %s", async (url) => {
+    peer.view.tableOf('token').rows.set('ann', { ...token, spec: { role: 'admin' } });
+    const { ticket } = await logIn();
+    const [byPhone, byParent] = [await post(url, await logInPhone(ticket)), await post(url, ticket)];
+    expect(byPhone.json()).toMatchObject({ code: 'FORBIDDEN', detail: expect.stringContaining('outlives') });
+    expect(byParent.statusCode).not.toBe(403);
+  });
+
   test('neither a phone nor an unused link outlives the session that made the link', async () => {
     let { ticket } = await logIn();
     const stepMs = apiLimits.loginLinkMs * 0.8;

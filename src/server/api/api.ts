@@ -288,7 +288,7 @@ function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequ
       return done();
     }
     if (admitLinked(request.raw, route) || !callers.isLocked) return done();
-    callers.admit(request.raw, route.access).then(() => done(), done);
+    callers.admit(request.raw, route).then(() => done(), done);
   });
   app.addHook('onClose', async () => callers.close());
 }

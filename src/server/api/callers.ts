@@ -6,7 +6,8 @@
 // L4. Repeated invalid tokens from one address get increasingly delayed responses. Valid tokens are never delayed.
 // L5. A connection is closed when its token becomes invalid or its machine is removed, so that no watch, session or download
 //     outlives a revocation.
-// L6. A dashboard session acts as its token until either expires or is revoked. It also ends with the session that logged it in.
+// L6. A dashboard session acts as its token until either expires or is revoked. It also ends with the session that logged it in,
+//     and then leaves no credential behind.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -25,6 +26,7 @@ import {
   type SessionCredentials,
 } from './dashboard/credentials.ts';
 import { apiLimits, servingLimits } from './limits.ts';
+import type { Guard } from './spec/route.ts';
 import { TokenConnections, type TokenSubject } from './token-connections.ts';
 
 export type Caller =
@@ -123,7 +125,7 @@ export class Callers {
   }
 
   /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot verify yet, the errors of a read. */
-  async admit(request: IncomingMessage, access: Access): Promise<void> {
+  async admit(request: IncomingMessage, { access, grantsAccess }: Guard): Promise<void> {
     if (!this.isLocked) return;
     if (access === 'public') return admitAs(request, stranger, access);
     const credential = this.#credentials.find(request);
@@ -138,6 +140,12 @@ export class Callers {
       return this.#refuse(request, error);
     }
     admitAs(request, caller, access);
+    if (grantsAccess && caller.kind === 'person' && caller.token?.parent !== undefined)
+      // L6
+      throw new OrionError(
+        'FORBIDDEN',
+        'Another session logged this one in, so it cannot give access that outlives it. Do this there, or in the CLI.',
+      );
   }
 
   async #identify(request: IncomingMessage): Promise<Caller | undefined> {

@@ -76,7 +76,7 @@ export function routeUpgrades(
     const route = findRoute(routes, request.url);
     if (route === undefined)
       throw new OrionError('NOT_FOUND', 'There is no WebSocket endpoint at this path.');
-    if (!admitLinked(request, route) && callers.isLocked) await callers.admit(request, route.access);
+    if (!admitLinked(request, route) && callers.isLocked) await callers.admit(request, route);
     if (!socket.destroyed) await route.upgrade(request, socket, head);
   };
   server.on('upgrade', (request, socket, head) => {

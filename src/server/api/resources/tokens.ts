@@ -19,6 +19,7 @@ export const tokenSpec = {
     method: 'post',
     path: '/api/tokens',
     access: 'admin',
+    grantsAccess: true,
     tag: 'tokens',
     summary: 'Create an access token',
     description: 'The token itself is returned only in this response.',

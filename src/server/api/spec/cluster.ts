@@ -29,6 +29,7 @@ export const memberSpec = {
     method: 'post',
     path: '/api/cluster/peers',
     access: 'admin',
+    grantsAccess: true,
     tag: 'cluster',
     summary: 'Add a peer',
     description:

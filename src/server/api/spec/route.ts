@@ -20,6 +20,8 @@ export interface Route<Path extends string = string, Body extends BodyName = Bod
   readonly access: Access;
   /** A hub may call it on a member through their link, with a role that `access` permits. All other routes are refused there. */
   readonly linked?: true;
+  /** It gives out or accepts a credential that outlives the caller's own, so the session of a phone may not call it. */
+  readonly grantsAccess?: true;
   readonly summary: string;
   readonly description?: string;
   readonly query?: readonly Parameter[];
@@ -40,7 +42,7 @@ export interface Route<Path extends string = string, Body extends BodyName = Bod
 }
 
 /** The part of an entry that decides who may call it. */
-export type Guard = Pick<Route, 'access' | 'linked'>;
+export type Guard = Pick<Route, 'access' | 'linked' | 'grantsAccess'>;
 
 /** Entries by the names under which their handlers refer to them, in the order of the OpenAPI document. Write it `as const`. */
 export type Spec = Readonly<Record<string, Route>>;
