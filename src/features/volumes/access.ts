@@ -11,7 +11,7 @@ import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import type { Restorable } from './history.ts';
 
-/** Throws FORBIDDEN for a developer if a privileged service or job mounts it. */
+/** Throws FORBIDDEN for a developer if a privileged service or job mounts it, or has left it. */
 export function assertUnprotected(
   view: View,
   request: Parameters<typeof restrictedRoleOf>[0],

@@ -37,6 +37,7 @@ import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { switchToVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
+import { withRoleOf } from './apply-protection.ts';
 import { withResult } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
 
@@ -61,10 +62,7 @@ const participles = { move: 'moved', restore: 'restored', import: 'imported' } a
 function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): ApplyResult {
   const { id, name, to, operation: kind } = command;
   const sources = command.operation === 'move' ? {} : command.sources;
-  const filled = Object.entries(sources).map(
-    ([one, source]) =>
-      overlay.get('volume', one) ?? onDisk(overlay, create(overlay, one), diskOfSource(overlay, source)),
-  );
+  const filled = Object.entries(sources).map(([one, source]) => volumeToFill(overlay, one, source));
   const volume = overlay.get('volume', name);
   if (volume === undefined) return notFound('Volume', name);
   if (overlay.volumes().length > volumeLimits.volumesMax)
@@ -129,11 +127,16 @@ function create(overlay: Overlay, name: string): Volume {
   return volume;
 }
 
-/** A volume that a restore creates inherits the disk. */
-const diskOfSource = (overlay: Overlay, source: DataSource): string | undefined =>
-  source.kind === 'kept' || source.kind === 'copy' || source.kind === 'backup'
-    ? overlay.get('volume', source.volume)?.spec.disk
-    : undefined;
+/** A volume that a restore creates inherits the disk and the role. */
+function volumeToFill(overlay: Overlay, name: string, source: DataSource): Volume {
+  const from = source.kind === 'path' || source.kind === 'docker' ? undefined : source.volume;
+  const disk = overlay.get('volume', from ?? '')?.spec.disk;
+  return withRoleOf(
+    overlay,
+    overlay.get('volume', name) ?? onDisk(overlay, create(overlay, name), disk),
+    from,
+  );
+}
 
 function onDisk(overlay: Overlay, volume: Volume, disk: string | undefined): Volume {
   if (disk === undefined) return volume;

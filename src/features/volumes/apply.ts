@@ -14,6 +14,7 @@ import { createVolumes } from './apply-manifest.ts';
 import { mirrorAppliers } from './apply-mirrors.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
+import { protectLeftVolumes } from './apply-protection.ts';
 import { volumeRoles } from './apply-roles.ts';
 import { endTask, startTask, startTasks } from './apply-tasks.ts';
 import type { VolumeCommand } from './schema.ts';
@@ -37,9 +38,10 @@ export const volumeState = {
   },
   roles: volumeRoles,
   sections: { volumes: createVolumes },
-  afterCommand: (overlay) => {
+  afterCommand: (overlay, before) => {
     recordImageOrigins(overlay);
     placeVolumes(overlay);
+    protectLeftVolumes(overlay, before);
     fenceGroups(overlay);
   },
 } satisfies FeatureState<VolumeCommand>;

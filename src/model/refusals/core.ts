@@ -249,6 +249,8 @@ export const coreRefusals = {
     `Changing the ${toNoun(kind)} "${name}" needs the role admin.`,
   'admin-setting': (name: string) => `The setting "${name}" configures the cluster. ${needsAdmin}`,
   'admin-secret': (name: string, user: Phrase) => `The secret "${name}" belongs to ${user}. ${needsAdmin}`,
+  'admin-volume': (name: string) =>
+    `The volume "${name}" has the data of a privileged service or job. ${needsAdmin}`,
   'admin-files': (name: string) =>
     `"${name}" would mount the stored files of a privileged service or job. ${needsAdmin}`,
   'cluster-itself': () => 'the cluster itself',
@@ -281,6 +283,7 @@ export const coreRefusals = {
   mounts: (source: string) => `mounts ${source}`,
   'uses-admin-secret': (user: Phrase) => `uses a secret of ${user}`,
   'reaches-privilege': (privilege: Phrase, ...path: Phrase[]) => [...path, privilege].join(' that '),
+  'mounts-admin-volume': (name: string) => `mounts the volume "${name}" of a privileged service or job`,
   'shares-namespace': (name: string) => `shares a namespace with "${name}"`,
   'shares-volume': (name: string, volume: string) => `shares the volume "${volume}" with "${name}"`,
   'calls-webhook': (name: string) => `has the secret of the webhook of "${name}"`,

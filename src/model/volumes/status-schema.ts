@@ -244,6 +244,10 @@ export const storedStatusShape = {
   mirror: mirrorSchema.optional().describe('With `device`: the second node that gets each write.'),
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
   hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
+  needsAdmin: z
+    .literal(true)
+    .optional()
+    .describe('It has the data of a privileged service or job that no longer mounts it.'),
   abandonedEpoch: z
     .int()
     .min(1)

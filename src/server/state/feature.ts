@@ -4,6 +4,7 @@ import type { ApplyResult, CommandBody } from '../../model/command.ts';
 import type { CommandOf } from './apply/validate.ts';
 import type { CommandRoles } from './command-roles.ts';
 import type { Overlay } from './overlay.ts';
+import type { View } from './view.ts';
 
 /** `sections` are those of all features, for a command that applies manifests. */
 export type Applier<Body> = (
@@ -31,7 +32,7 @@ export interface FeatureState<Body extends CommandBody> {
   /** By the names of its manifest sections. */
   readonly sections?: Readonly<Record<string, SectionApplier>>;
   /** Runs after every command that was not refused, to update rows that derive from others. It must return early if none changed. */
-  readonly afterCommand?: (overlay: Overlay) => void;
+  readonly afterCommand?: (overlay: Overlay, before: View) => void;
   /** The role of each command that a user can send, and of each of its fields. */
   readonly roles?: CommandRoles<Body>;
 }

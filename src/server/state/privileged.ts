@@ -1,7 +1,8 @@
 // The one definition of a privileged service or job: one through which a developer could reach root, or a secret of admins.
 // It holds in a secure cluster from level 3 on.
 //
-// P1. A program is privileged by its own fields (src/model/security/privileges.ts), or because it uses a reserved secret.
+// P1. A program is privileged by its own fields (src/model/security/privileges.ts), or because it uses a reserved secret, or
+//     mounts data that a privileged one has left (src/features/volumes/apply-protection.ts).
 // P2. So is every program that can influence a privileged one: it shares a namespace or a volume with it, its output is that one's input,
 //     or it has the secret of that one's webhook. Level 3 follows one volume and no input, and does not pass on the privilege of a secret.
 // P3. A program includes its replicas of older revisions, which hooks and `exec` reach, and the revision to which a failed rollout reverts.
@@ -72,6 +73,7 @@ export class Privileges {
   readonly #indexes = new Map<Index, ReadonlyMap<string, Group>>();
   /** P5: these neither are privileged, nor lead to a member that is. */
   readonly #harmless = new Set<Member | Group>();
+  #isAssumedSecure = false;
   #directories: Permitted['directories'] | undefined;
 
   /** `pending`: services and jobs that a command is about to write. They count in addition to those in `rows`. */
@@ -85,8 +87,15 @@ export class Privileges {
     return new Privileges(rowsOf(view));
   }
 
+  /** Answers as if the cluster were secure. */
+  static ifSecure(rows: Rows): Privileges {
+    const privileges = new Privileges(rows);
+    privileges.#isAssumedSecure = true;
+    return privileges;
+  }
+
   get isEnforced(): boolean {
-    return this.rows.level >= 3 && this.rows.security.cluster?.mode === 'locked';
+    return this.rows.level >= 3 && (this.#isAssumedSecure || this.rows.security.cluster?.mode === 'locked');
   }
 
   /** Why `owner` is privileged, such as "mounts /etc". Undefined if it is not. */
@@ -139,9 +148,15 @@ export class Privileges {
   }
 
   protectionOfVolumes(names: readonly string[]): Reason | undefined {
+    const marked = this.isEnforced ? this.#markedAmong(names) : undefined;
+    if (marked !== undefined) return ['admin-volume', marked];
     return this.protectionOfNamed(
       names.flatMap((name) => this.rows.get('volume', name)?.status.usedBy ?? []),
     );
+  }
+
+  #markedAmong(volumes: readonly string[]): string | undefined {
+    return volumes.find((name) => this.rows.get('volume', name)?.status.needsAdmin === true);
   }
 
   /** Why a developer may neither use nor replace `secret`. */
@@ -293,16 +308,23 @@ export class Privileges {
       rows.get('setting', mountsSetting)?.spec.data,
     ));
     const permitted = { directories, inherited, level: rows.level };
+    const volumes = [...new Set(programs.flatMap(volumeNamesOf))];
+    const ownPrivilege = (): Reason | undefined => {
+      const marked = this.#markedAmong(volumes);
+      return (
+        firstOf(programs, (one) => privilegeOf(one, permitted)) ??
+        (marked === undefined ? undefined : ['mounts-admin-volume', marked])
+      );
+    };
     let found: { readonly privilege: Reason | undefined } | undefined;
     return {
       owner,
       name: nameOf(owner),
       programs,
       uses,
-      volumes: [...new Set(programs.flatMap(volumeNamesOf))],
+      volumes,
       joins: programs.flatMap(joinedServicesOf),
-      privilege: () =>
-        (found ??= { privilege: firstOf(programs, (one) => privilegeOf(one, permitted)) }).privilege,
+      privilege: () => (found ??= { privilege: ownPrivilege() }).privilege,
     };
   }
 }

@@ -291,7 +291,7 @@ export class State implements View {
       const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role });
       const result = runCommand(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
-      afterCommand(overlay);
+      afterCommand(overlay, this);
       const sealed = overlay.seal();
       const refusal =
         (role === 'developer' ? refusalForDeveloper(this, command, sealed.changes) : undefined) ??

@@ -8,6 +8,7 @@ import type { CommandRoles } from '../command-roles.ts';
 import type { Applier, Appliers, FeatureState, SectionApplier } from '../feature.ts';
 import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
+import type { View } from '../view.ts';
 import { dropUnusedFileKeys } from './file-keys.ts';
 import { dropVersionsOfDeleted } from './kept-values.ts';
 
@@ -31,8 +32,8 @@ export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): 
   return apply(overlay, command, sectionAppliers);
 }
 
-export function afterCommand(overlay: Overlay): void {
-  for (const state of states) state.afterCommand?.(overlay);
+export function afterCommand(overlay: Overlay, before: View): void {
+  for (const state of states) state.afterCommand?.(overlay, before);
   dropUnusedFileKeys(overlay);
   dropVersionsOfDeleted(overlay);
 }

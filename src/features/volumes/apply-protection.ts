@@ -1,0 +1,41 @@
+// Lets data keep its role after the privileged service or job that wrote it (src/server/state/privileged.ts). From level 5 on.
+//
+// K1. A volume gets `needsAdmin` when its last privileged user leaves it, and so does a volume that is restored from a protected one.
+//     This also happens in an insecure cluster, which may be secured later.
+// K2. Whatever mounts such a volume is privileged, so only an admin can add a mount. That ends the mark, and the users decide again.
+
+import type { Volume } from '../../model/objects.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { Privileges } from '../../server/state/privileged.ts';
+import { rowsOf } from '../../server/state/rows.ts';
+import type { View } from '../../server/state/view.ts';
+import { withField } from '../../server/state/with-field.ts';
+
+function mark(overlay: Overlay, volume: Volume, needsAdmin: true | undefined): Volume {
+  if (volume.status.needsAdmin === needsAdmin) return volume;
+  const marked = { ...volume, status: withField(volume.status, 'needsAdmin', needsAdmin) };
+  overlay.put('volume', marked);
+  return marked;
+}
+
+/** Call it after `usedBy` has been derived. */
+export function protectLeftVolumes(overlay: Overlay, before: View): void {
+  if (overlay.level < 5 || !overlay.changes('volume', ({ status }) => status.usedBy)) return;
+  const [earlier, now] = [Privileges.ifSecure(rowsOf(before)), Privileges.ifSecure(overlay)];
+  const left: Volume[] = [];
+  for (const volume of overlay.volumes()) {
+    const { usedBy } = volume.status;
+    const users = overlay.before('volume', volume.metadata.name)?.status.usedBy ?? [];
+    if (usedBy.some((name) => !users.includes(name))) mark(overlay, volume, undefined); // K2
+    else if (earlier.protectionOfNamed(users.filter((name) => !usedBy.includes(name)))) left.push(volume);
+  }
+  for (const volume of left.filter(({ status }) => now.protectionOfNamed(status.usedBy) === undefined))
+    mark(overlay, volume, true); // K1
+}
+
+/** K1. `from`: the volume whose history fills it. Returns `volume` as it is stored. */
+export function withRoleOf(overlay: Overlay, volume: Volume, from: string | undefined): Volume {
+  if (overlay.level < 5 || from === undefined || from === volume.metadata.name) return volume;
+  const isProtected = Privileges.ifSecure(overlay).protectionOfVolumes([from]) !== undefined;
+  return isProtected ? mark(overlay, volume, true) : volume;
+}

@@ -1,0 +1,87 @@
+// Data keeps its role when its privileged service leaves it.
+
+import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { protectionOf } from '../../src/server/state/authorization.ts';
+import { Privileges } from '../../src/server/state/privileged.ts';
+import { CopyWorld, mounting } from '../control/copy-world.ts';
+import { Lab } from './lab.ts';
+import { asDeveloper, secure } from './roles.ts';
+
+function manifest(owner: string, spec: object): CommandBody {
+  const text = JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: owner }, spec });
+  return { kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: true };
+}
+
+const raised = { container: { capAdd: ['NET_ADMIN'] } };
+const keys = { volume: 'keys', target: '/keys' };
+const plain = { name: 'vpn', image: 'app', mounts: [keys] };
+const vpn = { ...plain, ...raised };
+const helper = { ...plain, name: 'helper' };
+
+function applied(lab: Lab, ...steps: readonly (readonly object[])[]): Lab {
+  for (const services of steps) expect(lab.refusal(manifest('ops', { services }))).toBeUndefined();
+  return lab;
+}
+
+const needsAdmin = (lab: Lab, volume = 'keys'): boolean =>
+  Privileges.in(lab.state).protectionOfVolumes([volume]) !== undefined;
+
+test.each([
+  ['is deleted', [[vpn], []], true],
+  ['loses the mount', [[vpn], [{ ...vpn, mounts: [] }]], true],
+  ['leaves it to another service', [[vpn, helper], [helper]], true],
+  ['returns, and is deleted again', [[vpn], [], [vpn], []], true],
+  ['was never privileged', [[plain], []], false],
+  ['gives up its privilege first', [[vpn], [plain], []], false],
+  ['outlasts another user, and gives up its privilege', [[vpn, helper], [vpn], [plain]], false],
+  ['is deleted, and an admin mounts it in an ordinary service', [[vpn], [], [helper]], false],
+])('if its service %s, a volume needs an admin: %j', (_name, steps, expected) => {
+  expect(needsAdmin(applied(secure(5), ...steps))).toBe(expected);
+});
+
+test('the mark is not set below level 5, and is set before a cluster is secured', () => {
+  expect(needsAdmin(applied(secure(4), [vpn], []))).toBe(false);
+  const lab = new Lab();
+  lab.raiseLevel(5);
+  expect(needsAdmin(applied(lab, [vpn], []))).toBe(false);
+  expect(needsAdmin(secure(5, 'locked', lab))).toBe(true);
+});
+
+test.each<[string, CommandBody]>([
+  ['delete it', { kind: 'volume.delete', name: 'keys' }],
+  ['mount it under the former names', manifest('ops', { services: [plain] })],
+  [
+    'mount it read-only',
+    manifest('mine', { services: [{ ...helper, mounts: [{ ...keys, readOnly: true }] }] }),
+  ],
+  ['mount it in a job', manifest('ops', { jobs: [helper] })],
+  ['change its settings', manifest('ops', { volumes: [{ name: 'keys', copies: 0 }] })],
+])('a developer cannot %s', (_name, command) => {
+  const codes = [vpn, plain].map((service) => asDeveloper(applied(secure(5), [service], []), command));
+  expect(codes).toEqual(['FORBIDDEN', 'OK']);
+});
+
+test('a service that still mounts it stays privileged', () => {
+  const lab = applied(secure(5), [vpn, helper], [helper]);
+  expect(protectionOf(lab.state, lab.service('helper'))).toContain('mounts the volume "keys"');
+});
+
+test.each([
+  [raised, true],
+  [{}, false],
+])('a restored copy of the volume of a service with %j needs an admin: %j', async (fields, expected) => {
+  const world = await CopyWorld.with({ services: { db: { ...mounting('data'), ...fields } } });
+  secure(5, 'locked', world.lab);
+  const sources = { old: { kind: 'kept', volume: 'data', id: 'kept' } } as const;
+  const restore = {
+    kind: 'volume.begin',
+    operation: 'restore',
+    id: 'a',
+    name: 'old',
+    to: 'n1',
+    sources,
+  } as const;
+  expect([world.run(restore).kind, needsAdmin(world.lab, 'old')]).toEqual(['done', expected]);
+});
