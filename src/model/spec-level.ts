@@ -71,7 +71,7 @@ const scheduleLevel = ({ schedule = [] }: JobSpec): number => (schedule.some(isI
 /** Of `orion restart --pull`. */
 const pullLevel = 3;
 
-const volumeLevels = { manyWriters: 4, disk: 4, sync: 4, size: 4 } as const;
+const volumeLevels = { manyWriters: 4, disk: 4, sync: 4, size: 4, cache: 5 } as const;
 
 const backupLevel = ({ backup }: ListedVolume): number =>
   typeof backup === 'object' && backup.keep === 'off' ? 4 : firstLevel;
@@ -123,6 +123,7 @@ const appOptionsLevel = (spec: ServiceSpec | JobSpec): number =>
 const specLevel = (spec: ServiceSpec): number =>
   Math.max(
     levelIn(spec, fieldLevels),
+    levelIn(spec.imageVolumes ?? {}, volumeLevels),
     levelIn(spec.placement, placementLevels),
     levelIn(spec.resources, resourcesLevels),
     levelIn(spec.rollout ?? {}, rolloutLevels),

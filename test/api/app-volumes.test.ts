@@ -24,20 +24,23 @@ const list = async ({ metadata: { name, uid } }: Volume) =>
     reader: 'n1',
   })) ?? [];
 
-async function started(together = true, more: readonly string[] = []) {
+async function started(together = true, more: readonly string[] = [], cache?: boolean) {
+  const services = { db: mounting('data'), web: mounting('files', 'cache', ...more) };
   const world = await CopyWorld.with({
     together,
-    services: { db: mounting('data'), web: mounting('files', 'cache', ...more) },
+    services,
     volumes: [{ name: 'cache', copies: 0 }],
   });
-  world.lab.raiseLevel(4);
+  world.lab.raiseLevel(cache === undefined ? 4 : 5);
+  if (cache !== undefined)
+    world.applyApp({ together, services, volumes: [{ name: 'cache', copies: 0, cache }] });
   return { world, ask: await followerOf(world, { backups: { list } }) };
 }
 
 test('the history has a row for each moment, with the volumes that it lacks', async () => {
   const { ask } = await started();
   expect((await ask<AppHistory>(history, '200', { path })).moments).toMatchObject([
-    { id: expect.stringMatching(/^copy-/), lacks: ['cache'], isComplete: true },
+    { id: expect.stringMatching(/^copy-/), lacks: ['cache'], isComplete: false },
     { id: 'a0000003', lacks: ['cache', 'files'], isComplete: false },
     { id: 'a0000002', lacks: ['cache'], isComplete: true },
     { id: 'a0000001', entries: { files: { id: 'b0000001' } } },
@@ -60,13 +63,26 @@ test.each([
 });
 
 test('an incomplete moment is refused, and a copy on another node is not held up by a cache', async () => {
-  const { world, ask } = await started();
+  const { world, ask } = await started(true, [], true);
   expect(await ask(restore, '409 CONFLICT', { path, body: { at: 'a0000003' } })).toMatchObject({
     detail: expect.stringContaining('`orion volume restore app/shop --at a0000002`'),
   });
   const [copy] = (await ask<AppHistory>(history, '200', { path })).moments;
   await ask(restore, '202', { path, body: { at: copy?.id } });
   expect(world.row('files').status.operation).toMatchObject({ to: world.status().holders?.[0] });
+});
+
+test.each([
+  [undefined, 'up', '409 CONFLICT'],
+  [undefined, 'lost', '202'],
+  [false, 'lost', '409 CONFLICT'],
+] as const)('a copy lacks a volume with cache: %s, whose node is %s: %s', async (cache, node, response) => {
+  const { world, ask } = await started(true, [], cache);
+  if (node === 'lost') world.kill('n1');
+  await world.pass(20);
+  const [copy] = (await ask<AppHistory>(history, '200', { path })).moments;
+  await ask(restore, response, { path, body: { at: copy?.id } });
+  expect(world.row('files').status.operation !== undefined).toBe(response === '202');
 });
 
 test.each([

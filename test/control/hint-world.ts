@@ -28,7 +28,7 @@ export class HintWorld {
   /** By node. Only the volumes that it owns at that moment are held back, in that epoch. */
   readonly #faults = new Map<
     string,
-    { readonly kind: VolumeFault['kind']; readonly volumes: readonly Volume[] }
+    { readonly kind: VolumeFault['kind']; readonly volumes: readonly Volume[]; readonly isPartial?: boolean }
   >();
   #api: Promise<{ readonly url: string; readonly close: () => Promise<unknown> }> | undefined;
 
@@ -120,6 +120,12 @@ export class HintWorld {
     world.run({ kind: 'node.places', fence: world.lab.fence, node, places });
   }
 
+  /** As `breakDisk`, but the other volumes of the node are on a disk that works. */
+  loseVolumes(node: string, kind: VolumeFault['kind'], names: readonly string[]): void {
+    this.#faults.set(node, { kind, volumes: names.map((name) => this.world.row(name)), isPartial: true });
+    this.world.processesOf(node).clear();
+  }
+
   /** Returns after the work that the command has begun. */
   async orion(...words: readonly string[]): Promise<Outcome> {
     this.#api ??= this.#serve();
@@ -167,10 +173,10 @@ export class HintWorld {
   }
 
   #faultsOf(node: string): VolumeFault[] {
-    const { kind, volumes = [] } = this.#faults.get(node) ?? {};
+    const { kind, volumes = [], isPartial = kind === 'heldBack' } = this.#faults.get(node) ?? {};
     return this.volumes.flatMap(({ metadata: { name, uid }, status: { epoch, node: owner } }) => {
       const isHit =
-        kind !== 'heldBack' || volumes.some((one) => one.metadata.uid === uid && one.status.epoch === epoch);
+        !isPartial || volumes.some((one) => one.metadata.uid === uid && one.status.epoch === epoch);
       return kind !== undefined && owner === node && isHit
         ? [{ name, uid, epoch, kind, message: 'it is broken', isSettled: true as const }]
         : [];

@@ -346,12 +346,13 @@ test(
 );
 
 test.each([
-  ['a cache', { copies: 0 }, true],
+  ['a cache', { cache: true }, true],
   ['a second mirror', synchronous, true],
   ['a copied volume', { failover: 'auto' }, false],
 ])('only current mirrors and a quorum lose nothing, next to %s', async (_, other, isLossless) => {
   const world = await CopyWorld.with({ services: {} });
   const devices = addMirrors(world);
+  world.lab.raiseLevel(5);
   devices.phase = 'syncing';
   world.applyApp({
     services: { db: mounting('data', 'other') },
@@ -366,4 +367,21 @@ test.each([
   expect(survivalLine(shopIn(world)).includes('loses nothing')).toBe(isLossless);
   expect(world.status().losesNothing ?? false).toBe(isLossless);
   expect(shopIn(world, { voters: ['n1'] }).status.losesNothing).toBeUndefined();
+});
+
+test.each([
+  [{ copies: 0 }, 'yes:', ['library']],
+  [{ cache: true }, 'yes:', undefined],
+  [{ copies: 0, cache: false }, 'no: no-copy', undefined],
+])('the verdict for a volume with %j is %s, and names the loss of %j', async (settings, summary, lost) => {
+  const world = await CopyWorld.with({ services: {} });
+  world.lab.raiseLevel(5);
+  world.applyApp({
+    services: { db: mounting('data', 'library') },
+    volumes: [automatic, { ...settings, name: 'library' }],
+  });
+  await world.pass(8);
+  const shop = shopIn(world);
+  expect([summaryOf(shop), shop.status.startsEmpty]).toEqual([summary, lost]);
+  expect(survivalLine(shop).includes('loses all data of library')).toBe(lost !== undefined);
 });

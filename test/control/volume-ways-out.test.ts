@@ -13,8 +13,9 @@ const cache = { name: 'cache', copies: 0 };
 const files = { name: 'files', copies: 0, backup: { to: 'nas' } };
 
 /** The app runs on n1, and has its copies and backups. */
-async function running(app: Parameters<CopyWorld['applyApp']>[0]): Promise<HintWorld> {
+async function running(app: Parameters<CopyWorld['applyApp']>[0], level = 4): Promise<HintWorld> {
   const it = await HintWorld.start();
+  if (level > 4) it.world.lab.raiseLevel(level);
   onTestFinished(() => it.close());
   expect(it.world.applyApp(app).kind).toBe('applied');
   await it.pass(6);
@@ -76,14 +77,61 @@ test('the old directory of a cache does not return while its service is stopped'
 
 test.each([
   [cache, ['db@n2']],
+  [{ name: 'cache', cache: true }, ['db@n2']],
+  [{ ...files, cache: true }, ['db@n2']],
+  [{ ...cache, cache: false }, []],
   [files, []],
-])('an automatic failover empties only a cache: %j', async (other, where) => {
-  const it = await running({
-    services: { db: mounting('data', other.name) },
-    volumes: [{ name: 'data', failover }, other],
-  });
+])('an automatic failover empties only what is expendable: %j', async (other, where) => {
+  const it = await running(
+    {
+      services: { db: mounting('data', other.name) },
+      volumes: [{ name: 'data', failover }, other],
+    },
+    5,
+  );
   await lose(it);
   expect(it.world.where()).toEqual(where);
+});
+
+test('a volume with `cache: false` starts empty only on request', async () => {
+  const volumes = [{ name: 'library', copies: 0, cache: false }];
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  await lose(it);
+  expect(await orion(it, 'volume failover data --yes', 5)).toMatch(/library .* no cache.*--empty/);
+  await orion(it, 'volume failover data --empty --yes');
+  expect(it.world.where()).toEqual(['db@n2']);
+});
+
+test.each([
+  [{ copies: 0 }, 'n1'],
+  [{ cache: true }, 'n2'],
+])('if a working node loses another volume of its group, one with %j ends on %s', async (settings, node) => {
+  const volumes = [
+    { name: 'data', failover },
+    { name: 'library', ...settings },
+  ];
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  it.world.disk('n1').directories.delete('data');
+  await it.pass(20);
+  expect(it.world.status().node).toBe('n1');
+  await orion(it, 'volume failover data --yes');
+  expect([it.world.status().node, it.world.status('library').node]).toEqual(['n2', node]);
+  if (node === 'n1') await orion(it, 'volume move library n2');
+  expect([it.world.where(), it.world.events('VolumeEmptied').length]).toEqual([
+    ['db@n2'],
+    Number(node === 'n2'),
+  ]);
+});
+
+test('no automatic failover leaves a library behind that is intact on another disk', async () => {
+  const volumes = [
+    { name: 'data', failover },
+    { name: 'library', copies: 0 },
+  ];
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  it.loseVolumes('n1', 'failing', ['data']);
+  await it.pass(20);
+  expect([it.world.status().node, it.world.events('VolumeEmptied')]).toEqual(['n1', []]);
 });
 
 test('a cache also starts empty in a restored cluster', async () => {

@@ -53,6 +53,21 @@ services:
 volumes: { data: {}, cache: {} }
 `;
 
+test.each([
+  ['copies: 2, failover: auto, backup: { to: nas }', 'cache: true', { cache: true }],
+  ['cache: true', 'copies: 1', { copies: 1 }],
+])('of the defaults %s, a volume with %s inherits none', (defaults, own, settings) => {
+  const text = compose.replace(
+    /x-orion:.*?services:/s,
+    `x-orion: { ${defaults}, volumes: { cache: { ${own} } } }\nservices:`,
+  );
+  const { sections } = new ComposeApp(folderWith({ 'compose.yaml': text })).manifest;
+  expect(sections?.volumes?.find(({ name }) => name === 'app-cache')).toEqual({
+    name: 'app-cache',
+    ...settings,
+  });
+});
+
 test('the schema for editors checks only x-orion', () => {
   const validate = new Ajv({ strict: false }).compile(composeSchema());
   expect(validate(parse(compose))).toBe(true);

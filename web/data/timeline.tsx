@@ -5,7 +5,7 @@ import type { OrionClient } from '../../src/client/client.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { Moment } from '../../src/model/volumes/history-schema.ts';
 import { hasReachableCopy, leadOf } from '../../src/model/volumes/moments.ts';
-import { isCache } from '../../src/model/volumes/policy.ts';
+import { isExpendable } from '../../src/model/volumes/policy.ts';
 import { effectsOf, fateOf, keptText, namesIn, whereOf } from '../../src/views/explain/history-text.ts';
 import { ask, line, write } from '../../src/views/model/questions.ts';
 import { printable } from '../../src/views/text.ts';
@@ -88,7 +88,9 @@ export function Timeline(props: TimelineProps): VNode {
 }
 
 function confirmRestore(moment: Moment, { name, volumes, moments, restore }: TimelineProps): void {
-  const omitted = volumes.filter((one) => !Object.hasOwn(moment.entries, one.metadata.name) && !isCache(one));
+  const omitted = volumes.filter(
+    (one) => !Object.hasOwn(moment.entries, one.metadata.name) && !isExpendable(one),
+  );
   const warnings = omitted.map((one) => {
     const volume = one.metadata.name;
     const hasCopy = hasReachableCopy(

@@ -30,6 +30,8 @@ export interface RolloutRequest extends Omit<RolloutKeep, 'volumes'> {
 /** The other volumes of the request were copied locally at `time`. */
 export interface RolloutData extends Pick<Generation, 'time'> {
   readonly onHolders?: readonly VolumeId[];
+  /** Those on the holders were copied locally, too. */
+  readonly isAllLocal?: true;
   readonly skipped?: { readonly volumes: readonly VolumeId[]; readonly reason: string };
 }
 

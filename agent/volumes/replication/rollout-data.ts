@@ -2,6 +2,7 @@
 //
 // A small group gets a local copy, so that a restore leaves it on its node. The holders keep a large one as thin data. Without a
 // holder, a large volume is copied only with reflinks, or if its manifest asks for that.
+// A volume without copies ties a restore to this node, so its group also gets a local copy if all its volumes allow one.
 
 import { dirname } from 'node:path';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
@@ -60,6 +61,8 @@ export async function keepForRollout(
     if (signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
     obstacle = `its holder has not kept it (${messageOf(error)})`;
   }
+  if (order.volumes.some(({ isCopied }) => !isCopied) && (await tooLargeOf(volumes)).length === 0)
+    return { ...(await ways.copyLocally(volumes, directory)), onHolders, isAllLocal: true };
   const left = volumes.filter((one) => !onHolders.includes(one));
   const tooLarge = await tooLargeOf(left);
   const local = left.filter((one) => !tooLarge.includes(one));

@@ -5,7 +5,7 @@ import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
 import { mirrorLimits } from '../../model/volumes/mirrors.ts';
 import { holderDiskHint } from '../../model/volumes/places.ts';
-import { policyOf } from '../../model/volumes/policy.ts';
+import { policyOf, uncopiedHint } from '../../model/volumes/policy.ts';
 import { isCopied } from '../volumes/control/copies.ts';
 import { groupIn } from '../volumes/control/groups.ts';
 import { overdueSecondsOf } from '../volumes/control/live-status.ts';
@@ -72,7 +72,7 @@ function unheldVolume({ view }: Facts, volume: Volume): Finding | undefined {
     summary:
       hint !== undefined
         ? `Volume ${name} has ${state}, and ${hint}.`
-        : `Volume ${name} has ${state}. Add a node, free disk space on one, or lower \`copies\`.`,
+        : `Volume ${name} has ${state}. Add a node, free disk space on one, or ${count === 0 ? uncopiedHint : 'lower `copies`'}.`,
     forMs: builtInDelayMs.volume,
   };
 }

@@ -3,12 +3,12 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { AppMembers } from '../../model/apps.ts';
-import type { Service } from '../../model/objects.ts';
+import type { Service, Volume } from '../../model/objects.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { isGood } from '../../model/services/revert.ts';
 import { partsOfImage, runOf } from '../../model/services/updates.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
-import { isCache } from '../../model/volumes/policy.ts';
+import { isAnchored, isCache } from '../../model/volumes/policy.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
 import { keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
 import type { Propose } from '../../server/control/leader-loop.ts';
@@ -87,7 +87,7 @@ export class Preparation {
       if (error !== undefined) return { message: `its data could not be kept: ${error}` };
       const isRestorable = (): boolean => typeof planRestore(this.#parts, group, keptAt) !== 'string';
       if (!(await this.#until(isRestorable, updateLimits.reconnectMs)))
-        return { message: 'no single node has kept all its data: give each of its volumes a copy' };
+        return { message: `no single node has kept all its data: ${keepHint(group)}` };
     }
     return undefined;
   }
@@ -138,7 +138,13 @@ export class Preparation {
         return failure === undefined ? undefined : { message: failure, isRejected: true };
       obstacles.set(at, `on ${at}, ${obstacle}`);
     }
-    return untried([...obstacles.values()].join('; ') || 'no trusted node with an engine has all its data');
+    const anchored = anchoredIn(groupsOfApp(this.#parts.view, this.#app).flatMap(({ volumes }) => volumes));
+    const reasons = [...obstacles.values()].join('; ') || 'no trusted node with an engine has all its data';
+    return untried(
+      anchored === ''
+        ? reasons
+        : `${reasons}; without a copy or \`cache: true\`, ${anchored} cannot be tried on another node`,
+    );
   }
 
   /** Undefined if the node does not respond. */
@@ -211,6 +217,19 @@ export class Preparation {
 const untried = (obstacle: string): Failure => ({
   message: `the trial could not run (${obstacle}); --no-trial updates without it`,
 });
+
+const anchoredIn = (volumes: readonly Volume[]): string =>
+  volumes
+    .filter(isAnchored)
+    .map(({ metadata }) => metadata.name)
+    .join(', ');
+
+function keepHint({ volumes }: VolumeGroup): string {
+  const anchored = anchoredIn(volumes);
+  return anchored === ''
+    ? 'give each of its volumes a copy'
+    : `give ${anchored} a copy or \`cache: true\`, or set \`keepBeforeRollout: 1\` for the other volumes, so that their node keeps them, too`;
+}
 
 /** A cache starts empty. */
 const triedVolumesOf = ({ volumes }: VolumeGroup): { name: string; uid: string }[] =>

@@ -7,7 +7,7 @@ import { volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
 import type { AppHistory, AppRestoreBody, AppWork, Moment } from '../../model/volumes/history-schema.ts';
 import { inHistoryOrder, lastMsOf, newestFirst } from '../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, leadOf, momentsOf } from '../../model/volumes/moments.ts';
-import { isCache } from '../../model/volumes/policy.ts';
+import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { originOf } from '../../server/api/submit.ts';
@@ -15,7 +15,8 @@ import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
 import { assertOwnEntry, assertUnprotected, visibleEntries } from './access.ts';
 import { appVolumeSpec } from './app-spec.ts';
-import { restoreOf } from './control/failover-plan.ts';
+import type { VolumeFacts } from './control/copies.ts';
+import { isLost, restoreOf } from './control/failover-plan.ts';
 import type { HistoryParts } from './history-routes.ts';
 import {
   type Backups,
@@ -45,7 +46,10 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       entries: visibleEntries(view, request, one.volume, one.entries),
     });
     return sendJson(reply, 200, {
-      ...historyOf(listed.map((group) => group.map(visible))),
+      ...historyOf(
+        listed.map((group) => group.map(visible)),
+        { view, states: parts.states },
+      ),
       asOf: new Date(parts.clock.wallMs()).toISOString(),
       warnings: [
         ...listed.flat().flatMap(({ error }) => error ?? []),
@@ -88,7 +92,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const body = await call.readBody();
     const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
     for (const volume of groups.flat()) assertUnprotected(context.unredactedView, request.raw, volume);
-    const { moment, listed } = await momentAt(parts, { app: params.name, groups, at: body.at });
+    const { moment, listed } = await momentAt(parts, view, { app: params.name, groups, at: body.at });
     if (moment.isPartial && body.partial !== true)
       throw new OrionError(
         'CONFLICT',
@@ -109,9 +113,11 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const to = lead.kind === 'backup' ? site?.to : lead.node;
     if (to === undefined)
       throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
-    // If a complete moment is on another node, the caches that it lacks start empty there, as they would after a failover.
-    const leavesCaches = moment.isComplete && moment.lacks.length > 0 && to !== first.status.node;
-    const emptied = namesOf(volumesWithoutSource(moment, listed, to, view));
+    // If a moment is on another node, the caches that it lacks start empty there, as they would after a failover.
+    const lacking = listed.filter(({ volume }) => moment.lacks.includes(volume.metadata.name));
+    const leavesCaches =
+      lacking.length > 0 && lacking.every(({ volume }) => isCache(volume)) && to !== first.status.node;
+    const emptied = namesOf(volumesWithoutSource(lacking, to, view));
     const id = await beginOperation(call, {
       operation: 'restore',
       name: first.metadata.name,
@@ -156,14 +162,9 @@ function groupsToRestore(app: string, groups: Groups, { at, group }: AppRestoreB
 }
 
 /** The volumes that a partial moment lacks, and whose data is neither on `to` nor in a reachable copy. */
-const volumesWithoutSource = (
-  moment: Moment,
-  listed: readonly ListedHistory[],
-  to: string,
-  view: View,
-): Volume[] =>
-  listed
-    .filter(({ volume }) => moment.lacks.includes(volume.metadata.name) && !isCache(volume))
+const volumesWithoutSource = (lacking: readonly ListedHistory[], to: string, view: View): Volume[] =>
+  lacking
+    .filter(({ volume }) => !isExpendable(volume))
     .filter(
       ({ volume, entries }) =>
         volume.status.node !== to && !hasReachableCopy(entries, [...view.nodes.values()]),
@@ -183,9 +184,15 @@ function listAll(
   return Promise.all(groups.map((group) => Promise.all(group.map(list))));
 }
 
-function historyOf(listed: readonly (readonly ListedHistory[])[]): Pick<AppHistory, 'groups' | 'moments'> {
+function historyOf(
+  listed: readonly (readonly ListedHistory[])[],
+  facts: VolumeFacts,
+): Pick<AppHistory, 'groups' | 'moments'> {
   const moments = listed.flatMap((group) =>
-    momentsOf(group.map(({ volume, entries }) => ({ volume, entries: entries.map(withoutSource) }))),
+    momentsOf(
+      group.map(({ volume, entries }) => ({ volume, entries: entries.map(withoutSource) })),
+      (volume) => isLost(volume, facts),
+    ),
   );
   return {
     groups: listed.map((group) => namesOf(group.map(({ volume }) => volume))),
@@ -196,18 +203,20 @@ function historyOf(listed: readonly (readonly ListedHistory[])[]): Pick<AppHisto
 /** Lists the backups, which is slow and may fail, unless `at` is the id of a complete moment on a node. */
 async function momentAt(
   parts: HistoryParts,
+  view: View,
   { app, groups, at }: { readonly app: string; readonly groups: Groups; readonly at: string | undefined },
 ): Promise<{ readonly moment: Moment; readonly listed: readonly ListedHistory[] }> {
   const onNodes = groups.map((group) =>
     group.map((volume) => ({ volume, entries: entriesOnNodes(parts.states, volume) })),
   );
-  const isOnNode = historyOf(onNodes).moments.some(({ id, isComplete }) => id === at && isComplete);
+  const facts = { view, states: parts.states };
+  const isOnNode = historyOf(onNodes, facts).moments.some(({ id, isComplete }) => id === at && isComplete);
   const listed: readonly (readonly ListedHistory[])[] = isOnNode ? onNodes : await listAll(parts, groups);
   for (const { error, doubt } of listed.flat()) {
     if (error !== undefined)
       throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);
     if (at === undefined && doubt !== undefined) throw new OrionError('CONFLICT', doubt);
   }
-  const [moment] = chooseMoments(app, historyOf(listed), at);
+  const [moment] = chooseMoments(app, historyOf(listed, facts), at);
   return { moment: present(moment, 'a group has a moment'), listed: listed.flat() };
 }

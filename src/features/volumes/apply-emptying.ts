@@ -2,8 +2,9 @@
 
 import type { Volume } from '../../model/objects.ts';
 import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
-import { type Intent, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
-import { isCache } from '../../model/volumes/policy.ts';
+import { type Intent, isAlive, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
+import { hasFailedPlace } from '../../model/volumes/places.ts';
+import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withoutWork } from './apply-epoch.ts';
@@ -41,14 +42,21 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
 }
 
 /**
- * The stranded volumes that start empty after a restore or an import: those that the request gave up, and caches unless another
- * volume would keep the app from starting anyway.
+ * The stranded volumes that start empty after a restore or an import: those that the request gave up, and caches and lost
+ * expendable ones unless another volume would keep the app from starting anyway.
  */
 export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volume[] {
   if (overlay.level < 4 || intent.kind === 'move') return [];
   const left = volumesLeftBehind(intent, overlay);
   const stranded = left.filter((one) => isStranded(one, intent, overlay));
   const isGivenUp = ({ metadata }: Volume): boolean => intent.emptied?.includes(metadata.name) === true;
-  const expendable = stranded.filter((one) => isCache(one) || isGivenUp(one));
+  // Up to level 4, nothing tells a cache from a library.
+  const isLost = (one: Volume): boolean =>
+    overlay.level < 5 ||
+    !isAlive(one.status.node, overlay) ||
+    hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
+  const expendable = stranded.filter(
+    (one) => isCache(one) || (isExpendable(one) && isLost(one)) || isGivenUp(one),
+  );
   return expendable.length === left.length ? left : stranded.filter(isGivenUp);
 }

@@ -10,7 +10,7 @@ import type { Assignment, Job, Service } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { groupsOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
-import { automaticFailoverOf, failsOverByItself, isCache } from '../../model/volumes/policy.ts';
+import { automaticFailoverOf, failsOverByItself, isExpendable } from '../../model/volumes/policy.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
@@ -51,7 +51,7 @@ function concernsFences(overlay: Overlay): boolean {
       spec.failover,
       spec.sync,
       status.mirror,
-      overlay.level >= 4 && isCache({ spec }),
+      overlay.level >= 4 && isExpendable({ spec }),
       status.fromImage,
       status.phase,
       status.node,

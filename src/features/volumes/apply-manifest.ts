@@ -132,7 +132,8 @@ function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings
 
 /** Only `off` ends backups: the file does not know of those that were turned on in the dashboard. */
 export function specOf(settings: VolumeSettings, volume: Volume | undefined): VolumeSpec {
-  const { backup = volume?.spec.backup, ...rest } = settings;
+  const { backup = volume?.spec.backup, ...written } = settings;
+  const rest = written.cache === true ? { ...written, copies: 0 } : written;
   return typeof backup === 'object' ? { ...rest, backup } : rest;
 }
 

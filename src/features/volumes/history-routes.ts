@@ -8,6 +8,7 @@ import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { groupNameOf } from '../../model/volumes/app-volumes.ts';
 import { assertWhole, chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
+import { isAnchored } from '../../model/volumes/policy.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -151,7 +152,7 @@ function assertWithGroup(volume: Volume, entry: Restorable, facts: VolumeFacts):
   const { name } = volume.metadata;
   const app = groupNameOf(group, name);
   const all =
-    app === name
+    app === name || group.volumes.some(isAnchored)
       ? ''
       : `restore all its volumes with \`orion volume restore ${app} --at ${entry.id}\`. For this one alone, `;
   throw new OrionError(

@@ -4,7 +4,7 @@ import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { presentMs } from '../../model/volumes/ages.ts';
 import { diskDirectory } from '../../model/volumes/places.ts';
-import { followsGroup, policyOf } from '../../model/volumes/policy.ts';
+import { followsGroup, isCache, policyOf } from '../../model/volumes/policy.ts';
 import type { CopyMethod } from '../../model/volumes/status-schema.ts';
 import { activityText } from '../../views/explain/volume-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
@@ -130,7 +130,10 @@ function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
   return [
     {
       title: 'Copying',
-      value: policy.copies === 0 ? 'off' : `${policy.copies} wanted, every ${policy.everySeconds}s${rate}`,
+      value:
+        policy.copies === 0
+          ? `off${isCache({ spec }) ? ' (cache)' : ''}`
+          : `${policy.copies} wanted, every ${policy.everySeconds}s${rate}`,
     },
     { title: 'Copies', value: copies === undefined ? '' : lines.join('\n') || 'none' },
     {

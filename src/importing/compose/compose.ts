@@ -114,7 +114,10 @@ const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataRe
   converted: storage.volumeByKey,
   engineVolumes: storage.engineVolumes,
   sent: [...storage.sent],
-  hasCopies: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).copies !== 0,
+  hasCopies: (volume) => {
+    const { copies, cache } = listed.find(({ name }) => name === volume) ?? storage.extension;
+    return copies !== 0 && cache !== true;
+  },
   setsSync: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).sync !== undefined,
   diskOf: (volume) => (listed.find(({ name }) => name === volume) ?? storage.extension).disk,
 });

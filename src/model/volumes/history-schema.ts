@@ -61,7 +61,11 @@ const momentSchema = z.strictObject({
     .record(z.string(), historyEntrySchema)
     .describe('The entry of each volume that it has, by name.'),
   lacks: z.array(z.string()).describe('The volumes of its group that it lacks.'),
-  isComplete: z.boolean().describe('It lacks only caches, so it can be restored.'),
+  isComplete: z
+    .boolean()
+    .describe(
+      'It can be restored: it lacks only caches, and volumes with neither copies nor backups that stay on their node or are lost.',
+    ),
   isPartial: z
     .boolean()
     .describe('An incomplete backup that lacks only volumes without backups. A restore needs `partial`.'),

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';
 import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
-import { automaticFailover } from './policy.ts';
+import { automaticFailover, policyOf } from './policy.ts';
 import { automaticFailoverSchema, type VolumeSettings, volumeSettingsSchema } from './spec-schema.ts';
 
 const [sizeBytesMin, sizeBytesMax] = [64 * 1024 ** 2, 8 * 1024 ** 4];
@@ -60,7 +60,12 @@ function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
   const add = (path: (string | number)[], message: string | undefined): void => {
     if (message !== undefined) context.addIssue({ code: 'custom', path, message });
   };
-  if (spec.copies === 0 && typeof spec.failover === 'object')
+  if (spec.cache === true) {
+    if (policyOf(spec).copies > 0) add(['copies'], 'a cache has no copies: remove this field, or `cache`');
+    if (spec.sync === true) add(['sync'], 'a cache has no mirror: remove this field, or `cache`');
+    if (typeof spec.failover === 'object')
+      add(['failover'], 'a cache follows the other volumes of its group: remove this field, or `cache`');
+  } else if (spec.copies === 0 && typeof spec.failover === 'object')
     add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
   if (spec.sync === true) {
     add(['size'], sizeProblem(spec.size));

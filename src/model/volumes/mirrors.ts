@@ -17,7 +17,7 @@
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
-import { isCache } from './policy.ts';
+import { isExpendable } from './policy.ts';
 
 export const mirrorLimits = {
   /** A volume is nearly full from this share of its space or inodes. */
@@ -36,9 +36,9 @@ export const weaknessCharsMax = 1_024;
 export const currentMirrorOf = ({ status: { mirror } }: Volume): string | undefined =>
   mirror?.state === 'current' ? mirror.node : undefined;
 
-/** The node on which the volumes of a group would continue without losing a synced write. Caches start empty. */
+/** The node on which the volumes of a group would continue without losing a synced write. Expendable ones start empty. */
 export function losslessTargetOf(volumes: readonly Volume[]): string | undefined {
-  const [first, ...others] = volumes.filter((one) => !isCache(one)).map(currentMirrorOf);
+  const [first, ...others] = volumes.filter((one) => !isExpendable(one)).map(currentMirrorOf);
   return others.every((node) => node === first) ? first : undefined;
 }
 

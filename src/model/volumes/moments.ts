@@ -11,7 +11,7 @@ import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
 import { assertWhole, isWhole, lastMsOf, newestFirst } from './history.ts';
-import { isCache } from './policy.ts';
+import { isCache, isExpendable } from './policy.ts';
 
 /** M3. Longer than the usual grace periods of a stop. */
 const setAsideMs = 120_000;
@@ -57,8 +57,11 @@ function entriesByMoment(group: readonly VolumeEntries[]): readonly Moment['entr
   return all;
 }
 
-/** The moments of one group, newest first. */
-export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
+/** The moments of one group, newest first. `isLost`: whether the node of a volume no longer has its data. */
+export function momentsOf(
+  group: readonly VolumeEntries[],
+  isLost: (volume: Volume) => boolean = () => false,
+): Moment[] {
   // A volume that has never had data misses nothing.
   const used = group.filter(({ volume, entries }) => volume.status.phase === 'ready' || entries.length > 0);
   const withoutBackups = new Set(
@@ -73,8 +76,12 @@ export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
     const lacking = used
       .map(({ volume }) => volume)
       .filter(({ metadata }) => !Object.hasOwn(entries, metadata.name));
-    const isComplete = lacking.every(isCache) && isWhole(leadOf({ entries }));
-    const isBackup = leadOf({ entries }).kind === 'backup';
+    const lead = leadOf({ entries });
+    const isBackup = lead.kind === 'backup';
+    // A restore on the node of a volume leaves it as it is.
+    const mayLack = (one: Volume): boolean =>
+      isCache(one) || (isExpendable(one) && (isBackup || lead.node === one.status.node || isLost(one)));
+    const isComplete = lacking.every(mayLack) && isWhole(lead);
     return {
       id: idOf(entries),
       time:
@@ -157,11 +164,16 @@ export function chooseMoments(
 
 function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): OrionError {
   const [name] = Object.keys(moment.entries);
+  const lead = leadOf(moment);
   const earlier = ofGroup.filter(({ time }) => time <= moment.time);
   const other = [...earlier, ...ofGroup].find((one) => isRestorable(one) && leadOf(one).kind !== 'copy');
   const hints = [
     other && `\`orion volume restore app/${app} --at ${other.id}\` restores the app as of ${other.time}.`,
-    `\`orion volume restore ${name} --at ${leadOf(moment).id}\` restores only ${name}, which may then not match the others.`,
+    // The data from before a rollout may be on a holder, for which one volume cannot leave its group.
+    lead.kind === 'kept' && lead.reason === 'rollout'
+      ? `\`orion volume restore ${name} --at ${lead.id} --as NEW\` puts its data of ${name} into a new volume.`
+      : `\`orion volume restore ${name} --at ${lead.id}\` restores only ${name}, which may then not match the others.`,
+    lead.kind !== 'backup' && 'A volume with `cache: true` need not be part of a moment.',
   ];
   return new OrionError(
     'CONFLICT',

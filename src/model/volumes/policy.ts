@@ -3,16 +3,16 @@
 import type { VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
-  [Field in Exclude<keyof VolumeSpec, 'backup' | 'disk' | 'manyWriters' | 'sync' | 'size'>]-?: NonNullable<
-    VolumeSpec[Field]
-  >;
+  [
+    Field in Exclude<keyof VolumeSpec, 'backup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'size'>
+  ]-?: NonNullable<VolumeSpec[Field]>;
 };
 
 /** What `failover: auto` in a manifest stands for. */
 export const automaticFailover = { afterSeconds: 60, maxAgeSeconds: 900 } as const;
 
 export const policyOf = (spec: Omit<VolumeSpec, 'backup'>): VolumePolicy => ({
-  copies: spec.copies ?? 1,
+  copies: spec.copies ?? (spec.cache === true ? 0 : 1),
   everySeconds: spec.everySeconds ?? 60,
   pauseSeconds: spec.pauseSeconds ?? 5,
   megabytesPerSecond: spec.megabytesPerSecond ?? 50,
@@ -25,12 +25,22 @@ export const failsOverByItself = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
   policyOf(spec).failover !== 'manual';
 
 /** Whether it could fail over by itself, and its file has not decided that. */
-export const lacksFailoverSetting = ({ failover, copies, sync }: Omit<VolumeSpec, 'backup'>): boolean =>
-  failover === undefined && copies !== 0 && sync !== true;
+export const lacksFailoverSetting = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
+  spec.failover === undefined && policyOf(spec).copies > 0 && spec.sync !== true;
 
-/** A volume with neither copies nor backups has data that can be rebuilt. */
-export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
-  spec.copies === 0 && spec.backup === undefined;
+/** Its data can be rebuilt. Only such a volume may be left behind, or be empty in a trial, while its node has the data. */
+export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean => spec.cache === true;
+
+/** It starts empty without a question once its node or disk is lost, since no other place has its data. */
+export const isExpendable = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
+  spec.cache ?? (spec.copies === 0 && spec.backup === undefined);
+
+/** Only its node has its data, and a restore or a trial needs it. */
+export const isAnchored = (volume: { readonly spec: VolumeSpec }): boolean =>
+  volume.spec.copies === 0 && !isCache(volume);
+
+/** For a library that fits on no other node. */
+export const uncopiedHint = 'set `copies: 0` and `cache: false`';
 
 interface GroupVolume {
   readonly spec: VolumeSpec;
@@ -41,13 +51,13 @@ interface GroupVolume {
 export const followsGroup = ({ spec, status }: GroupVolume): boolean =>
   status?.fromImage !== undefined && spec.failover === undefined && spec.sync !== true;
 
-/** The volumes of a group whose `failover` counts. From level 4 on, caches follow the others. */
+/** The volumes of a group whose `failover` counts. From level 4 on, expendable ones follow the others. */
 export function decidingVolumes<One extends GroupVolume>(
   volumes: readonly One[],
   level: number,
 ): readonly One[] {
-  if (level < 4 || volumes.every(isCache)) return volumes;
-  const kept = volumes.filter((one) => !isCache(one));
+  if (level < 4 || volumes.every(isExpendable)) return volumes;
+  const kept = volumes.filter((one) => !isExpendable(one));
   return kept.every(followsGroup) ? kept : kept.filter((one) => !followsGroup(one));
 }
 

@@ -41,6 +41,12 @@ export const automaticFailoverSchema = z.strictObject({
 
 export const volumeSpecSchema = z.strictObject({
   copies: z.int().min(0).max(4).optional().describe('Number of copies on other nodes. Default: 1.'),
+  cache: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: its data can be rebuilt, so it has no copies and may start empty. false: it never starts empty unless a user says so. Absent: with `copies: 0` and no backups, it starts empty once its node is lost.',
+    ),
   everySeconds: z
     .int()
     .min(2)

@@ -31,8 +31,14 @@ export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
   survivalWith(obstacles.filter(isLasting));
 
 /** An app that is still being set up is no cause for alarm. */
-export const survivalTone = ({ survives, obstacles }: Pick<AppLoss, 'survives' | 'obstacles'>): Tone =>
-  survives === 'no' && outlookOf(obstacles) !== 'no' ? 'warn' : tones[survives];
+export const survivalTone = ({
+  survives,
+  obstacles,
+  startsEmpty,
+}: Pick<AppLoss, 'survives' | 'obstacles' | 'startsEmpty'>): Tone =>
+  startsEmpty !== undefined || (survives === 'no' && outlookOf(obstacles) !== 'no')
+    ? 'warn'
+    : tones[survives];
 
 const verdicts = {
   yes: 'Survives its machine',
@@ -40,19 +46,33 @@ const verdicts = {
   no: 'Does not survive its machine',
 } as const;
 
+type DataLoss = Pick<AppLoss, 'losesNothing' | 'startsEmpty'>;
+
+/** Continues a sentence about an app that survives. */
+function lossText({ losesNothing, startsEmpty }: DataLoss): string {
+  if (startsEmpty !== undefined) return `, but loses all data of ${listed(startsEmpty, 'and')}`;
+  return losesNothing ? ', and loses nothing' : '';
+}
+
 export function survivalVerdict({ status }: AppView, { nodes }: World): Span {
-  const { survives, obstacles, losesNothing } = status;
+  const { survives, obstacles } = status;
   const tone = survivalTone(status);
   if (survives === 'manual' && obstacles.some(({ kind }) => kind === 'node-down'))
     return { text: 'Waits for a failover', tone };
   if (survives === 'yes' && status.nodes.some((name) => nodes.get(name)?.status.state === 'down'))
     return { text: 'Its machine is down, and it will continue on another one by itself', tone: 'warn' };
   const yet = survives === 'no' && tone !== 'bad' ? ' yet' : '';
-  return { text: verdicts[survives] + yet + (losesNothing ? ', and loses nothing' : ''), tone };
+  return { text: verdicts[survives] + yet + lossText(status), tone };
 }
 
-export const survivalText = ({ status: { survives, losesNothing } }: AppView): string =>
-  losesNothing ? `${survives}, loses nothing` : survives;
+/** For tables. Empty if only the writes since a copy are lost. */
+export function dataLossText({ losesNothing, startsEmpty }: DataLoss): string {
+  if (startsEmpty !== undefined) return `loses ${listed(startsEmpty, 'and')}`;
+  return losesNothing ? 'loses nothing' : '';
+}
+
+export const survivalText = ({ status }: AppView): string =>
+  [status.survives, dataLossText(status)].filter(Boolean).join(', ');
 
 export const obstacleText = ({ message, hint }: Obstacle): string =>
   hint === undefined ? message : `${message}. To change that: ${hint}`;
@@ -81,13 +101,7 @@ export function survivalLine({ metadata: { name }, status }: AppView): string {
 }
 
 /** That line for one node, without the name at its start. */
-export function predicateOf({
-  name,
-  node,
-  to,
-  obstacles,
-  losesNothing,
-}: Omit<PlannedApp, 'survives'>): string {
+export function predicateOf({ name, node, to, obstacles, ...data }: Omit<PlannedApp, 'survives'>): string {
   const outlook = outlookOf(obstacles);
   const reasons = obstacles.filter(
     (one) => isLasting(one) && (outlook !== 'no' || !allowsManualFailover(one)),
@@ -97,10 +111,10 @@ export function predicateOf({
   const why = first && `${obstacleText({ ...first, message: first.message + more })}.`;
   if (outlook === 'no') return `does not survive the loss of ${node}: ${why}`;
   const where = to.length === 0 || to.length > namedNodesMax ? '' : ` on ${listed(to, 'and')}`;
-  const loss = losesNothing ? ', and loses nothing' : '';
+  const loss = lossText(data);
   const how =
     outlook === 'yes'
-      ? `by itself${loss}.`
+      ? `by itself${loss}${data.startsEmpty === undefined ? '' : `, which would start empty. To change that: ${keepDataHint}`}.`
       : `only after \`orion volume failover app/${name}\`${loss}: ${why}`;
   const passing = obstacles.find((one) => !isLasting(one));
   if (passing !== undefined && outlook !== survivalWith(obstacles)) {
@@ -109,6 +123,9 @@ export function predicateOf({
   }
   return `survives the loss of ${node}${outlook === 'yes' ? `: it continues${where}` : ''} ${how}`;
 }
+
+const keepDataHint =
+  'set `copies: 1`, or `cache: false` to have it wait, or `cache: true` if the data can be rebuilt';
 
 /** `orion start` knows the file, and puts its own command in place of this one. */
 export const protectHint = 'run `orion start FILE --protect` in the directory of its Compose file';

@@ -4,7 +4,7 @@ import { unreachable } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { HistoryEntry, Moment } from '../../model/volumes/history-schema.ts';
 import { leadOf } from '../../model/volumes/moments.ts';
-import { isCache } from '../../model/volumes/policy.ts';
+import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import type { Kept, KeptCause } from '../../model/volumes/status-schema.ts';
 import { ageOf } from '../text.ts';
 import { timeText } from '../time.ts';
@@ -67,7 +67,7 @@ export function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly 
   const isMoved = lead.kind !== 'backup' && replaced.some(({ status }) => status.node !== lead.node);
   const leavesNode = isMoved || replaced.some(({ status }) => status.outage !== undefined);
   const emptied = volumes
-    .filter(isCache)
+    .filter((one) => isCache(one) || (isExpendable(one) && one.status.outage !== undefined))
     .map(({ metadata }) => metadata.name)
     .filter((name) => moment.lacks.includes(name));
   return [

@@ -3,7 +3,7 @@
 import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedApp } from '../../protocol/api/apps.ts';
 import type { PlannedReplica, PlannedVolume } from '../../protocol/api/dry-run.ts';
-import { survivalTone } from '../apps/survival.ts';
+import { dataLossText, survivalTone } from '../apps/survival.ts';
 import { answerTones, verdictOf } from '../explain/loss.ts';
 import { span, type Span } from '../model/cells.ts';
 import { type Ref, refOf } from '../model/refs.ts';
@@ -62,7 +62,7 @@ function effectOnApp(app: PlannedApp): Effect {
   return {
     name: `app/${name}`,
     outcome: span(outcome, survivalTone(app)),
-    why: obstacles[0]?.message ?? (app.losesNothing ? 'loses nothing' : ''),
+    why: obstacles[0]?.message ?? dataLossText(app),
     ref: undefined,
   };
 }

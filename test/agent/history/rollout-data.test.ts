@@ -38,3 +38,29 @@ test('it waits neither for a holder that cannot keep it, nor if it gets a local 
   expect(await keep([{ ...unreported, port: 7_000 }])).toMatchObject({ hasWaited: false });
   expect(await keep([unreported], { isKeepRequired: true })).toEqual({ isKept: true, hasWaited: false });
 });
+
+test.each([
+  [copierLimits.smallBytes + 1, [['db', 'photos']]],
+  [copierLimits.affordableBytes + 1, []],
+])('next to a volume of %i bytes without copies, the local copies are %j', async (bytes, expected) => {
+  const db = { name: 'db', uid: 'db' };
+  const data = { db: temporaryDirectory(), photos: temporaryDirectory() };
+  fs.writeFileSync(join(data.photos, 'library'), '');
+  fs.truncateSync(join(data.photos, 'library'), bytes);
+  const volumes = [
+    { ...db, isCopied: true },
+    { ...volume, isCopied: false },
+  ];
+  const copied: string[][] = [];
+  const { onHolders } = await keepForRollout(
+    { volumes: [db, volume], directory: temporaryDirectory(), rollout: '', since: '', shiftMs: 0 },
+    {
+      order: { volumes, holders: [], keepers: ['n2'] } as unknown as GroupOrder,
+      signal: new AbortController().signal,
+      dataOf: ({ name }) => (name === 'db' ? data.db : data.photos),
+      copyLocally: async (some) => (copied.push(some.map(({ name }) => name)), { time: '' }),
+      askKeepers: async () => {},
+    },
+  );
+  expect([onHolders, copied]).toEqual([[db], expected]);
+});

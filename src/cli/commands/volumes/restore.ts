@@ -8,7 +8,7 @@ import type { PathRestore } from '../../../model/volumes/files-schema.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { assertWhole, chooseEntry } from '../../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
-import { isCache } from '../../../model/volumes/policy.ts';
+import { isExpendable } from '../../../model/volumes/policy.ts';
 import {
   asEntry,
   describeEntry,
@@ -149,7 +149,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const at = this.at === undefined ? undefined : timeOrId(this.at);
     const history = await this.client().appVolumes(name).history();
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
-    const caches = new Set(volumes.filter(isCache).map(({ metadata }) => metadata.name));
+    const caches = new Set(volumes.filter(isExpendable).map(({ metadata }) => metadata.name));
     const kept = history.groups.filter((group) => group.some((one) => !caches.has(one)));
     const backedUp = new Set(
       history.moments
@@ -173,7 +173,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       ...skipped,
       ...moments.flatMap(({ isPartial, lacks }) => (isPartial ? lacks : [])),
     ]);
-    const unsaved = volumes.filter((one) => lacking.has(one.metadata.name) && !isCache(one));
+    const unsaved = volumes.filter((one) => lacking.has(one.metadata.name) && !isExpendable(one));
     const nodes = unsaved.length === 0 ? [] : (await this.client().listAll('nodes')).items;
     for (const one of unsaved) {
       const { name: volume } = one.metadata;

@@ -12,7 +12,7 @@ import {
   automaticFailoverOf,
   decidingVolumes,
   failsOverByItself,
-  isCache,
+  isExpendable,
 } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
@@ -142,7 +142,7 @@ function settingObstacles(
   { view }: SurvivalFacts,
 ): readonly Obstacle[] {
   const { node, volumes, users } = group;
-  const isDisposable = (one: Volume): boolean => view.level >= 4 && isCache(one);
+  const isDisposable = (one: Volume): boolean => view.level >= 4 && isExpendable(one);
   const hint = 'set `copies: 1` and `failover: auto`';
   if (volumes.every(isDisposable))
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];

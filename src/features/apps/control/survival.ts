@@ -9,12 +9,12 @@ import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { needsOf } from '../../../model/scheduling/app.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
-import { isCache } from '../../../model/volumes/policy.ts';
+import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
 import { quorumWithout } from '../../../server/control/machine-loss.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
 import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
-import { survivalWith } from '../../../views/apps/survival.ts';
+import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
 import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
 import { HolderPass } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
@@ -77,11 +77,11 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
       metadata: { name: app.name },
       status: {
         survives: survivalWith(obstacles),
-        ...(isLossless(
+        ...dataLossOf(
           app.units.flatMap(({ volumes }) => volumes),
           obstacles,
           facts,
-        ) && { losesNothing: true }),
+        ),
         obstacles,
         nodes,
         services: sortedUnique(names.filter((name) => jobNameOf(name) === undefined)),
@@ -184,24 +184,27 @@ function lossOf(
   return {
     node,
     survives: survivalWith(obstacles),
-    ...(isLossless(volumes, obstacles, facts) && { losesNothing: true }),
+    ...dataLossOf(volumes, obstacles, facts),
     to: isStuck ? [] : sortedUnique(own.flatMap(({ to }) => to)),
     obstacles,
   };
 }
 
-function isLossless(
+/** What happens to the data of an app that survives. */
+function dataLossOf(
   volumes: readonly Volume[],
   obstacles: readonly Obstacle[],
   facts: SurvivalFacts,
-): boolean {
-  const withData = volumes.filter((one) => one.status.phase === 'ready' && !isCache(one));
-  const groups = new Set(withData.map((one) => groupIn(facts.view, one)));
-  return (
-    survivalWith(obstacles) !== 'no' &&
-    groups.size > 0 &&
-    [...groups].every((one) => losesNothing(one, facts))
-  );
+): Pick<AppLoss, 'losesNothing' | 'startsEmpty'> {
+  if (outlookOf(obstacles) === 'no') return {};
+  const valuable = volumes.filter((one) => !isCache(one));
+  const startsEmpty = sortedUnique(valuable.filter(isExpendable).map(({ metadata }) => metadata.name));
+  if (startsEmpty.length > 0) return { startsEmpty };
+  const ready = valuable.filter(({ status }) => status.phase === 'ready');
+  const groups = [...new Set(ready.map((one) => groupIn(facts.view, one)))];
+  const isLossless =
+    survivalWith(obstacles) !== 'no' && groups.length > 0 && groups.every((one) => losesNothing(one, facts));
+  return isLossless ? { losesNothing: true } : {};
 }
 
 function quorumObstacles(name: string, { view, cluster }: SurvivalFacts): readonly Obstacle[] {

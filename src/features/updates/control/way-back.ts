@@ -4,11 +4,11 @@ import type { AppMembers } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { OperationRequest } from '../../../model/volumes/operation-commands.ts';
-import { isCache } from '../../../model/volumes/policy.ts';
+import { isAnchored, isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { VolumeFacts } from '../../volumes/control/copies.ts';
-import { restoreOf } from '../../volumes/control/failover-plan.ts';
+import { isLost, restoreOf } from '../../volumes/control/failover-plan.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
 import { isKept, volumesIn } from '../state/facts.ts';
 
@@ -28,7 +28,11 @@ export function planRestore(
   { node: owner, volumes }: VolumeGroup,
   keptAt: string,
 ): Restore | string | undefined {
-  const isNeeded = (one: Volume): boolean => isKept(one) && !isCache(one) && one.metadata.createdAt < keptAt;
+  const isNeeded = (one: Volume): boolean =>
+    isKept(one) &&
+    one.metadata.createdAt < keptAt &&
+    !isCache(one) &&
+    !(isExpendable(one) && isLost(one, facts));
   const needed = volumes.filter(isNeeded);
   const reports = [...facts.states.current].sort(([a], [b]) => Number(b === owner) - Number(a === owner));
   for (const [to, { kept }] of reports) {
@@ -38,6 +42,7 @@ export function planRestore(
     const [first] = entries;
     if (first === undefined || !needed.every(entryOf) || (needed.length === 0 && to !== owner)) continue;
     const lacking = volumes.filter((one) => entryOf(one) === undefined);
+    if (to !== owner && lacking.some((one) => isAnchored(one) && !isLost(one, facts))) continue;
     // Caches start empty on another node, as they would after a failover.
     const leavesCaches = to !== owner && lacking.length > 0 && lacking.every(isCache);
     const isOwnerOutdated = leavesCaches || volumes.some((one) => restoreOf(one, facts)?.isOwnerOutdated);
@@ -50,8 +55,12 @@ export function planRestore(
     } as const;
     return { request: { ...request, ...(isOwnerOutdated && { isOwnerOutdated }) }, time: first.time };
   }
-  const names = needed.map(({ metadata }) => metadata.name).join(', ');
-  return needed.length === 0
-    ? undefined
-    : `no connected node has the data of ${names} from before the change`;
+  if (needed.length === 0) return undefined;
+  const anchored = volumes.filter((one) => isAnchored(one) && !isLost(one, facts));
+  return anchored.length === 0
+    ? `no connected node has the data of ${namesOf(needed)} from before the change`
+    : `${owner} lacks the data of ${namesOf(needed)} from before the change, and no other node has ${namesOf(anchored)}`;
 }
+
+const namesOf = (volumes: readonly Volume[]): string =>
+  volumes.map(({ metadata }) => metadata.name).join(', ');

@@ -9,7 +9,7 @@ import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
 import type { Intent } from '../../../model/volumes/operations.ts';
 import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
-import { isCache } from '../../../model/volumes/policy.ts';
+import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { type Candidate, candidatesOf, isOwnerOutdated, mirrorStateOf, newerFirst } from './candidates.ts';
 import { volumeEpoch, isCopied, isDown, type VolumeFacts } from './copies.ts';
@@ -45,6 +45,11 @@ const brokenOf = (group: VolumeGroup, facts: VolumeFacts): readonly Volume[] =>
   group.volumes.filter(
     (one) => !hasDisk(group, facts) || isOwnerOutdated({ ...group, volumes: [one] }, facts),
   );
+
+/** Whether the node of `volume` is down, or cannot serve it. */
+export const isLost = (volume: Volume, facts: VolumeFacts): boolean =>
+  isDown(volume.status.node ?? '', facts.view) ||
+  brokenOf(groupIn(facts.view, volume), facts).includes(volume);
 
 /** A1. `isOwnerGone`: also if that is only assumed. */
 function scopeOf(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): Scope {
@@ -127,8 +132,8 @@ export function planFailover(
   const scope = scopeOf(group, isOwnerGone, facts);
   const subject = facts.view.level >= 4 ? groupNameOf(group, name) : name;
   const command = `orion volume failover ${subject}`;
-  const backedUp = scope.emptied.find((one) => !isCache(one));
-  const context = { command: backedUp === undefined ? command : `${command} --empty`, isOwnerGone };
+  const valuable = scope.emptied.find((one) => !isExpendable(one));
+  const context = { command: valuable === undefined ? command : `${command} --empty`, isOwnerGone };
   const options = optionsOf(group, scope, context, facts).filter(
     ({ to }) => !isOwnerGone || to !== group.node,
   );
@@ -156,9 +161,9 @@ export function planFailover(
     emptied: scope.emptied.map(({ metadata }) => metadata.name),
   };
   if (targets.length === 0) return { ...plan, refusal: whyNoTarget(scope, hintFor, facts) };
-  if (backedUp === undefined) return plan;
+  if (valuable === undefined) return plan;
   const consent = targets[0]?.obstacle === undefined ? `\`${command} --empty\`` : '--empty';
-  const refusal = `the volume ${backedUp.metadata.name} has \`copies: 0\`, but is no cache: ${hintFor(backedUp)}; ${consent} starts it without its data`;
+  const refusal = `the volume ${valuable.metadata.name} has \`copies: 0\`, but is no cache: ${hintFor(valuable)}; ${consent} starts it without its data`;
   return { ...plan, refusal };
 }
 

@@ -1,6 +1,6 @@
 // Decides whether, and to which copy, a group fails over.
-// A1. The target has a whole copy of every volume of the group that is copied. The others start empty, from level 4 on; one with
-//     backups only if a user says so.
+// A1. The target has a whole copy of every volume of the group that is copied. The others start empty, from level 4 on; one
+//     that is not expendable only if a user says so. One that is no cache stays on an owner that still has it.
 // A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have the newest copy.
 // A3. An automatic failover needs the acknowledged fence, and a silence that this leader has measured itself and that outlasts the
 //     owner's lease (agent/replicas/lease.ts). An owner whose disk has failed reports instead that it has stopped the users. Current mirrors need neither.
@@ -19,10 +19,15 @@ import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { currentMirrorOf, losslessTargetOf } from '../../../model/volumes/mirrors.ts';
-import { automaticFailoverOf, decidingVolumes, failsOverByItself } from '../../../model/volumes/policy.ts';
+import {
+  automaticFailoverOf,
+  decidingVolumes,
+  failsOverByItself,
+  isAnchored,
+} from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
-import { commandOf, planFailover } from './failover-plan.ts';
+import { commandOf, isLost, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
 import { isPromotionDue, mayLackWrites } from './mirror-facts.ts';
 import { unreportedNodes } from './survivors.ts';
@@ -146,11 +151,15 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
 const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
   view.level >= 4 && agentSupports(view.nodes.get(node), 'level4');
 
-function obstacleToAutomatic({ node, volumes, users }: VolumeGroup, facts: VolumeFacts): string | undefined {
+function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | undefined {
+  const { node, volumes, users } = group;
   const { view } = facts;
   const manual = decidingVolumes(volumes, view.level).find(({ spec }) => !failsOverByItself(spec));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
+  const isPartlyLost = !isDown(node, view) && isOwnerOutdated(group, facts);
+  const intact = isPartlyLost ? volumes.find((one) => isAnchored(one) && !isLost(one, facts)) : undefined;
+  if (intact !== undefined) return `only ${node} has the volume ${intact.metadata.name}, which is intact`;
   const bound = users.find((user) => activeBindings(user).some((binding) => binding.node === node));
   if (bound !== undefined) return `${bound.metadata.name} also has data in a directory of ${node}`;
   if (volumes.some((volume) => isUnconfirmed(volume, view.clusterId)))

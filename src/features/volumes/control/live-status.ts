@@ -7,7 +7,7 @@ import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { disksOf, holderDiskHint, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
-import { failsOverByItself, policyOf } from '../../../model/volumes/policy.ts';
+import { failsOverByItself, policyOf, uncopiedHint } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { targetWarnings } from '../../../model/volumes/targets.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
@@ -27,7 +27,7 @@ import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivor
 type Copies = NonNullable<Volume['status']['copies']>;
 
 const holderHint = 'add a node, free disk space, or lower `copies`';
-export const noHolderWarning = `no other node can keep a copy: ${holderHint}`;
+export const noHolderWarning = `no other node can keep a copy: add a node, free disk space, or ${uncopiedHint}`;
 
 /** `volume` itself if there is nothing to add. It must be a current row. */
 export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {

@@ -4,7 +4,7 @@ import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
-import { failsOverByItself, isCache } from '../../../model/volumes/policy.ts';
+import { failsOverByItself, isAnchored, isExpendable } from '../../../model/volumes/policy.ts';
 import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
 import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
@@ -43,7 +43,7 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
         name: one.metadata.name,
         outcome: 'failsOver',
         text,
-        ...(isLossless && { losesNothing: true }),
+        ...(isLossless && !isAnchored(one) && { losesNothing: true }),
       });
     }
     for (const { metadata } of group.users) failovers.set(metadata.name, choice.candidate.to);
@@ -73,7 +73,7 @@ function stranded(
   const isEmptied = plan.emptied.includes(name);
   if (best === undefined && status.backup === undefined)
     return { name, outcome: 'lost', text: `has ${lossText(status, facts)}${waiting}` };
-  if (best?.copy === undefined || (isEmptied && !isCache({ spec })))
+  if (best?.copy === undefined || (isEmptied && !isExpendable({ spec })))
     return { name, outcome: 'lost', text: `has ${lossText(status, facts)}; ${way}` };
   if (isEmptied)
     return { name, outcome: 'waits', text: `has \`copies: 0\`, and starts empty in a failover: ${way}` };

@@ -25,8 +25,9 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   } = storage.extension;
   const defaults: VolumeSettings = { ...(isAutomatic(app) && { failover: 'auto' }), ...written };
   const settingsOf = (own: VolumeSettings): VolumeSettings => {
-    const { failover, sync, ...others } = { ...defaults, ...own };
+    const { failover, sync, ...others } = { ...inheritedBy(own, defaults), ...own };
     // A volume without copies inherits neither `failover` nor `sync`.
+    if (others.cache === true) return { ...others, ...own };
     if (others.copies === 0 && (own.copies === 0 || sync !== true)) return { ...others, ...own };
     return { ...others, ...(sync !== undefined && { sync }), ...(failover !== undefined && { failover }) };
   };
@@ -45,6 +46,16 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const hasImageVolumes =
     services.length === 0 || storage.isProtected || services.some((one) => one.imageVolumes !== undefined);
   return { listed, ofImages: storage.hasLevel4 && hasImageVolumes ? settingsOf({}) : undefined };
+}
+
+/** The defaults without those that contradict what a volume says about itself. */
+function inheritedBy(own: VolumeSettings, defaults: VolumeSettings): VolumeSettings {
+  if (own.cache === true) {
+    const { copies: _copies, backup: _backup, ...others } = defaults;
+    return others;
+  }
+  const { cache, ...others } = defaults;
+  return cache === true && ((own.copies ?? 0) > 0 || own.sync === true) ? others : defaults;
 }
 
 /** By volume. */
