@@ -490,13 +490,16 @@ describe('the status of a synchronous volume', () => {
       { outcome: 'failsOver', losesNothing: true, text: expect.stringMatching(/mirror.*loses nothing/) },
       { outcome: 'losesCopy', text: expect.stringContaining('loses its mirror') },
     ]);
-    expect(checkSync('no module', [world.row()]).state).toBe('warning');
+    expect(checkSync({ problem: 'no module' }, [world.row()]).state).toBe('warning');
   });
 
   test('names what the other nodes lack, which is then a fault for doctor', async () => {
     const { world } = await mirrored({}, ['n1']);
     expect(world.status().warnings).toEqual([expect.stringMatching(/no mirror: n2 .*drbd-utils/)]);
-    expect([[], [world.row()]].map((all) => checkSync('no module', all).state)).toEqual(['good', 'wrong']);
+    expect([[], [world.row()]].map((all) => checkSync({ problem: 'no module' }, all).state)).toEqual([
+      'good',
+      'wrong',
+    ]);
   });
 
   test.each([

@@ -33,8 +33,7 @@ const overwriting: Database = {
 
 export class Cuts {
   readonly writer: Client;
-  /** Of a drive that had unflushed writes. */
-  losingCuts = 0;
+  #hasLostWrites = false;
   readonly #pair: Pair;
 
   constructor(pair: Pair) {
@@ -74,9 +73,9 @@ export class Cuts {
       'the mirror': [['mirror'], []],
       'both, and the owner returns first': [['owner', 'mirror'], ['owner']],
     };
-    return (['mirror', 'owner'] as const)
+    const cuts = (['mirror', 'owner'] as const)
       .flatMap((slow) => Object.entries(kinds).map(([name, [cut, first]]) => ({ name, cut, first, slow })))
-      .map(({ name, cut, first, slow }, at) => [
+      .map(({ name, cut, first, slow }, at): Step => [
         `power cut of ${name}; the ${slow} has the slower disk`,
         async () => {
           const roles = await this.#pair.untilMirrored();
@@ -87,6 +86,7 @@ export class Cuts {
           await this.#heal();
         },
       ]);
+    return [...cuts, ['the drives have lost writes', async () => assert.ok(this.#hasLostWrites)]];
   }
 
   /** The pair runs the previous release. */
@@ -148,14 +148,14 @@ export class Cuts {
         const { owner } = await pair.untilMirrored();
         const serverPid = (): Promise<string> => owner.run('pgrep -of "nc -ll -p 200[1]"');
         const before = await serverPid();
-        const setCables = (state: string): Promise<unknown> =>
-          Promise.all(pair.guests.map(({ name }) => run('ip', ['link', 'set', name, state])));
+        const setCables = (...words: string[]): Promise<unknown> =>
+          Promise.all(pair.guests.map(({ name }) => run('ip', ['link', 'set', name, ...words])));
         // It runs while the host cannot reach the guest.
         await owner.run(`(until grep -q 1 $(find /sys/fs/cgroup -name cgroup.freeze) && grep -q ' s-----' /proc/drbd; do sleep 2; done
           touch /run/paused) > /dev/null 2>&1 &`);
-        await setCables('down');
+        await setCables('nomaster');
         await sleep(60_000);
-        await setCables('up');
+        await setCables('master', 'lan');
         assert.equal(await this.untilCommits(3), owner);
         await this.#heal();
         await owner.run('[ -e /run/paused ]');
@@ -222,7 +222,7 @@ export class Cuts {
   async #pullPlugs(guests: readonly Guest[]): Promise<void> {
     await Promise.all(guests.map((guest) => guest.pullPlug()));
     for (const guest of guests) this.writer.hangUp(guest);
-    this.losingCuts += guests.filter(({ drive }) => drive.hasCachedWrites).length;
+    this.#hasLostWrites ||= guests.some(({ drive }) => drive.hasCachedWrites);
     this.#pair.peer.start();
   }
 

@@ -122,7 +122,11 @@ const cacheFileOf = (minor: number): string => `/sys/block/drbd${minor}/queue/wr
 export const flushBetweenWrites = (minor: number, isNeeded: boolean): Promise<string> =>
   tool('drbdsetup', 'disk-options', minor, `--disk-flushes=${isNeeded ? 'yes' : 'no'}`);
 
-/** K3, until the next connection. From Linux 6.11 on, this waits while the device is frozen. */
+/** Not for a frozen device. */
+export const passFlushes = (minor: number): Promise<void> =>
+  fs.promises.writeFile(cacheFileOf(minor), 'write back');
+
+/** K3. From Linux 6.11 on, this waits while the device is frozen. */
 export const dropFlushes = (minor: number): Promise<string> =>
   script(`echo 'write through' > ${cacheFileOf(minor)}`);
 
@@ -136,7 +140,6 @@ const firstKibPerSecond = 50_000;
 export async function connectToTunnel(minor: number, megabytesPerSecond: number): Promise<void> {
   const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
   const lines = `${closeLoopback}
-    echo 'write back' > ${cacheFileOf(minor)}
     drbdsetup disk-options $1 --c-max-rate=$2 --resync-rate=${Math.min(kibPerSecond, firstKibPerSecond)} --c-min-rate=$(($2 / 2)) --c-fill-target=4M
     drbdsetup connect $3 $4 $5 --protocol=C --ping-int=1 --ping-timeout=20 --connect-int=1 --socket-check-timeout=3 \\
       --csums-alg=sha256 --max-buffers=32000 --after-sb-1pri=discard-secondary --always-asbp=yes`;

@@ -12,6 +12,7 @@ import {
   freezeOnLoss,
   goAlone,
   loopbackOf,
+  passFlushes,
 } from './drbd.ts';
 import { type Image, roundedSize } from './image.ts';
 import { isBound, isInLink, type LinkFacts } from './link.ts';
@@ -125,8 +126,10 @@ export class Linker {
       await tool('drbdsetup', 'invalidate-remote', image.minor);
       image.update({ isSuspect: false });
     }
-    await image.writeThrough();
+    // First, since the image may turn out to be write-through no longer.
+    await passFlushes(image.minor);
     this.#dropping = undefined;
+    await image.writeThrough();
     await this.#host.updateTunnel();
     await connectToTunnel(image.minor, megabytesPerSecond);
   }

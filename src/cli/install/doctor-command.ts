@@ -86,7 +86,7 @@ export class DoctorCommand extends MachineCommand {
         undefined,
         openPortsHint,
       )),
-      { check: 'sync', ...checkSync(syncProblem, cluster?.volumes) },
+      { check: 'sync', ...checkSync({ ...node?.status.sync, problem: syncProblem }, cluster?.volumes) },
       ...examineProbes(cluster?.nodes),
       ...(await this.#examineUnits(cluster)),
       ...examineTrust(cluster?.nodes),

@@ -3,7 +3,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { readMountTable } from '../../../agent/paths/mount-table.ts';
 import { OrionError } from '../../lib/errors.ts';
-import type { Volume } from '../../model/objects.ts';
+import type { Node, Volume } from '../../model/objects.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { namesIn } from '../../platform/fs/directories.ts';
 import { readOr } from '../../platform/process/proc-files.ts';
@@ -12,8 +12,14 @@ import { volumeRoots } from './machine.ts';
 import type { System } from './system.ts';
 
 /** `problem`: what this machine lacks. That is only a warning while other nodes mirror all volumes with `sync`. */
-export function checkSync(problem: string | undefined, volumes: readonly Volume[] = []): Result {
-  if (problem === undefined) return good('it can have synchronous volumes');
+export function checkSync(
+  { problem, weakness }: NonNullable<Node['status']['sync']>,
+  volumes: readonly Volume[] = [],
+): Result {
+  if (problem === undefined)
+    return good(
+      `it can have synchronous volumes${weakness === undefined ? '' : `, with the weaker promise: ${weakness}`}`,
+    );
   const asking = volumes.filter(({ spec }) => spec.sync === true);
   if (asking.length === 0) return good(`only needed for synchronous volumes: ${problem}`);
   const found = 'it cannot have synchronous volumes';
