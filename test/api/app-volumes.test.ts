@@ -139,3 +139,12 @@ test('the backups of an app begin together or not at all', async () => {
   });
   await ask('post /api/apps/{name}/volumes/test', '202', { path });
 });
+
+test('a partial restore does not empty a library that its node still has', async () => {
+  const { world, ask } = await started(true, [], false);
+  world.disk('n1').directories.delete('data');
+  await world.pass(5);
+  await ask(restore, '202', { path, body: { partial: true } });
+  expect(world.row('data').status.operation).toMatchObject({ isOwnerOutdated: true });
+  expect(world.row('data').status.operation?.emptied).toBeUndefined();
+});

@@ -194,6 +194,13 @@ test.each([
   expect(world.where()).toEqual(late);
 });
 
+test('an owner that has rebooted keeps a group with a library that only it has', async () => {
+  const world = await start({ volumes: [synchronous, { name: 'files', copies: 0 }] });
+  world.says['n1'] = { phase: 'closed', link: world.row().status.device?.link };
+  await world.pass(5);
+  expect([world.where(), world.events('VolumeEmptied')]).toEqual([['db@n1'], []]);
+});
+
 test.each([
   { isCopyNewer: false, says: {}, to: 'n3', age: /the mirror is 2 min/ },
   { isCopyNewer: true, says: {}, to: 'n2', age: /the copy is (10\d s|1 min)/ },

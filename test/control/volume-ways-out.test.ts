@@ -1,6 +1,8 @@
 // Failovers and restores of groups with uncopied volumes, the checks of their targets, and drains, at level 4 and through the CLI.
 
 import { expect, onTestFinished, test } from 'vitest';
+import { chooseAutomatically } from '../../src/features/volumes/control/failover.ts';
+import { groupIn } from '../../src/features/volumes/control/groups.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
@@ -91,6 +93,23 @@ test.each([
   );
   await lose(it);
   expect(it.world.where()).toEqual(where);
+});
+
+test("`cache: false` also holds for an image's volume, which otherwise follows its group", async () => {
+  const volumes = [
+    { name: 'data', failover },
+    { name: 'library', copies: 0, cache: false },
+  ];
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  const group = groupIn(it.world.lab.state, it.world.row('data'));
+  const fence = { id: 'a', acknowledged: true };
+  const fromImage = { service: 'db', path: '/library' };
+  const rows = group.volumes.map((one) => ({ ...one, status: { ...one.status, fence, fromImage } }));
+  const facts = { view: it.world.lab.state, states: it.world.states };
+  expect(chooseAutomatically({ ...group, volumes: rows }, it.world.lab.time, facts)).toEqual({
+    kind: 'refused',
+    reason: 'the volume library has `copies: 0`',
+  });
 });
 
 test('a volume with `cache: false` starts empty only on request', async () => {

@@ -69,19 +69,37 @@ test('a service that still mounts it stays privileged', () => {
 });
 
 test.each([
-  [raised, true],
-  [{}, false],
-])('a restored copy of the volume of a service with %j needs an admin: %j', async (fields, expected) => {
-  const world = await CopyWorld.with({ services: { db: { ...mounting('data'), ...fields } } });
+  [raised, {}, true],
+  [{}, {}, false],
+  [{}, { isOfEarlier: true }, true],
+] as const)(
+  'a copy from a service with %j and a restore with %j needs an admin: %j',
+  async (fields, origin, expected) => {
+    const world = await CopyWorld.with({ services: { db: { ...mounting('data'), ...fields } } });
+    secure(5, 'locked', world.lab);
+    const sources = { old: { kind: 'kept', volume: 'data', id: 'kept' } } as const;
+    const restore = {
+      kind: 'volume.begin',
+      operation: 'restore',
+      id: 'a',
+      name: 'old',
+      to: 'n1',
+      sources,
+    } as const;
+    expect([world.run({ ...restore, ...origin }).kind, needsAdmin(world.lab, 'old')]).toEqual([
+      'done',
+      expected,
+    ]);
+  },
+);
+
+test('a return to the last good revision does not open a volume', async () => {
+  const world = await CopyWorld.with({ services: {} });
   secure(5, 'locked', world.lab);
-  const sources = { old: { kind: 'kept', volume: 'data', id: 'kept' } } as const;
-  const restore = {
-    kind: 'volume.begin',
-    operation: 'restore',
-    id: 'a',
-    name: 'old',
-    to: 'n1',
-    sources,
-  } as const;
-  expect([world.run(restore).kind, needsAdmin(world.lab, 'old')]).toEqual(['done', expected]);
+  const db = mounting('data');
+  world.applyApp({ services: { db, vpn: { ...db, ...raised } } });
+  await world.pass(6);
+  expect(world.run({ kind: 'service.delete', name: 'vpn' }).kind).toBe('deleted');
+  for (const spec of [{}, db]) expect(world.applyApp({ services: { db: spec } }).kind).toBe('applied');
+  expect(world.status()).toMatchObject({ usedBy: ['db'], needsAdmin: true });
 });

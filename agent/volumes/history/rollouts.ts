@@ -181,14 +181,20 @@ export class RolloutKeeper implements VolumeExtension {
           directory,
           shiftMs: host.layout.clock.nowMs() - Date.now(),
         };
-        const { time, onHolders = [], isAllLocal, skipped } = await host.run('keepForRollout', request, work);
+        const {
+          time,
+          onHolders = [],
+          isAlsoLocal,
+          skipped,
+        } = await host.run('keepForRollout', request, work);
         for (const { uid } of onHolders) {
           writeWhole(this.#notesOf(uid), [...new Set([...this.#noted(uid), rollout])].slice(-notedMax));
           this.#warnings.delete(uid);
         }
-        const others = new Set([...onHolders, ...(skipped?.volumes ?? [])].map(({ uid }) => uid));
+        const elsewhere = isAlsoLocal === true ? [] : onHolders;
+        const others = new Set([...elsewhere, ...(skipped?.volumes ?? [])].map(({ uid }) => uid));
         const moment = host.layout.clock.translate(time); // The same for all, so that the history can match them.
-        for (const { name, uid } of volumes.filter((one) => isAllLocal || !others.has(one.uid))) {
+        for (const { name, uid } of volumes.filter((one) => !others.has(one.uid))) {
           const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
           host.layout.keep(localCopyIn(directory, uid), {
             name,

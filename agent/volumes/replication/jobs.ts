@@ -31,7 +31,7 @@ export interface RolloutRequest extends Omit<RolloutKeep, 'volumes'> {
 export interface RolloutData extends Pick<Generation, 'time'> {
   readonly onHolders?: readonly VolumeId[];
   /** Those on the holders were copied locally, too. */
-  readonly isAllLocal?: true;
+  readonly isAlsoLocal?: boolean;
   readonly skipped?: { readonly volumes: readonly VolumeId[]; readonly reason: string };
 }
 

@@ -2,7 +2,7 @@
 //
 // A small group gets a local copy, so that a restore leaves it on its node. The holders keep a large one as thin data. Without a
 // holder, a large volume is copied only with reflinks, or if its manifest asks for that.
-// A volume without copies ties a restore to this node, so its group also gets a local copy if all its volumes allow one.
+// A volume without copies ties a restore to this node, so the others of its group then get a local copy, too, if they all allow one.
 
 import { dirname } from 'node:path';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
@@ -61,13 +61,18 @@ export async function keepForRollout(
     if (signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
     obstacle = `its holder has not kept it (${messageOf(error)})`;
   }
-  if (order.volumes.some(({ isCopied }) => !isCopied) && (await tooLargeOf(volumes)).length === 0)
-    return { ...(await ways.copyLocally(volumes, directory)), onHolders, isAllLocal: true };
-  const left = volumes.filter((one) => !onHolders.includes(one));
+  const isAlsoLocal =
+    order.volumes.some(({ isCopied }) => !isCopied) && (await tooLargeOf(onHolders)).length === 0;
+  const left = volumes.filter((one) => isAlsoLocal || !onHolders.includes(one));
   const tooLarge = await tooLargeOf(left);
   const local = left.filter((one) => !tooLarge.includes(one));
   const { time } =
     local.length > 0 ? await ways.copyLocally(local, directory) : { time: new Date().toISOString() };
   const reason = `it is too large for a full copy, and ${obstacle}; set keepBeforeRollout: 1 to copy it anyway`;
-  return { time, onHolders, ...(tooLarge.length > 0 && { skipped: { volumes: tooLarge, reason } }) };
+  return {
+    time,
+    onHolders,
+    isAlsoLocal,
+    ...(tooLarge.length > 0 && { skipped: { volumes: tooLarge, reason } }),
+  };
 }

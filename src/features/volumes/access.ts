@@ -34,6 +34,15 @@ export function assertOwnEntry(
     );
 }
 
+/** The part of a restore that keeps the data of an earlier volume from developers (K1 of apply-protection.ts). */
+export const originOfEntries = (
+  { level }: View,
+  restored: readonly { readonly volume: Volume; readonly entry: { readonly uid: string } }[],
+): { readonly isOfEarlier?: true } =>
+  level >= 5 && restored.some(({ volume, entry }) => entry.uid !== volume.metadata.uid)
+    ? { isOfEarlier: true }
+    : {};
+
 /** Hides the names of replaced files from a caller who may not list the volume. */
 export function visibleEntries(
   view: View,

@@ -13,7 +13,7 @@ import { handle, type Handler } from '../../server/api/handle.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
-import { assertOwnEntry, assertUnprotected, visibleEntries } from './access.ts';
+import { assertOwnEntry, assertUnprotected, originOfEntries, visibleEntries } from './access.ts';
 import { appVolumeSpec } from './app-spec.ts';
 import type { VolumeFacts } from './control/copies.ts';
 import { isLost, restoreOf } from './control/failover-plan.ts';
@@ -117,7 +117,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const lacking = listed.filter(({ volume }) => moment.lacks.includes(volume.metadata.name));
     const leavesCaches =
       lacking.length > 0 && lacking.every(({ volume }) => isCache(volume)) && to !== first.status.node;
-    const emptied = namesOf(volumesWithoutSource(lacking, to, view));
+    const emptied = namesOf(volumesWithoutSource(lacking, to, { view, states: parts.states }));
     const id = await beginOperation(call, {
       operation: 'restore',
       name: first.metadata.name,
@@ -125,6 +125,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       sources: Object.fromEntries(restored.map(({ volume, entry }) => [volume.metadata.name, entry.source])),
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
       ...(emptied.length > 0 && { emptied }),
+      ...originOfEntries(view, restored),
     });
     const work = namesOf(volumes).map((volume) => ({ volume, id }));
     return sendJson(reply, 202, { work, skipped: moment.lacks, moment });
@@ -161,13 +162,13 @@ function groupsToRestore(app: string, groups: Groups, { at, group }: AppRestoreB
   );
 }
 
-/** The volumes that a partial moment lacks, and whose data is neither on `to` nor in a reachable copy. */
-const volumesWithoutSource = (lacking: readonly ListedHistory[], to: string, view: View): Volume[] =>
+/** The volumes that a partial moment lacks, that their node has lost, and that have no reachable copy. */
+const volumesWithoutSource = (lacking: readonly ListedHistory[], to: string, facts: VolumeFacts): Volume[] =>
   lacking
-    .filter(({ volume }) => !isExpendable(volume))
+    .filter(({ volume }) => !isExpendable(volume) && isLost(volume, facts))
     .filter(
       ({ volume, entries }) =>
-        volume.status.node !== to && !hasReachableCopy(entries, [...view.nodes.values()]),
+        volume.status.node !== to && !hasReachableCopy(entries, [...facts.view.nodes.values()]),
     )
     .map(({ volume }) => volume);
 

@@ -62,7 +62,9 @@ const participles = { move: 'moved', restore: 'restored', import: 'imported' } a
 function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): ApplyResult {
   const { id, name, to, operation: kind } = command;
   const sources = command.operation === 'move' ? {} : command.sources;
-  const filled = Object.entries(sources).map(([one, source]) => volumeToFill(overlay, one, source));
+  const filled = Object.entries(sources).map(([one, source]) =>
+    volumeToFill(overlay, one, source, 'isOfEarlier' in command),
+  );
   const volume = overlay.get('volume', name);
   if (volume === undefined) return notFound('Volume', name);
   if (overlay.volumes().length > volumeLimits.volumesMax)
@@ -128,14 +130,13 @@ function create(overlay: Overlay, name: string): Volume {
 }
 
 /** A volume that a restore creates inherits the disk and the role. */
-function volumeToFill(overlay: Overlay, name: string, source: DataSource): Volume {
+function volumeToFill(overlay: Overlay, name: string, source: DataSource, isOfEarlier: boolean): Volume {
   const from = source.kind === 'path' || source.kind === 'docker' ? undefined : source.volume;
   const disk = overlay.get('volume', from ?? '')?.spec.disk;
-  return withRoleOf(
-    overlay,
-    overlay.get('volume', name) ?? onDisk(overlay, create(overlay, name), disk),
+  return withRoleOf(overlay, overlay.get('volume', name) ?? onDisk(overlay, create(overlay, name), disk), {
     from,
-  );
+    isOfEarlier,
+  });
 }
 
 function onDisk(overlay: Overlay, volume: Volume, disk: string | undefined): Volume {

@@ -1,10 +1,13 @@
 // Lets data keep its role after the privileged service or job that wrote it (src/server/state/privileged.ts). From level 5 on.
 //
-// K1. A volume gets `needsAdmin` when its last privileged user leaves it, and so does a volume that is restored from a protected one.
-//     This also happens in an insecure cluster, which may be secured later.
+// K1. A volume gets `needsAdmin` when its last privileged user leaves it, and so does a volume that is restored from a protected one,
+//     or from an earlier one, whose users are unknown. This also happens in an insecure cluster, which may be secured later.
 // K2. Whatever mounts such a volume is privileged, so only an admin can add a mount. That ends the mark, and the users decide again.
+//     The revert of a failed rollout adds no mount.
 
 import type { Volume } from '../../model/objects.ts';
+import { isGood } from '../../model/services/revert.ts';
+import { mountsVolume } from '../../model/services/volumes.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import { rowsOf } from '../../server/state/rows.ts';
@@ -26,7 +29,10 @@ export function protectLeftVolumes(overlay: Overlay, before: View): void {
   for (const volume of overlay.volumes()) {
     const { usedBy } = volume.status;
     const users = overlay.before('volume', volume.metadata.name)?.status.usedBy ?? [];
-    if (usedBy.some((name) => !users.includes(name))) mark(overlay, volume, undefined); // K2
+    const isAdded = (user: string): boolean =>
+      !users.includes(user) &&
+      !mountsVolume(before.revisionsOf(user).findLast(isGood)?.spec ?? {}, volume.metadata.name);
+    if (usedBy.some(isAdded)) mark(overlay, volume, undefined); // K2
     else if (earlier.protectionOfNamed(users.filter((name) => !usedBy.includes(name)))) left.push(volume);
   }
   for (const volume of left.filter(({ status }) => now.protectionOfNamed(status.usedBy) === undefined))
@@ -34,8 +40,14 @@ export function protectLeftVolumes(overlay: Overlay, before: View): void {
 }
 
 /** K1. `from`: the volume whose history fills it. Returns `volume` as it is stored. */
-export function withRoleOf(overlay: Overlay, volume: Volume, from: string | undefined): Volume {
-  if (overlay.level < 5 || from === undefined || from === volume.metadata.name) return volume;
-  const isProtected = Privileges.ifSecure(overlay).protectionOfVolumes([from]) !== undefined;
+export function withRoleOf(
+  overlay: Overlay,
+  volume: Volume,
+  { from, isOfEarlier }: { readonly from: string | undefined; readonly isOfEarlier: boolean },
+): Volume {
+  if (overlay.level < 5 || from === undefined) return volume;
+  const isProtected =
+    (isOfEarlier && volume.status.usedBy.length === 0) ||
+    (from !== volume.metadata.name && Privileges.ifSecure(overlay).protectionOfVolumes([from]) !== undefined);
   return isProtected ? mark(overlay, volume, true) : volume;
 }

@@ -30,6 +30,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     id: 'developer',
     to: 'developer',
     isOwnerOutdated: 'developer',
+    isOfEarlier: 'developer',
     emptied: (command, privileges) =>
       'emptied' in command ? privileges.protectionOfVolumes(command.emptied ?? []) : undefined,
   },

@@ -17,7 +17,7 @@ import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
-import { assertOwnEntry, assertUnprotected, visibleEntries } from './access.ts';
+import { assertOwnEntry, assertUnprotected, originOfEntries, visibleEntries } from './access.ts';
 import { isServed, type VolumeFacts } from './control/copies.ts';
 import { restoreOf } from './control/failover-plan.ts';
 import { groupIn } from './control/groups.ts';
@@ -102,6 +102,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       to,
       sources: { [name]: entry.source },
       ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
+      ...originOfEntries(view, [{ volume, entry }]),
     });
     return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
   }),

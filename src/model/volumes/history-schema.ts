@@ -64,7 +64,7 @@ const momentSchema = z.strictObject({
   isComplete: z
     .boolean()
     .describe(
-      'It can be restored: it lacks only caches, and volumes with neither copies nor backups that stay on their node or are lost.',
+      'It can be restored: it lacks only caches, and volumes without copies that stay on their node or may start empty.',
     ),
   isPartial: z
     .boolean()

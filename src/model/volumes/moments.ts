@@ -11,7 +11,7 @@ import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
 import { assertWhole, isWhole, lastMsOf, newestFirst } from './history.ts';
-import { isCache, isExpendable } from './policy.ts';
+import { isAnchored, isCache, isExpendable } from './policy.ts';
 
 /** M3. Longer than the usual grace periods of a stop. */
 const setAsideMs = 120_000;
@@ -80,7 +80,9 @@ export function momentsOf(
     const isBackup = lead.kind === 'backup';
     // A restore on the node of a volume leaves it as it is.
     const mayLack = (one: Volume): boolean =>
-      isCache(one) || (isExpendable(one) && (isBackup || lead.node === one.status.node || isLost(one)));
+      isCache(one) ||
+      (isAnchored(one) && !isBackup && lead.node === one.status.node) ||
+      (isExpendable(one) && (isBackup || isLost(one)));
     const isComplete = lacking.every(mayLack) && isWhole(lead);
     return {
       id: idOf(entries),
@@ -173,7 +175,7 @@ function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): Or
     lead.kind === 'kept' && lead.reason === 'rollout'
       ? `\`orion volume restore ${name} --at ${lead.id} --as NEW\` puts its data of ${name} into a new volume.`
       : `\`orion volume restore ${name} --at ${lead.id}\` restores only ${name}, which may then not match the others.`,
-    lead.kind !== 'backup' && 'A volume with `cache: true` need not be part of a moment.',
+    lead.kind !== 'backup' && 'If what it lacks can be rebuilt, set `cache: true` there.',
   ];
   return new OrionError(
     'CONFLICT',

@@ -19,6 +19,8 @@ export type OperationRequest = {
       readonly sources: Readonly<Record<string, DataSource>>;
       readonly isOwnerOutdated?: true;
       readonly emptied?: readonly string[];
+      /** Level 5. The data is of an earlier volume of the same name. */
+      readonly isOfEarlier?: true;
     }
 );
 

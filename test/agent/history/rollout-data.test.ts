@@ -41,7 +41,7 @@ test('it waits neither for a holder that cannot keep it, nor if it gets a local 
 
 test.each([
   [copierLimits.smallBytes + 1, [['db', 'photos']]],
-  [copierLimits.affordableBytes + 1, []],
+  [copierLimits.affordableBytes + 1, [['db']]],
 ])('next to a volume of %i bytes without copies, the local copies are %j', async (bytes, expected) => {
   const db = { name: 'db', uid: 'db' };
   const data = { db: temporaryDirectory(), photos: temporaryDirectory() };

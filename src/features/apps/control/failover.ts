@@ -12,6 +12,7 @@ import {
   automaticFailoverOf,
   decidingVolumes,
   failsOverByItself,
+  isCache,
   isExpendable,
 } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
@@ -143,7 +144,7 @@ function settingObstacles(
 ): readonly Obstacle[] {
   const { node, volumes, users } = group;
   const isDisposable = (one: Volume): boolean => view.level >= 4 && isExpendable(one);
-  const hint = 'set `copies: 1` and `failover: auto`';
+  const hint = `${volumes.some(isCache) ? 'remove `cache: true`, and ' : ''}set \`copies: 1\` and \`failover: auto\``;
   if (volumes.every(isDisposable))
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];
   const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));

@@ -24,6 +24,7 @@ import {
   decidingVolumes,
   failsOverByItself,
   isAnchored,
+  isExpendable,
 } from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
@@ -154,11 +155,16 @@ const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
 function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | undefined {
   const { node, volumes, users } = group;
   const { view } = facts;
-  const manual = decidingVolumes(volumes, view.level).find(({ spec }) => !failsOverByItself(spec));
+  const manual =
+    decidingVolumes(volumes, view.level).find(({ spec }) => !failsOverByItself(spec)) ??
+    volumes.find((one) => !isCopied(one) && !isExpendable(one));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
-  const isPartlyLost = !isDown(node, view) && isOwnerOutdated(group, facts);
-  const intact = isPartlyLost ? volumes.find((one) => isAnchored(one) && !isLost(one, facts)) : undefined;
+  // Otherwise this is a forecast for the loss of the node.
+  const leavesLiveNode =
+    view.nodes.get(node)?.status.state === 'ready' &&
+    (isOwnerOutdated(group, facts) || isFailoverDue(group, facts));
+  const intact = leavesLiveNode ? volumes.find((one) => isAnchored(one) && !isLost(one, facts)) : undefined;
   if (intact !== undefined) return `only ${node} has the volume ${intact.metadata.name}, which is intact`;
   const bound = users.find((user) => activeBindings(user).some((binding) => binding.node === node));
   if (bound !== undefined) return `${bound.metadata.name} also has data in a directory of ${node}`;
