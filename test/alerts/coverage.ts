@@ -150,7 +150,7 @@ export const coverage: readonly Entry[] = [
   exempt('The replica runs on another node, or has an alert.', 'NodesUsable=StartFailed'),
   exempt(
     'It matters only to a workload that then fits no node.',
-    'Node.lacks Node.sync.problem Node.paths.state=missing',
+    'Node.lacks Node.sync.problem Node.sync.weakness Node.paths.state=missing',
   ),
   exempt(
     'It describes the alerts themselves.',
