@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { isErrno, messageOf, OrionError } from '../src/lib/errors.ts';
 import { parseJson } from '../src/lib/json.ts';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
-import { writeDurably } from '../src/platform/fs/durable-file.ts';
+import { writeFile } from './file-systems/operations.ts';
 
 const beginning = Buffer.allocUnsafeSlow(64 * 1024);
 
@@ -23,7 +23,7 @@ export function makeDirectory(path: string): void {
 
 /** Durably replaces the file at `path`. Its directory must exist. */
 export function writeWhole(path: string, value: unknown): void {
-  writeDurably(path, `${JSON.stringify(value)}\n`);
+  writeFile(path, `${JSON.stringify(value)}\n`);
 }
 
 /** The part of a zod schema that is needed here. The schemas are in src/protocol. */

@@ -151,6 +151,7 @@ const renamers = [
   'src/platform/fs/installed-releases.ts',
   // These rotate logs, or move directories, links and existing files.
   'agent/directory.ts',
+  'agent/file-systems/',
   'agent/logs/file.ts',
   'agent/logs/marks.ts',
   'agent/secrets/secret-files.ts',
@@ -251,7 +252,15 @@ test.each([
   expect(text).toMatch(recursiveRemoval);
 });
 
+/** These change a device that orion has formatted, or rename within a directory that a service may change. */
+const directCallers = /^agent\/volumes\/(devices\/|copier\/applier|files\/install|conversion\/originals)/;
+
 const bans: readonly Ban[] = [
+  {
+    where: (file) => /^agent\/(volumes|volume-backups|trials)\//.test(file) && !directCallers.test(file),
+    pattern: /'sync', '(-f|--file-system)'|\b(fsyncDirectorySync|writeDurably|renameSync|linkSync)\(/,
+    instead: 'use agent/file-systems/operations.ts, which also works on pools',
+  },
   {
     where: (file) => /^(src|agent|tui)\//.test(file) && !spawners.has(file),
     pattern: /['"](node:)?child_process['"]/,

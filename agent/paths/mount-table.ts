@@ -5,6 +5,10 @@ import { readOr } from '../../src/platform/process/proc-files.ts';
 export interface FileSystem {
   /** The kernel's number of the mount. */
   readonly id: string;
+  /** `MAJOR:MINOR`, which all mounts of one file system share. */
+  readonly device: string;
+  /** The directory of the file system that is mounted. */
+  readonly root: string;
   readonly point: string;
   /** Such as `ext4` or `fuse.sshfs`. */
   readonly type: string;
@@ -37,11 +41,19 @@ export const mayHang = (system: FileSystem): boolean =>
 export const readMountTable = (mountInfo = readOr('/proc/self/mountinfo')): readonly FileSystem[] =>
   mountInfo.split('\n').flatMap((line) => {
     const fields = line.split(' ');
-    const [id = '', , , , point, options = ''] = fields;
+    const [id = '', , device = '', root = '', point, options = ''] = fields;
     const [type = '', source = ''] = fields.slice(fields.indexOf('-') + 1);
     return point === undefined
       ? []
-      : { id, point: unescaped(point), type, source, isNoexec: options.includes('noexec') };
+      : {
+          id,
+          device,
+          root: unescaped(root),
+          point: unescaped(point),
+          type,
+          source,
+          isNoexec: options.includes('noexec'),
+        };
   });
 
 /** The kernel and /etc/fstab escape spaces in octal. */

@@ -23,6 +23,7 @@ import { builtPath } from '../../src/platform/helper-programs.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
 import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { syncFileSystem } from '../file-systems/operations.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
 import { bootId } from '../runtimes/process/process-table.ts';
 import { buildVariablesOf } from './build-variables.ts';
@@ -178,7 +179,7 @@ export class Versions {
     const directory = this.directoryOf({ key });
     try {
       const usage = await run(['du', '-sk', directory], bulkTool);
-      await run(['sync', '-f', directory], bulkTool);
+      await syncFileSystem(directory);
       const record = this.#read(key);
       if (record === undefined || !isValid(record)) return;
       const bytes = (Number.parseInt(usage, 10) || 0) * 1024;

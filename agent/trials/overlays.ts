@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quickTool, tryRun, tryRunSync } from '../../src/platform/process/run.ts';
+import { traitsOf } from '../file-systems/traits.ts';
 import { mountsWithin } from '../mounts/mount-points.ts';
 
 /** With these, a renamed directory and a change of owners copy no file. */
@@ -10,8 +11,8 @@ const cheapChanges = ',redirect_dir=on,metacopy=on';
 
 /** `data`: a result of `placeVolume`. Returns false, and leaves it absent, without root or on a file system that cannot be used. */
 export async function mountOverlay(lower: string, data: string): Promise<boolean> {
-  if (process.getuid?.() !== 0) return false;
   const cwd = dirname(data);
+  if (process.getuid?.() !== 0 || !traitsOf(cwd).holdsOverlays) return false;
   const upper = join(cwd, 'upper');
   for (const path of [data, upper, join(cwd, 'work')]) fs.mkdirSync(path, 0o700);
   // The root of an overlay shows the owner and the mode of its upper directory.

@@ -27,6 +27,7 @@ import type {
   Snapshot,
 } from '../../src/protocol/agent/backup-orders.ts';
 import { deadlineOf, within } from '../deadline.ts';
+import { rename } from '../file-systems/operations.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeDeviceFiles } from '../volumes/device-files.ts';
@@ -277,7 +278,7 @@ export async function unpackSnapshot(
     });
     if (!isDirectory(join(target, dataName))) throw new Error(`the snapshot ${snapshot} is not of a volume`);
     await removeDeviceFiles(target);
-    fs.renameSync(join(target, dataName), data);
+    rename(join(target, dataName), data);
   } finally {
     deadline.end();
     await removeTree(target);

@@ -14,9 +14,9 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isErrno } from '../../src/lib/errors.ts';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
-import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { type LeftMounts, removeTree, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
+import { rename, syncDirectory } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { dataName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
@@ -83,7 +83,7 @@ export class VolumeDirectories {
     writeWhole(join(directory, markerName), marker);
     fs.chmodSync(directory, 0o700);
     this.#moveIn(name, directory);
-    fsyncDirectorySync(dirname(directory));
+    syncDirectory(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
       if (![dataName, markerName, onDeviceName].includes(entry))
         removeTreeSync(join(this.pathOf(name), entry));
@@ -98,7 +98,7 @@ export class VolumeDirectories {
     own.use();
     if (target !== undefined) fs.unlinkSync(link);
     if (site !== own) fs.symlinkSync(join(site.root, name), link);
-    fsyncDirectorySync(own.root);
+    syncDirectory(own.root);
   }
 
   /** Lets a program that is not root reach the data (D3). */
@@ -131,7 +131,7 @@ export class VolumeDirectories {
   ): Promise<void> {
     site.use();
     if (fs.mkdirSync(site.root, { recursive: true, mode: 0o700 }) !== undefined)
-      fsyncDirectorySync(dirname(site.root));
+      syncDirectory(dirname(site.root));
     await this.#removeStaged(name, site);
     try {
       site.use();
@@ -147,8 +147,8 @@ export class VolumeDirectories {
     if (obstacle !== undefined) throw new Error(obstacle);
     if (this.markerOf(name)?.uid !== uid) return;
     const { root } = this.#sites.ofName(name);
-    fs.renameSync(join(root, name), join(root, `.deleted.${uid}`));
-    fsyncDirectorySync(root);
+    rename(join(root, name), join(root, `.deleted.${uid}`));
+    syncDirectory(root);
     this.link(name);
   }
 
@@ -162,8 +162,8 @@ export class VolumeDirectories {
   #moveIn(name: string, directory: string): void {
     const { root } = this.#sites.around(directory);
     this.link(name); // One may be left from an earlier directory.
-    fs.renameSync(directory, join(root, name));
-    fsyncDirectorySync(root);
+    rename(directory, join(root, name));
+    syncDirectory(root);
     this.link(name);
   }
 

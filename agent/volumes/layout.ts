@@ -18,8 +18,8 @@ import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
-import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
+import { rename, syncDirectory } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
 import { entriesIn } from './directories.ts';
@@ -80,10 +80,10 @@ export function writeKeptRecord(directory: string, record: KeptRecord): void {
 /** Y1, for the copier, which knows only directories. Creates the parent of `to`. */
 export function moveDurably(from: string, to: string): void {
   if (fs.mkdirSync(dirname(to), { recursive: true, mode: 0o700 }) !== undefined)
-    fsyncDirectorySync(dirname(dirname(to)));
-  fs.renameSync(from, to);
-  fsyncDirectorySync(dirname(to));
-  fsyncDirectorySync(dirname(from));
+    syncDirectory(dirname(dirname(to)));
+  rename(from, to);
+  syncDirectory(dirname(to));
+  syncDirectory(dirname(from));
 }
 
 export class VolumeLayout {
@@ -104,8 +104,8 @@ export class VolumeLayout {
   prepare(area: Area, entry = '', site = this.#siteOf(area, entry)): string {
     for (const one of new Set([this.sites.own, site])) one.use();
     if (fs.mkdirSync(this.pathOf(area, '', site), { recursive: true, mode: 0o700 }) !== undefined) {
-      fsyncDirectorySync(site.root);
-      fsyncDirectorySync(dirname(site.root));
+      syncDirectory(site.root);
+      syncDirectory(dirname(site.root));
     }
     return this.pathOf(area, entry, site);
   }
@@ -159,9 +159,9 @@ export class VolumeLayout {
   /** Y1. Durable when it returns. It stays on its disk. */
   move(from: string, area: Area, entry: string): void {
     const to = this.prepare(area, entry, this.sites.around(from));
-    fs.renameSync(from, to);
-    fsyncDirectorySync(dirname(to));
-    fsyncDirectorySync(dirname(from));
+    rename(from, to);
+    syncDirectory(dirname(to));
+    syncDirectory(dirname(from));
   }
 
   /** Y1. `path` is gone when this returns; the promise is for its files. */

@@ -12,11 +12,11 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isErrno } from '../../src/lib/errors.ts';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
-import { fsyncDirectory, fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
+import { fsyncDirectory } from '../../src/platform/fs/durable-file.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
-import { bulkTool, run } from '../../src/platform/process/run.ts';
 import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { rename, syncDirectory, syncFileSystem } from '../file-systems/operations.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
 import type { SystemUser } from '../users/users.ts';
 import { clone, pathIn } from './cloning.ts';
@@ -67,7 +67,7 @@ export async function copyImage({ assigned, mount, runtime }: Seeder, staged: st
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
   if ((await runtime.copyFromImage?.(assigned, { path: mount.target, directory })) !== true) return false;
   await removeDeviceFiles(directory);
-  await run(['sync', '-f', staged], bulkTool);
+  await syncFileSystem(staged);
   return true;
 }
 
@@ -90,8 +90,8 @@ export async function seedLate(
     await directories.stage(mount.volume, async (staged) => {
       await runtime.createMountSource(assigned, join(staged, dataName));
       if (!(await copyImage(seeder, staged))) return;
-      fs.renameSync(join(staged, dataName), incoming);
-      fsyncDirectorySync(dirname(incoming));
+      rename(join(staged, dataName), incoming);
+      syncDirectory(dirname(incoming));
     });
   }
   if (isDirectory(incoming)) {
@@ -130,7 +130,7 @@ async function cloneInto(data: string, incoming: string): Promise<void> {
   const inner = join(data, '.orion-incoming');
   await removeTree(inner);
   await clone(incoming, inner, async (directory) => {
-    await run(['sync', '-f', data], bulkTool);
+    await syncFileSystem(data);
     await moveInto(data, directory);
   });
   await removeTree(inner);

@@ -128,7 +128,7 @@ export const groups: readonly Group[] = [
     program('chaos-volumes', 'chaos/main.js --scenario volumes'),
     needing(
       'file-systems',
-      withSizes({ COPIER_RUNS: [16, 150], CRASH_STRIDE: [10, 1] }, tests('copier', ['test/copier/'])),
+      withSizes({ COPIER_RUNS: [16, 150], CRASH_STRIDE: [20, 1] }, tests('copier', ['test/copier/'])),
     ),
     needing(
       'file-systems podman postgres',

@@ -9,9 +9,10 @@ import { expect, test } from 'vitest';
 import { removeAll } from '../../agent/volumes/copier/removal.ts';
 import type { SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { createDataDirectory } from '../../agent/volumes/copier/subvolumes.ts';
+import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
 import { KiB } from '../../src/lib/limits.ts';
 import { freshSeed } from '../seed.ts';
-import { canMount, mountDisk } from './disks.ts';
+import { canMount, type FileSystem, fileSystems, mountDisk } from './disks.ts';
 import { type Ended, startSide } from './processes.ts';
 import { differences, duplicate, keeping, overwrite, Rig, type TestHolder } from './rig.ts';
 
@@ -105,32 +106,41 @@ class Group {
 }
 
 /** Runs `attempt` once to count its steps, and then with kills, also at the start and close to the end. */
-async function crashAtSteps(attempt: (killAt?: number) => Promise<Ended>): Promise<void> {
+async function crashAtSteps(type: FileSystem, attempt: (killAt?: number) => Promise<Ended>): Promise<void> {
   const { steps, error } = await attempt();
   expect(error).toBe('');
+  // A pool repeats each sync on its three branches.
+  const every = type === 'mergerfs' && stride > 1 ? 3 * stride : stride;
   let kills = 0;
   for (let at = 0; at < steps; at++) {
-    const isChosen = at === 0 || at === steps - 4 || (at + freshSeed) % stride === 0;
+    const isChosen = at === 0 || at === steps - 4 || (at + freshSeed) % every === 0;
     if (isChosen && (await attempt(at)).isKilled) kills++;
   }
   expect(kills).toBeGreaterThan(1);
 }
 
 for (const [crash, copy, type] of [
+  ...fileSystems.map((one) => ['a power cut', 'an update', one] as const),
+  ...fileSystems.map((one) => ['a power cut', 'the first copy', one] as const),
+  ['a power cut', 'an update of a pinned copy', 'ext4'],
+  ['a power cut', 'an update of a pinned copy', 'mergerfs'],
   ['kill -9', 'an update', 'ext4'],
   ['kill -9', 'the first copy', 'xfs'],
-  ['a power cut', 'an update', 'xfs'],
-  ['a power cut', 'the first copy', 'ext4'],
-  ['a power cut', 'an update of a pinned copy', 'ext4'],
+  ['kill -9', 'an update of a pinned copy', 'btrfs'],
+  ['kill -9', 'an update', 'mergerfs'],
 ] as const) {
   test.skipIf(!canMount(type))(
     `a holder on ${type} survives ${crash} during ${copy}`,
     async () => {
       const disk = mountDisk(type);
+      createIdentity(disk.path);
+      // As the copier does before each use. On a pool, this finishes a rename.
+      const checkPlace = (): void => expect(findIdentity(disk.path)).not.toHaveProperty('gap');
+      checkPlace();
       const group = await Group.start(mountDisk('ext4').path, disk.path);
       const { rig, volumes, holder } = group;
       const states = new Set<string>();
-      await crashAtSteps(async (killAt) => {
+      await crashAtSteps(type, async (killAt) => {
         if (copy === 'the first copy') for (const { uid } of volumes) await holder.copies.discard(uid);
         else await rig.push(volumes, [holder], keeping(0));
         await group.change();
@@ -146,6 +156,7 @@ for (const [crash, copy, type] of [
         );
         const end = await ended;
         if (crash === 'a power cut') disk.cutPower();
+        checkPlace();
         await holder.restart();
         const state = group.state();
         expect(isTaken ? 'new' : state).toBe(state);
@@ -153,6 +164,7 @@ for (const [crash, copy, type] of [
 
         await group.push();
         disk.cutPower();
+        checkPlace();
         await holder.restart();
         expect([group.state(), await holder.copies.verify('one')]).toEqual(['new', undefined]);
         for (const entry of holder.kept()) expect(await holder.restore(entry, rig.place())).toBeUndefined();
@@ -164,19 +176,25 @@ for (const [crash, copy, type] of [
   );
 }
 
-for (const type of ['ext4', 'xfs', 'btrfs'] as const) {
+for (const type of fileSystems) {
   test.skipIf(!canMount(type))(
     `an owner on ${type} survives kill -9, and leaves nothing behind`,
     async () => {
       const group = await Group.start(mountDisk(type).path, mountDisk('ext4').path);
       const { rig, volumes, holder } = group;
       const directory = join(rig.root, 'sending');
-      await crashAtSteps(async (killAt) => {
+      await crashAtSteps(type, async (killAt) => {
         await group.change();
         const { stream, ended } = startSide({ directory, volumes, ...(killAt !== undefined && { killAt }) });
-        await holder.copies.receive(stream, () => {}).catch(() => {});
+        const isTaken = await holder.copies
+          .receive(stream, () => {})
+          .then(
+            () => true,
+            () => false,
+          );
         const end = await ended;
-        expect(group.state()).toBe(end.isKilled ? 'old' : 'new');
+        // It removes its scratch files after the commit.
+        expect([group.state(), isTaken || end.isKilled]).toEqual([isTaken ? 'new' : 'old', true]);
 
         await group.change();
         rig.sender = rig.newSender();

@@ -151,7 +151,7 @@ describe.each(['ext4', 'btrfs'] as const)('a byte that flips on the device of %s
     await other.push([theirs], [here]);
     await rig.sender.sync(ours);
     disk.cutPower();
-    const image = join(disk.path, '..', 'image');
+    const [image = ''] = disk.images;
     const bytes = fs.readFileSync(image);
     for (const content of [owned, held]) overwrite(image, bytes.indexOf(content.subarray(0, 4_096)), 'ROT');
 

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
+import { traitsOf } from '../../agent/file-systems/traits.ts';
 import { Copies } from '../../agent/volumes/copier/copies.ts';
 import { decodeEntry, encodeEntry, pathFrom } from '../../agent/volumes/copier/entry.ts';
 import { FrameBuffer, readFrames } from '../../agent/volumes/copier/frames.ts';
@@ -29,10 +30,31 @@ export const canCompare = hasTools('rsync', 'getfattr', 'setfacl');
 /** What rsync would change to make `copy` equal to `original`, and what it overlooks: microseconds, and surplus hard links. */
 export function differences(original: string, copy: string): string[] {
   const flags = ['-aHAX', '--numeric-ids', '--dry-run', '--checksum', '--delete', '--itemize-changes'];
-  const output = execFileSync('rsync', [...flags, `${original}/`, `${copy}/`], { encoding: 'utf8' });
+  // Only XFS lists an ACL a second time, and a pool mixes file systems.
+  const filters = ['--filter=-x system.*', '--filter=-x trusted.SGI_ACL_*'];
+  for (const directory of [original, copy]) refreshHardLinks(directory);
+  const output = execFileSync('rsync', [...flags, ...filters, `${original}/`, `${copy}/`], {
+    encoding: 'utf8',
+  });
   const expected = new Set(detailsOf(original));
   const unexpected = detailsOf(copy).filter((details) => !expected.has(details));
   return [...output.split('\n').filter((line) => line !== ''), ...unexpected];
+}
+
+/** A pool caches the attributes of each name of a file separately. */
+function refreshHardLinks(directory: string): void {
+  if (traitsOf(directory).branches === undefined) return;
+  execFileSync('find', [
+    directory,
+    '-type',
+    'f',
+    '-exec',
+    'stat',
+    '--cached=never',
+    '--format=%s%Y%h',
+    '{}',
+    '+',
+  ]);
 }
 
 const detailsOf = (root: string): string[] =>
@@ -55,6 +77,7 @@ export function entriesBelow(directory: string): string[] {
 }
 
 export function duplicate(from: string, to: string): string {
+  refreshHardLinks(from);
   execFileSync('cp', ['-a', from, to]);
   return to;
 }

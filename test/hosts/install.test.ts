@@ -182,6 +182,14 @@ test.skipIf(!canHost)(
     expect(machine.files('/var/lib/orion/kept-backups')).toHaveLength(1);
     await install();
     await untilShows(`cat ${volume}/data/starts`, 'orion\norion\n');
+    machine.put('/home/ann/archive/photo', 'lake');
+    const mountShare = `mount --mkdir --bind /home/ann/archive ${volume}/data/share`;
+    const withShare = await machine.type(`${mountShare} && orion uninstall --data --volumes --yes`);
+    expect(withShare.stderr).toContain(`${volume}/data/share is a mount point, and is kept`);
+    expect([machine.files('/home/ann/archive'), machine.files(`${volume}/data`)]).toEqual([
+      ['photo'],
+      ['share'],
+    ]);
     expect((await machine.type('orion uninstall --data --volumes --yes')).exitCode).toBe(0);
     expect(machine.files('/var/lib')).toEqual([]);
   },

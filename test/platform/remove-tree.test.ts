@@ -54,11 +54,20 @@ test.each([1, 2, 3])('a link that replaces a directory after step %i is not foll
   expect(fs.readdirSync(root, { recursive: true })).toEqual(['outside', 'outside/file']);
 });
 
-test('a directory that is moved away does not lead the removal into its new parent', () => {
-  const { tree, outside } = prepare();
-  const steps = removalSteps(Buffer.from(tree));
-  for (const _ of ['tree', 'inner']) steps.next();
-  fs.renameSync(join(tree, 'inner'), join(outside, 'inner'));
-  expect(() => [...steps]).toThrow(/inner was moved during its removal/);
-  expect(fs.readdirSync(outside)).toEqual(['file', 'inner']);
-});
+test.each([0, 200])(
+  'a directory that is moved away at depth %i does not lead into its new parent',
+  (depth) => {
+    const { tree, outside } = prepare();
+    const parent = join(tree, 'inner', 'd/'.repeat(depth));
+    fs.mkdirSync(join(parent, 'moved'), { recursive: true });
+    for (const directory of [parent, join(parent, 'moved')]) fs.writeFileSync(join(directory, 'file'), '');
+    const removal = (): void => {
+      for (const _ of removalSteps(Buffer.from(tree)))
+        if (fs.existsSync(join(parent, 'moved')) && !fs.existsSync(join(parent, 'moved/file')))
+          fs.renameSync(join(parent, 'moved'), join(outside, 'moved'));
+    };
+    if (depth === 0) removal();
+    else expect(removal).toThrow(/moved was moved during its removal/);
+    expect(fs.readdirSync(outside)).toEqual(['file', 'moved']);
+  },
+);

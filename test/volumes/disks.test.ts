@@ -1,14 +1,19 @@
-// Disks that are unmounted, rolled back, full, read-only and replaced under a running cluster, with real mounts. It needs root.
+// Disks that are unmounted, rolled back, full, read-only and replaced under a running cluster, with real mounts, and pools that lose
+// branches. It needs root.
 
 import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { memoryDirectoryOf } from '../../agent/volumes/places/memory.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
-import { isRoot } from '../copier/rig.ts';
+import { canMount, mountPool } from '../copier/disks.ts';
 import { journey } from '../journey.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
@@ -33,14 +38,14 @@ function mount(name: string, path: string): void {
   mounted.push(path);
 }
 
-async function roles(): Promise<{ owner: string; holder: string }> {
-  const { node = '', copies = [] } = (await rig.untilCopied('db')).status;
+async function roles(name = 'db'): Promise<{ owner: string; holder: string }> {
+  const { node = '', copies = [] } = (await rig.untilCopied(name)).status;
   return { owner: node, holder: copies[0]?.node ?? '' };
 }
 
-const untilPlace = (node: string, kind: string | undefined): Promise<unknown> =>
+const untilPlace = (node: string, kind: string | undefined, disk?: string): Promise<unknown> =>
   rig.cluster.until(`the place of ${node} is ${kind ?? 'present'}`, async () => {
-    const place = placeOf((await rig.cluster.get<Node>(`/api/nodes/${node}`)).body);
+    const place = placeOf((await rig.cluster.get<Node>(`/api/nodes/${node}`)).body, disk);
     return place !== undefined && place.problem?.kind === kind;
   });
 
@@ -57,7 +62,43 @@ async function addCopiedNote(note: string): Promise<void> {
   await rig.client.volume('db').copy();
 }
 
-describe.skipIf(!isRoot)('with real mounts', () => {
+const branchOf = (pool: string, number: number): string => join(disks, `${pool}.branch-${number}`);
+const mountBranch = (pool: string, number: number): void =>
+  mount(`${pool}-${number}`, branchOf(pool, number));
+
+/** New files go to the first of its three branches. */
+function createPool(pool: string, path: string): void {
+  for (const number of [1, 2, 3]) mountBranch(pool, number);
+  mountPool(
+    [1, 2, 3].map((number) => branchOf(pool, number)),
+    path,
+    'ff',
+  );
+  mounted.push(path);
+}
+
+/** Moves a file from the first branch to another, as a balancer does. */
+function balance(pool: string, path: string, number: number): void {
+  execFileSync('cp', ['-a', '--parents', path, branchOf(pool, number)], { cwd: branchOf(pool, 1) });
+  fs.rmSync(join(branchOf(pool, 1), path));
+}
+
+async function openInbox(): Promise<{ url: string; messages: string[] }> {
+  const messages: string[] = [];
+  const server = createServer((request, response) => {
+    void text(request).then((message) => response.end(() => messages.push(message)));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  rig.cluster.closers.push(() => void server.close());
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, messages };
+}
+
+const poolOf = (node: string): string => join(disks, `${node}.pool`);
+const album = 'orion-volumes/photos/data/album';
+const copiedAlbum = async (): Promise<string> =>
+  `orion-volumes/.copies/${(await rig.volume('photos')).metadata.uid}/data/album`;
+
+describe.skipIf(!canMount('mergerfs'))('with real mounts', () => {
   beforeAll(async () => {
     disks = fs.mkdtempSync(join(tmpdir(), 'orion-disks-'));
     rig = await VolumeRig.start();
@@ -190,6 +231,81 @@ describe.skipIf(!isRoot)('with real mounts', () => {
       );
       await rig.cluster.until('only the share is left', () => fs.readdirSync(left).join() === 'share');
       expect(fs.readFileSync(join(left, 'share/photo'), 'utf8')).toBe('lake');
+    });
+
+    step('a pool that lacks a branch stops its volumes, changes no copy, and has an alert', async () => {
+      for (const { id } of rig.cluster.agents) {
+        createPool(id, poolOf(id));
+        await rig.succeeds('node', 'disk', 'add', id, 'hdd', poolOf(id));
+        await untilPlace(id, undefined, 'hdd');
+      }
+      const inbox = await openInbox();
+      await rig.apply('photos', [notesService('photos')], {
+        volumes: [{ name: 'photos', disk: 'hdd', everySeconds: 3 }],
+        channels: [{ name: 'inbox', webhook: inbox.url }],
+      });
+      await rig.addNote('photos', 'one');
+      const { owner, holder } = await roles('photos');
+      fs.writeFileSync(join(poolOf(owner), album), 'lake');
+      balance(owner, album, 2);
+      await rig.client.volume('photos').copy();
+      unmount(branchOf(owner, 2));
+      await expect(rig.client.volume('photos').copy()).rejects.toMatchObject({ code: 'CONFLICT' });
+      await rig.cluster.until('an alert names the branch', () =>
+        inbox.messages.some((message) => message.includes(branchOf(owner, 2))),
+      );
+      expect(rig.cluster.servicePids(rig.agent(owner))).toEqual([]);
+      expect(fs.readFileSync(join(poolOf(holder), await copiedAlbum()), 'utf8')).toBe('lake');
+
+      mountBranch(owner, 2);
+      expect(await rig.notes('photos')).toEqual(['one']);
+    });
+
+    step('a holder that gives a branch up gets the lost files again', async () => {
+      const { holder } = await roles('photos');
+      balance(holder, await copiedAlbum(), 2);
+      await rig.client.volume('photos').copy();
+      unmount(branchOf(holder, 2));
+      await untilPlace(holder, 'missing', 'hdd');
+      expect((await rig.volume('photos')).status.copies).toEqual([]);
+      await rig.succeeds('node', 'disk', 'accept', holder, 'hdd', '--yes');
+      await untilPlace(holder, undefined, 'hdd');
+      await rig.untilCopied('photos');
+      expect(fs.readFileSync(join(poolOf(holder), await copiedAlbum()), 'utf8')).toBe('lake');
+    });
+
+    step('an owner that gives a branch up holds its volume back, and refuses that branch later', async () => {
+      const { owner, holder } = await roles('photos');
+      unmount(branchOf(owner, 2));
+      await untilPlace(owner, 'missing', 'hdd');
+      await rig.succeeds('node', 'disk', 'accept', owner, 'hdd', '--yes');
+      await rig.untilVolume('photos', 'is held back', ({ heldBack }) => heldBack === true);
+      await rig.succeeds('volume', 'failover', 'photos', '--yes');
+      expect(await rig.notes('photos')).toEqual(['one']);
+      expect(fs.readFileSync(join(poolOf(holder), album), 'utf8')).toBe('lake');
+      expect(await roles('photos')).toEqual({ owner: holder, holder: owner });
+
+      mountBranch(owner, 2);
+      await untilPlace(owner, 'missing', 'hdd');
+      fs.renameSync(join(branchOf(owner, 2), 'orion-volumes'), join(branchOf(owner, 2), 'old'));
+      await untilPlace(owner, undefined, 'hdd');
+      await rig.client.volume('photos').move(owner);
+      expect(await rig.notes('photos')).toEqual(['one']);
+      expect(fs.readFileSync(join(poolOf(owner), album), 'utf8')).toBe('lake');
+    });
+
+    step('a pool that is mounted in a volume holds it back while it lacks a branch', async () => {
+      await rig.apply('db', [notesService('db')]);
+      const { owner } = await roles();
+      createPool('inner', join(rig.dataOf('db', owner), 'library'));
+      fs.writeFileSync(join(branchOf('inner', 2), 'photo'), 'lake');
+      await addCopiedNote('one');
+      unmount(branchOf('inner', 2));
+      await expect(rig.client.volume('db').copy()).rejects.toMatchObject({ code: 'CONFLICT' });
+      await rig.untilVolume('db', 'is held back', ({ heldBack }) => heldBack === true);
+      mountBranch('inner', 2);
+      await rig.untilVolume('db', 'is released', ({ heldBack }) => heldBack !== true);
+      expect(await rig.notes('db')).toEqual(['one']);
     });
   });
 });

@@ -1,5 +1,5 @@
-// Power cuts of the owner, the holder and both, under SQLite with `synchronous = full`. Each agent has an ext4 disk of its own, which
-// loses all that was not synced.
+// Power cuts of the owner, the holder and both, under SQLite with `synchronous = full`. Each agent has a disk of its own, one with
+// ext4 and one with btrfs, which loses its write cache.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -52,8 +52,8 @@ class Machines {
     const disks = new Map<string, Disk>();
     const rig = await VolumeRig.start({
       prepare({ agents, closers }) {
-        for (const { id, dataDir } of agents) {
-          disks.set(id, mountDisk('ext4', dataDir));
+        for (const [position, { id, dataDir }] of agents.entries()) {
+          disks.set(id, mountDisk(position === 0 ? 'ext4' : 'btrfs', dataDir));
           closers.push(() => unmount(dataDir));
         }
       },
@@ -187,7 +187,7 @@ const rounds: Readonly<Record<string, Round>> = {
   },
 };
 
-test.skipIf(!canMount('ext4'))('power cuts lose no committed row, and leave each copy whole', async () => {
+test.skipIf(!canMount('btrfs'))('power cuts lose no committed row, and leave each copy whole', async () => {
   const machines = await Machines.start();
   const { rig, log } = machines;
   fs.writeFileSync(log, '');

@@ -8,6 +8,7 @@ import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { OriginalSource, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
 import { bulkTool, run } from '../../../src/platform/process/run.ts';
+import { syncFileSystem } from '../../file-systems/operations.ts';
 import { assertUnused } from '../history/import-source.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { stageMove } from '../orders/moved-original.ts';
@@ -83,7 +84,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
       stageMove(directory, join(layout.pathOf('filling', filling.volume.uid), dataName));
     }
     await assertUnused(source, path, engine);
-    await run(['sync', '-f', directory], { ...bulkTool, signal: work.signal });
+    await syncFileSystem(directory, work.signal);
     layout.move(directory, 'staged', entry);
   }, layout.sites.forNew(filling.volume.uid));
 }

@@ -7,6 +7,7 @@
 import * as fs from 'node:fs';
 import { assert, present, unreachable } from '../../../src/lib/assert.ts';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { link, syncFileSystem } from '../../file-systems/operations.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { writeAttributes } from './attributes.ts';
 import { zeroBlock } from './blocks.ts';
@@ -16,7 +17,7 @@ import { syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { pagesOf } from './pages.ts';
 import { removeAll } from './removal.ts';
-import { batchTool, requireTool, syncFileSystem, toolHandlePath } from './tools.ts';
+import { batchTool, requireTool, toolHandlePath } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -151,7 +152,7 @@ class Applier {
         return fs.symlinkSync(Buffer.from(entry.target, 'latin1'), name);
       case 'link':
         requireKind(this.#linked.at(entry.target), entry.target, 'file');
-        return fs.linkSync(this.#linked.at(entry.target), name);
+        return link(this.#linked.at(entry.target), name);
       case 'fifo':
         return this.#createFifo(entry.path);
       default:

@@ -10,8 +10,8 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
+import { link, rename, syncDirectory } from '../../file-systems/operations.ts';
 import { entriesIn } from '../directories.ts';
 import { dataName } from '../paths.ts';
 import { copierLimits } from './limits.ts';
@@ -41,8 +41,8 @@ export class Backlog {
     this.base = { ...base, file: join(directory, 'index') };
     this.touched = touched;
     fs.mkdirSync(directory, 0o700);
-    fs.linkSync(base.file, this.base.file);
-    fsyncDirectorySync(dirname(directory));
+    link(base.file, this.base.file);
+    syncDirectory(dirname(directory));
   }
 
   /** B2. */
@@ -76,10 +76,10 @@ export function defer(passes: readonly string[], directory: string, { first, isR
     if (Number.parseInt(name, 10) < first) removeTreeSync(join(directory, name));
   for (const [position, pass] of passes.entries()) {
     const to = join(directory, String(first + position));
-    if (fs.existsSync(stashOf(pass))) fs.renameSync(stashOf(pass), stashOf(to));
-    if (fs.existsSync(pass)) fs.renameSync(pass, to);
+    if (fs.existsSync(stashOf(pass))) rename(stashOf(pass), stashOf(to));
+    if (fs.existsSync(pass)) rename(pass, to);
   }
-  fsyncDirectorySync(directory);
+  syncDirectory(directory);
 }
 
 /** B1. Can be repeated. The caller removes the directory. */

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { assert } from '../../../src/lib/assert.ts';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
+import { hasReflinks } from '../../file-systems/traits.ts';
 import { Hasher } from './blocks.ts';
 import { encodeEntry, type Entry, isUnread, shown } from './entry.ts';
 import { writeFrames } from './frames.ts';
@@ -65,17 +66,6 @@ export async function chooseCaptureMethod(
   if ((lastMs.reflink ?? 0) > Math.max(copierLimits.slowClonesMs, lastMs.pause ?? 0))
     return { method: 'pause', isShort: false };
   return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax };
-}
-
-export function hasReflinks(scratch: string): boolean {
-  const probe = join(scratch, 'probe');
-  fs.writeFileSync(probe, 'probe');
-  try {
-    fs.copyFileSync(probe, `${probe}.clone`, fs.constants.COPYFILE_FICLONE_FORCE);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** A snapshot keeps inode numbers and times, so the previous index applies to it. */

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
+import { syncFileSystem } from '../../file-systems/operations.ts';
 import { clockReading, uptimeWithin } from '../clocks.ts';
 import {
   chooseCaptureMethod,
@@ -30,7 +31,6 @@ import { copierLimits } from './limits.ts';
 import type { PageSums } from './pages.ts';
 import { inputOf, type RotPolicy, runPass } from './pass.ts';
 import { compareStamps, type Index, type Outset, previousDigestOf, type Scan, scanEntries } from './scan.ts';
-import { syncFileSystem } from './tools.ts';
 import type { Tracker } from './tracking/tracker.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';

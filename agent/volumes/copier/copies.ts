@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { link, rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { keptRecordOf } from '../layout.ts';
 import { dependentsOf } from '../thin.ts';
@@ -29,7 +29,6 @@ import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
 import { basesOfLive, copyThin, detach, isShared, type Live, withThin } from './thin-data.ts';
-import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 
@@ -190,7 +189,7 @@ export class Copies {
     try {
       const { whole, reused } = this.#store.records.get(uid) ?? {};
       const known = mayRevert ? (this.#store.backlogs.get(uid)?.base ?? whole ?? reused) : undefined;
-      if (known !== undefined) fs.linkSync(index, file);
+      if (known !== undefined) link(index, file);
       const work = new Work(dirname(to), { reserveBytes: this.#options.reserveBytes, ...options });
       const scanning = new Work(dirname(to), {
         reserveBytes: this.#options.reserveBytes,
@@ -268,11 +267,11 @@ export class Copies {
       await this.#store.remove(uid);
       const files = filesOf(this.#store.directoryOf(uid), uid);
       this.#store.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
-        fs.linkSync(file, files.index);
-        fsyncDirectorySync(files.home);
-        fs.renameSync(data, files.data);
-        fsyncDirectorySync(files.home);
-        fsyncDirectorySync(dirname(data));
+        link(file, files.index);
+        syncDirectory(files.home);
+        rename(data, files.data);
+        syncDirectory(files.home);
+        syncDirectory(dirname(data));
       });
       isAdopted = true;
     });

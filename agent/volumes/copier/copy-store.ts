@@ -5,12 +5,13 @@ import { dirname, join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { rename, syncDirectory } from '../../file-systems/operations.ts';
 import { entriesIn, isDirectory } from '../directories.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
-import { sealName } from '../paths.ts';
+import { doubtName, sealName } from '../paths.ts';
 import { dependentsOf, passOn, setHeirs } from '../thin.ts';
 import { applyBacklog, type Backlog } from './backlog.ts';
+import { matchesIndex } from './doubted.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
@@ -71,6 +72,7 @@ export class CopyStore {
     // On a full disk, the next use tries again and reports it.
     for (const unapplied of this.#unapplied) await this.#apply(unapplied, () => {}).catch(() => {});
     for (const uid of this.records.keys()) await this.catchUp(uid).catch(() => {});
+    for (const uid of this.records.keys()) await this.#checkIfDoubted(uid);
   }
 
   newJournal(): Journal {
@@ -81,8 +83,8 @@ export class CopyStore {
   add(record: CopyRecord, fill: () => void = () => {}): void {
     const directory = this.directoryOf(record.uid);
     if (fs.mkdirSync(filesOf(directory, record.uid).home, { recursive: true, mode: 0o700 }) === directory)
-      fsyncDirectorySync(dirname(directory));
-    fsyncDirectorySync(directory);
+      syncDirectory(dirname(directory));
+    syncDirectory(directory);
     writeRecord(directory, record);
     fill();
     this.records.set(record.uid, record);
@@ -178,8 +180,8 @@ export class CopyStore {
       this.markDamaged(uid);
     });
     const removed = join(dirname(home), `.removed.${randomHex(8)}`);
-    fs.renameSync(backlog, removed);
-    fsyncDirectorySync(home);
+    rename(backlog, removed);
+    syncDirectory(home);
     await removeAll(removed);
   }
 
@@ -197,8 +199,8 @@ export class CopyStore {
     this.#committedMs.delete(uid);
     this.#beforeDamage.delete(uid);
     if (!fs.existsSync(home)) return;
-    fs.renameSync(home, removed);
-    fsyncDirectorySync(dirname(home));
+    rename(home, removed);
+    syncDirectory(dirname(home));
     await removeAll(removed);
   }
 
@@ -212,6 +214,14 @@ export class CopyStore {
     return [...this.#unapplied].filter(({ commit }) =>
       commit.some(({ record }) => uids.includes(record.uid)),
     );
+  }
+
+  async #checkIfDoubted(uid: string): Promise<void> {
+    const directory = this.directoryOf(uid);
+    const file = join(filesOf(directory, uid).home, doubtName);
+    if (!fs.existsSync(file)) return;
+    if (!(await matchesIndex(this.baseOf(uid), new Work(directory, {})))) this.markDamaged(uid);
+    if (this.isSettled([uid])) fs.rmSync(file);
   }
 
   /** Files without a valid record are of no known generation. They stay, as the base of the next transfer. */

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
+import { syncBranchesOf } from '../../file-systems/operations.ts';
 import { noBytes } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import { Damage, type Work } from './work.ts';
@@ -151,10 +152,12 @@ export function readFrameAt(file: number, offset: number): Buffer {
   return body;
 }
 
+/** Also a directory. */
 export async function syncFile(path: fs.PathLike): Promise<void> {
   const file = fs.openSync(path, 'r');
   try {
     await fsync(file);
+    if (fs.fstatSync(file).isDirectory()) syncBranchesOf(path);
   } finally {
     fs.closeSync(file);
   }

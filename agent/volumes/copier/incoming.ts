@@ -6,6 +6,7 @@
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
+import { link, rename, syncFileSystem } from '../../file-systems/operations.ts';
 import { isEmpty } from '../directories.ts';
 import { applyPass, claiming } from './applier.ts';
 import type { Backlog } from './backlog.ts';
@@ -19,7 +20,6 @@ import { inputOf, runPass } from './pass.ts';
 import { PathFilter } from './path-filter.ts';
 import { type CopyRecord, filesOf, type Sealed } from './records.ts';
 import { stashOf } from './stored-pass.ts';
-import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -90,11 +90,11 @@ export class Incoming {
       const { journal } = this.#transfer;
       journal.create(this.offer.uid);
       [this.#index, this.digest] = [journal.indexFile(this.offer.uid), this.backlog.base.digest];
-      fs.linkSync(this.backlog.base.file, this.#index);
+      link(this.backlog.base.file, this.#index);
     }
     if (this.#isDamaged) {
       this.before = { ...this.after, file: `${this.#index}.before` };
-      fs.linkSync(this.#index, this.before.file);
+      link(this.#index, this.before.file);
     }
   }
 
@@ -176,7 +176,7 @@ export class Incoming {
     );
     if (digest !== expected)
       throw new OrionError('CONFLICT', `the changes of ${this.offer.name} do not add up`);
-    fs.renameSync(`${file}.next`, file);
+    rename(`${file}.next`, file);
     [this.#index, this.digest] = [file, digest];
   }
 }

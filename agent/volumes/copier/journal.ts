@@ -16,7 +16,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { rename, syncDirectory } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn } from '../directories.ts';
 import { moveDurably } from '../layout.ts';
@@ -58,7 +58,7 @@ export class Journal {
     fs.mkdirSync(this.path, { recursive: true, mode: 0o700 });
     const part = this.#partOf(uid);
     if (fs.existsSync(part)) return;
-    fsyncDirectorySync(dirname(this.path));
+    syncDirectory(dirname(this.path));
     fs.mkdirSync(part, 0o700);
   }
 
@@ -66,7 +66,7 @@ export class Journal {
   async remove({ keepsMain = false } = {}): Promise<void> {
     for (const part of this.#parts()) {
       await removeAll(part);
-      fsyncDirectorySync(dirname(part));
+      syncDirectory(dirname(part));
     }
     if (!keepsMain) await removeAll(this.path);
   }
@@ -90,8 +90,8 @@ export class Journal {
     const { home } = filesOf(directory, uid);
     for (const id of entriesIn(this.keptDirectory(uid))) {
       if (fs.existsSync(join(home, peaksName))) {
-        fs.renameSync(join(home, peaksName), join(this.#partOf(uid), `${uid}.${peaksName}`));
-        fsyncDirectorySync(home);
+        rename(join(home, peaksName), join(this.#partOf(uid), `${uid}.${peaksName}`));
+        syncDirectory(home);
       }
       moveDurably(join(this.keptDirectory(uid), id), join(kept, id));
     }
@@ -145,7 +145,7 @@ export class Journal {
         const files = Array.from({ length: passes }, (_, pass) => this.passFile(record.uid, pass));
         if (deferral !== undefined) defer(files, backlog, deferral);
         else for (const file of files) await applyStoredPass(file, data, work);
-        if (fs.existsSync(this.indexFile(record.uid))) fs.renameSync(this.indexFile(record.uid), index);
+        if (fs.existsSync(this.indexFile(record.uid))) rename(this.indexFile(record.uid), index);
       } catch (error) {
         if (!isDamage(error)) throw error;
         work.warn(messageOf(error));
@@ -155,11 +155,11 @@ export class Journal {
       records.push(applied);
     }
     for (const { record } of due) this.releaseKept(record.uid);
-    for (const part of this.#parts()) fsyncDirectorySync(part);
+    for (const part of this.#parts()) syncDirectory(part);
     // First, since the removal might take a pass that has failed before it.
     if (waiting.length > 0) this.commit(waiting);
     else fs.rmSync(join(this.path, 'commit.json'), { force: true });
-    fsyncDirectorySync(this.path);
+    syncDirectory(this.path);
     await this.remove({ keepsMain: waiting.length > 0 });
     work.warnings.forEach(warn);
     return records;

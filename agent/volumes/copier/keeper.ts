@@ -10,6 +10,7 @@ import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { syncFileSystem } from '../../file-systems/operations.ts';
 import { keptIdOf, type KeptRecord, keptRecordOf, writeKeptRecord } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import { dependentsOf, setHeirs } from '../thin.ts';
@@ -33,7 +34,6 @@ import { isIndexWithin } from './sizes.ts';
 import { linkMarkOf } from './stale-links.ts';
 import type { causeToKeep } from './succession.ts';
 import { makeThin } from './thin-data.ts';
-import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 

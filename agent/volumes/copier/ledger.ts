@@ -10,7 +10,7 @@ import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { newKey } from './blocks.ts';
@@ -19,7 +19,6 @@ import { summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { keySchema, type Sealed } from './records.ts';
 import type { Index, Outset } from './scan.ts';
-import { syncFileSystem } from './tools.ts';
 import { Damage, type Work } from './work.ts';
 
 const recordName = 'sent.json';
@@ -129,10 +128,10 @@ export async function updateLedger(
   const isKept = index.file === previous.index?.file;
   if (isKept && last?.epoch === epoch && last.number === number) return { ...previous, index };
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-  if (last === undefined) fsyncDirectorySync(join(directory, '..'));
+  if (last === undefined) syncDirectory(join(directory, '..'));
   const file = isKept ? index.file : join(directory, `index.${randomHex(8)}`);
   await syncFile(index.file);
-  fs.renameSync(index.file, file);
+  rename(index.file, file);
   writeRecord(directory, { key, epoch, number, ...flags }, { ...index, file });
   for (const name of fs.readdirSync(directory))
     if (name.startsWith('index.') && name !== basename(file)) fs.unlinkSync(join(directory, name));

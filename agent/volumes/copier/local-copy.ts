@@ -5,10 +5,11 @@ import * as fs from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { syncDirectory } from '../../file-systems/operations.ts';
+import { hasReflinks } from '../../file-systems/traits.ts';
 import { applyPass, claiming } from './applier.ts';
 import { newKey } from './blocks.ts';
-import { cloneFile, CloneRefused, hasReflinks } from './capture-methods.ts';
+import { cloneFile, CloneRefused } from './capture-methods.ts';
 import { capture, type Captured, type CaptureOptions, outsetOf, type Source } from './capture.ts';
 import type { Change } from './changes.ts';
 import { type Entry, pathFrom } from './entry.ts';
@@ -73,7 +74,7 @@ async function copyLocally(
         key: present(sources[position], 'each volume is a source').key,
       });
     }
-    for (const { to } of volumes) fsyncDirectorySync(dirname(to));
+    for (const { to } of volumes) syncDirectory(dirname(to));
     return captured;
   } catch (error) {
     for (const { to } of volumes) await removeAll(to);

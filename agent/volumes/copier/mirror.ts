@@ -12,7 +12,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durable-file.ts';
+import { rename, syncDirectory, syncFileSystem, writeFile } from '../../file-systems/operations.ts';
 import { dataName } from '../paths.ts';
 import { applyPass, claiming } from './applier.ts';
 import { blockCountOf, hashBytes, newKey, unreadableHash } from './blocks.ts';
@@ -26,7 +26,6 @@ import { runPass } from './pass.ts';
 import { removeAll } from './removal.ts';
 import { type Outset, type Scan, scanEntries } from './scan.ts';
 import { createDataDirectory } from './subvolumes.ts';
-import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import { type CopyOptions, Damage, Work } from './work.ts';
 
@@ -96,8 +95,8 @@ async function prepare(directory: string, options: CopyOptions): Promise<void> {
   await removeAll(directory);
   fs.mkdirSync(directory, { mode: 0o700 });
   await createDataDirectory(data);
-  writeDurably(key, newKey());
-  writeDurably(index, '');
+  writeFile(key, newKey());
+  writeFile(index, '');
 }
 
 /** Returns the bytes of its changes. */
@@ -119,7 +118,7 @@ async function runMirrorPass(
   const journal = new Journal(journalPath, work, options.checkpointMs ?? checkpointMsDefault);
   let bytes = 0;
   try {
-    fsyncDirectorySync(directory); // M2
+    syncDirectory(directory); // M2
     await Tree.with(from, (tree) =>
       applyPass(data, work, (apply) => {
         const send = (change: Change): Promise<void> => {
@@ -137,8 +136,8 @@ async function runMirrorPass(
   } finally {
     journal.close();
   }
-  fs.renameSync(journalPath, index);
-  fsyncDirectorySync(directory);
+  rename(journalPath, index);
+  syncDirectory(directory);
   return bytes;
 }
 
@@ -228,8 +227,8 @@ async function recover(directory: string, work: Work): Promise<void> {
   }
   // Data that the interrupted pass left in the page cache must be durable before the index vouches for it.
   await syncFileSystem(directory, work.signal);
-  fs.renameSync(next, index);
-  fsyncDirectorySync(directory);
+  rename(next, index);
+  syncDirectory(directory);
   fs.rmSync(journal);
 }
 

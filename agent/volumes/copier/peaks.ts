@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { randomHex } from '../../../src/lib/hash.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { link, syncDirectory } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import type { Extent, Peak } from './collapse.ts';
@@ -65,8 +65,8 @@ export class Peaks {
     const era = same?.era ?? join(this.#directory, String(Number(basename(last ?? '0')) + 1));
     if (same === undefined) {
       fs.mkdirSync(join(era, 'saved'), { recursive: true, mode: 0o700 });
-      fs.linkSync(file, join(era, 'index'));
-      for (const path of [era, this.#directory, join(this.#directory, '..')]) fsyncDirectorySync(path);
+      link(file, join(era, 'index'));
+      for (const path of [era, this.#directory, join(this.#directory, '..')]) syncDirectory(path);
     }
     const [bytes, files] = [
       Math.max(extent.bytes, same?.bytes ?? 0),
@@ -85,7 +85,7 @@ export class Peaks {
       if (isOpen(era)) continue;
       fs.rmSync(join(era, recordName));
       fs.rmSync(file, { force: true });
-      fsyncDirectorySync(era);
+      syncDirectory(era);
     }
     const first = eras.findIndex(isOpen);
     for (const path of first === -1 ? [this.#directory] : eras.slice(0, first)) await removeAll(path);

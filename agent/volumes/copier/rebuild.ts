@@ -1,8 +1,9 @@
 // Turns the remains of a peak into a plain directory, which shares no inode with the copy once the transfer is applied.
 
 import * as fs from 'node:fs';
+import { link } from '../../file-systems/operations.ts';
+import { hasReflinks } from '../../file-systems/traits.ts';
 import { applyPass, claiming } from './applier.ts';
-import { hasReflinks } from './capture-methods.ts';
 import { Catalog } from './catalog.ts';
 import { decodeEntry, type Entry, hasSameContent } from './entry.ts';
 import { readFrames } from './frames.ts';
@@ -27,7 +28,7 @@ export async function rebuild(
   await Tree.with(to, (tree) =>
     applyPass(to, work, async (apply) => {
       for await (const { entry, whole } of entriesOf(remains, nextIndex)) {
-        if (entry.size > 0) fs.linkSync(whole ?? (await remains.complete(entry)), tree.at(entry.path));
+        if (entry.size > 0) link(whole ?? (await remains.complete(entry)), tree.at(entry.path));
         await claiming(apply, work)({ kind: 'put', entry, isNew: entry.size === 0 });
       }
     }),

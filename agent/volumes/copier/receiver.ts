@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { syncDirectory } from '../../file-systems/operations.ts';
 import { clockReading } from '../clocks.ts';
 import { isDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
@@ -172,7 +172,7 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   await store.keeper.expire(uid);
   if (!isDirectory(data)) {
     await createDataDirectory(data);
-    fsyncDirectorySync(home);
+    syncDirectory(home);
   }
   const backlog = store.backlogs.get(uid);
   if (store.isBehind(uid) && (backlog === undefined || record?.whole?.key !== offer.key))

@@ -5,7 +5,7 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { keptIn } from '../layout.ts';
 import { sealName } from '../paths.ts';
@@ -19,7 +19,6 @@ import type { Index } from './scan.ts';
 import { readSeal } from './seals.ts';
 import { areWithin, isIndexWithin } from './sizes.ts';
 import { makeThin } from './thin-data.ts';
-import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import { isDamage, type Work } from './work.ts';
 
@@ -47,10 +46,10 @@ export async function reuseKept(
   fs.rmSync(join(entry, sealName), { force: true });
   makeThin(entry, { ...reused, file });
   store.add({ name, uid, epoch, reused }, () => {
-    fs.renameSync(file, files.index);
-    fsyncDirectorySync(files.home);
-    fs.renameSync(data, files.data);
-    for (const directory of [files.home, entry]) fsyncDirectorySync(directory);
+    rename(file, files.index);
+    syncDirectory(files.home);
+    rename(data, files.data);
+    for (const directory of [files.home, entry]) syncDirectory(directory);
     setHeirs(entry, []);
   });
 }

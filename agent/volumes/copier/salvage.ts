@@ -8,6 +8,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { link, rename } from '../../file-systems/operations.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { changedName } from '../paths.ts';
 import { hashAt } from './blocks.ts';
@@ -101,7 +102,7 @@ export class Salvage {
   #link({ path }: Entry, to: string): boolean {
     if (this.#salvaged.mark !== undefined) fs.writeFileSync(this.#salvaged.mark, '');
     try {
-      fs.linkSync(this.#copy.at(path), to);
+      link(this.#copy.at(path), to);
       return true;
     } catch (error) {
       if (isErrno(error, 'EXDEV', 'EMLINK', 'EPERM')) return false;
@@ -109,8 +110,8 @@ export class Salvage {
       // That has the same content, unless it is from a transfer that failed, and was overwritten since.
       const next = `${to}.next`;
       fs.rmSync(next, { force: true });
-      fs.linkSync(this.#copy.at(path), next);
-      fs.renameSync(next, to);
+      link(this.#copy.at(path), next);
+      rename(next, to);
       fs.rmSync(next, { force: true });
       return true;
     }
@@ -126,7 +127,7 @@ export class Salvage {
     unlessUnreadable(() => {
       if (saved.endsWith('.blocks')) fs.truncateSync(saved, size);
       fs.mkdirSync(at(parentOf(path)), { recursive: true });
-      fs.linkSync(saved, at(path));
+      link(saved, at(path));
     });
   }
 }

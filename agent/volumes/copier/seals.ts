@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
+import { link } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { dataName, sealName } from '../paths.ts';
@@ -24,7 +25,7 @@ export function writeSeal(directory: string, { file, key, digest }: Sealed, outs
   const index = join(directory, 'index');
   if (file !== index) {
     fs.rmSync(index, { force: true });
-    fs.linkSync(file, index);
+    link(file, index);
   }
   const stamped = outset && { timeMs: outset.timeMs, mapped: [...outset.mapped].map(String) };
   writeWhole(join(directory, sealName), { key, digest, outset: stamped });

@@ -8,6 +8,7 @@ import { assert, present } from '../../../src/lib/assert.ts';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations, type Numbered } from '../../../src/model/volumes/generations.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { link } from '../../file-systems/operations.ts';
 import { Turns } from '../../turns.ts';
 import type { PauseLengths } from './capture-methods.ts';
 import { capture, type Captured, outsetOf } from './capture.ts';
@@ -208,7 +209,7 @@ export class Sender {
       }
       const file = join(directory, 'index.inherited');
       fs.rmSync(file, { force: true });
-      fs.linkSync(from, file);
+      link(from, file);
       const index = { file, digest, sizeBytes: 0, entries: 0, outset: await outsetOf(undefined) };
       const empty = { key, last: undefined, index: undefined };
       this.#ledgers.set(

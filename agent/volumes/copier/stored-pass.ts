@@ -11,6 +11,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { link, rename, syncFileSystem } from '../../file-systems/operations.ts';
 import { applyPass, requireKind } from './applier.ts';
 import { Hasher, newKey, unreadableHash, zeroHash } from './blocks.ts';
 import { type Change, decodeChange } from './changes.ts';
@@ -18,7 +19,6 @@ import { isBelow } from './entry.ts';
 import { readFrames, syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { removeAll } from './removal.ts';
-import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -34,7 +34,7 @@ export async function applyStoredPass(pass: string, root: string, work: Work): P
   if (!fs.existsSync(pass)) return removeAll(ready);
   const advance = async (from: string, to: string): Promise<void> => {
     await syncFileSystem(from);
-    fs.renameSync(from, to);
+    rename(from, to);
     await syncFile(dirname(pass));
   };
   if (fs.existsSync(stash)) {
@@ -99,15 +99,15 @@ async function unshare(stash: string, work: Work): Promise<void> {
     fs.rmSync(temporary, { force: true });
     await duplicate(path, temporary, work);
     await syncFile(temporary);
-    fs.renameSync(temporary, path);
+    rename(temporary, path);
   }
 }
 
 /** Replaces `to` with a hard link. None leaves a btrfs subvolume, but a reflink does. */
-async function share(from: fs.PathLike, to: fs.PathLike, work: Work): Promise<void> {
+async function share(from: string | Buffer, to: string | Buffer, work: Work): Promise<void> {
   if (fs.lstatSync(to, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(to);
   try {
-    fs.linkSync(from, to);
+    link(from, to);
   } catch (error) {
     if (!isErrno(error, 'EXDEV', 'EMLINK', 'EPERM')) throw error;
     await duplicate(from, to, work);

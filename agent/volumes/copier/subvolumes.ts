@@ -2,15 +2,13 @@
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { bulkTool } from '../../../src/platform/process/run.ts';
+import { traitsOf } from '../../file-systems/traits.ts';
 import { requireTool, tryTool } from './tools.ts';
 
-const btrfsType = 0x9123683e;
 const subvolumeInode = 256;
 
-export const isOnBtrfs = (path: string): boolean =>
-  process.getuid?.() === 0 && readDiskSpaceSync(path).type === btrfsType;
+export const isOnBtrfs = (path: string): boolean => process.getuid?.() === 0 && traitsOf(path).hasSubvolumes;
 
 export const isSubvolume = (path: string): boolean =>
   isOnBtrfs(path) && fs.statSync(path).ino === subvolumeInode;

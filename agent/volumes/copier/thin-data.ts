@@ -9,7 +9,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { isDirectory } from '../directories.ts';
 import { keptIn } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
@@ -28,7 +28,6 @@ import type { Outset } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
 import { isIndexWithin } from './sizes.ts';
 import { createDataDirectory } from './subvolumes.ts';
-import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -37,7 +36,7 @@ export function makeThin(entry: string, generation: Sealed): void {
   for (const name of ['saved', changedName])
     fs.mkdirSync(join(entry, name), { recursive: true, mode: 0o700 });
   writeSeal(entry, generation);
-  fsyncDirectorySync(entry);
+  syncDirectory(entry);
 }
 
 /** `bases`: the copy and the volume, whether they exist or not. */

@@ -1,7 +1,7 @@
 // Runs the programs that do what Node cannot.
 
 import { MiB } from '../../../src/lib/limits.ts';
-import { bulkTool, type Outcome, type RunOptions, tryRun } from '../../../src/platform/process/run.ts';
+import { type Outcome, type RunOptions, tryRun } from '../../../src/platform/process/run.ts';
 
 /** The limits of a tool that handles one batch of files, on a disk that may be very busy. The output has their attributes in hex. */
 export const batchTool = { timeoutMs: 3_600_000, outputBytesMax: 256 * MiB } as const;
@@ -24,6 +24,3 @@ export async function requireTool(command: readonly string[], options: RunOption
   if (error !== undefined)
     throw new Error(error.kind === 'missing' ? `${command[0]} is not installed` : error.reason);
 }
-
-export const syncFileSystem = (path: string, signal?: AbortSignal): Promise<void> =>
-  requireTool(['sync', '-f', path], { ...bulkTool, signal });

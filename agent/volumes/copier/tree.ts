@@ -5,11 +5,13 @@
 // T2. Only regular files are opened for reading, since opening a FIFO blocks, and opening a device can have effects.
 // T3. An entry is read only from the inode that the walk found. If its path leads elsewhere by then, it loses its stamp: a directory
 //     that is renamed and renamed back would otherwise leave wrong content under a stamp that is still valid.
+// T4. On a pool, a walk also asks the branches (pool-directory.ts).
 
 import * as fs from 'node:fs';
 import { isErrno, OrionError } from '../../../src/lib/errors.ts';
 import { blankEntry, type Entry, isBelow, noBytes, parentOf, separator, shown } from './entry.ts';
 import { copierLimits } from './limits.ts';
+import { PoolDirectory } from './pool-directory.ts';
 import type { Work } from './work.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, S_IFMT, S_IFDIR, S_IFREG, S_IFLNK, S_IFIFO, S_IFSOCK } = fs.constants;
@@ -35,6 +37,16 @@ export interface WalkOptions {
   readonly selection?: { namesIn(path: string): string[] | undefined } | undefined;
   /** Called with each name of a file that has several. */
   readonly onLinked?: ((path: string, inode: bigint) => void) | undefined;
+}
+
+/** A directory that a walk is in. */
+interface Level {
+  readonly path: string;
+  /** Those that are left. */
+  readonly names: string[];
+  readonly isWhole: boolean;
+  readonly device: bigint;
+  readonly pooled: PoolDirectory | undefined;
 }
 
 export class Tree {
@@ -133,13 +145,18 @@ export class Tree {
   ): Generator<Entry, void> {
     const device = fs.fstatSync(this.#rootHandle, { bigint: true }).dev;
     const links = new HardLinks(onLinked);
-    const levels: { readonly path: string; readonly names: string[]; readonly isWhole: boolean }[] = [];
+    const levels: Level[] = [];
     for (let path: string | undefined = ''; path !== undefined; path = nextPath(levels)) {
       if (path !== '' && excluded.has(path)) continue;
       const found = this.#inspect(path);
       if (found === undefined && path === '') throw new Error(`cannot read ${this.#root}: is /proc mounted?`);
-      if (found === undefined) continue;
+      const [parent, name] = [levels.at(-1), path.slice(path.lastIndexOf(separator) + 1)];
+      if (found === undefined) {
+        parent?.pooled?.assertReadable(name);
+        continue;
+      }
       const { stats, target } = found;
+      parent?.pooled?.refresh(name, stats);
       if (stats.dev !== device) this.hasMounts = true;
       const type = typeOf(stats);
       const kind = kindsByType.get(type);
@@ -156,9 +173,17 @@ export class Tree {
         ? entryOf(path, kind, stats, target)
         : { ...blankEntry, path, kind: 'link', target: first };
       if (kind !== 'directory') continue;
-      const selected = levels.at(-1)?.isWhole === true ? undefined : selection?.namesIn(path);
-      levels.push({ path, names: selected ?? this.namesIn(path), isWhole: selected === undefined });
+      const selected = parent?.isWhole === true ? undefined : selection?.namesIn(path);
+      const pooled = parent?.device === stats.dev ? parent.pooled?.child(name) : this.#pooled(path);
+      const names = selected ?? this.namesIn(path);
+      pooled?.assertListable();
+      levels.push({ path, names, isWhole: selected === undefined, device: stats.dev, pooled });
     }
+  }
+
+  /** T4. Undefined unless it is on a pool. */
+  #pooled(directory: string): PoolDirectory | undefined {
+    return this.#unlessGone(directory, () => PoolDirectory.at(handlePath(this.#enter(directory))));
   }
 
   #inspect(path: string): { readonly stats: fs.BigIntStats; readonly target: string } | undefined {
@@ -200,7 +225,7 @@ export class Tree {
   }
 }
 
-function nextPath(levels: { readonly path: string; readonly names: string[] }[]): string | undefined {
+function nextPath(levels: Level[]): string | undefined {
   for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
     const name = level.names.pop();
     if (name !== undefined) return level.path + separator + name;

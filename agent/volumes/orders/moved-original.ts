@@ -3,7 +3,7 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fsyncDirectorySync, writeDurably } from '../../../src/platform/fs/durable-file.ts';
+import { rename, syncDirectory, writeFile } from '../../file-systems/operations.ts';
 import { dataName } from '../paths.ts';
 
 const recordName = 'original';
@@ -11,7 +11,7 @@ const revertName = 'revert';
 
 /** `id`: of thin kept data. */
 export const stageRevert = (directory: string, id: string): void =>
-  writeDurably(join(directory, revertName), id);
+  writeFile(join(directory, revertName), id);
 
 export const cancelRevert = (directory: string): void => fs.rmSync(join(directory, revertName));
 
@@ -24,7 +24,7 @@ export function pendingRevertOf(directory: string): string | undefined {
 }
 
 export const stageMove = (directory: string, original: string): void =>
-  writeDurably(join(directory, recordName), original);
+  writeFile(join(directory, recordName), original);
 
 /** Whether `directory` has the files of a volume, or says where they are. */
 export const hasStagedData = (directory: string): boolean =>
@@ -39,6 +39,6 @@ export const hasMovedOriginal = (directory: string): boolean =>
 export function takeOriginal(directory: string): void {
   if (fs.existsSync(join(directory, dataName))) return;
   const original = fs.readFileSync(join(directory, recordName), 'utf8');
-  fs.renameSync(original, join(directory, dataName));
-  for (const parent of [directory, dirname(original)]) fsyncDirectorySync(parent);
+  rename(original, join(directory, dataName));
+  for (const parent of [directory, dirname(original)]) syncDirectory(parent);
 }

@@ -35,6 +35,13 @@ export function buildNodeState(
   const states: Partial<VolumeState>[] = [copier ?? {}, { warnings }, ...work];
   const ordered = orders.current.groups.flatMap(({ volumes }) => volumes);
   if (problem !== undefined) states.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
+  for (const one of [place, ...disks.places]) {
+    const { warning } = one;
+    if (warning === undefined) continue;
+    const site = sites.around(one.root);
+    const there = ordered.filter(({ uid }) => sites.ofVolume(uid).disk === site.disk);
+    states.push({ warnings: there.map(({ uid }) => ({ uid, message: `on ${host.nodeId}, ${warning}` })) });
+  }
   const mayFence = hasProc && orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
   const fenced = ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
   // A copy on a disk that fails can be neither promoted nor restored.

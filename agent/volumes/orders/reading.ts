@@ -34,7 +34,13 @@ export function createGenerationReader(
   run: VolumeHost['run'],
 ): VolumeHost['withGenerations'] {
   const { layout, ownership, copier } = parts;
-  return async (volumes, work, read) => {
+  return async (volumes, work, readAny) => {
+    // A reader takes the files of a disk that has gone meanwhile for absent ones.
+    const read: typeof readAny = async (held, signal) => {
+      const result = await readAny(held, signal);
+      for (const { data } of held) layout.sites.around(data).use();
+      return result;
+    };
     assertReadable(parts, volumes);
     const owned = ownership.owned
       .flatMap((group) => group.volumes)

@@ -14,9 +14,9 @@ import type { VolumeClaim, VolumeEpoch, VolumeId } from '../../../src/model/serv
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import { removeTree } from '../../../src/platform/fs/remove-tree.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
-import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, Witness } from '../../../src/protocol/agent/volume-orders.ts';
+import { syncFileSystem } from '../../file-systems/operations.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
 import type { ModuleHost } from '../../module.ts';
 import { unmountOverlays } from '../../trials/overlays.ts';
@@ -390,7 +390,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       },
       flush: async (volume, signal) => {
         assertReadable(this.#parts, [volume]);
-        await run(['sync', '-f', this.directories.dataOf(volume.name)], { ...bulkTool, signal });
+        await syncFileSystem(this.directories.dataOf(volume.name), signal);
       },
       verify: async (volumes, work) => {
         assertReadable(this.#parts, volumes);

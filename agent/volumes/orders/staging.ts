@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
+import { syncFileSystem } from '../../file-systems/operations.ts';
 import { isDirectory } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
@@ -25,7 +25,7 @@ export async function stage(
     for (const extension of extensions) await extension.stage?.({ ...staging, data });
     if (!isDirectory(data) && pendingRevertOf(directory) === undefined)
       throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
-    await run(['sync', '-f', directory], { ...bulkTool, signal: staging.signal });
+    await syncFileSystem(directory, staging.signal);
     layout.move(directory, 'staged', entry);
   }, layout.sites.forNew(staging.volume.uid));
 }

@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isWithin } from '../../../src/model/security/privileges.ts';
+import { marksName } from '../../file-systems/branch-marks.ts';
 import { absentMountPointOf } from '../../mounts/mount-points.ts';
 import type { SystemUser } from '../../users/users.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
@@ -49,7 +50,12 @@ export function refusalOfStrange(root: string, consent: string): string | undefi
   const isIdentity = (name: string): boolean =>
     name.includes(basename(identityFileOf(root))) &&
     unlessUnreadable(() => fs.lstatSync(join(root, name)).isFile()) === true;
-  if (entriesIn(root).every(isIdentity) || fs.existsSync(consent)) return undefined;
+  const areMarks = (name: string): boolean => {
+    const stats = name === marksName ? unlessUnreadable(() => fs.lstatSync(join(root, name))) : undefined;
+    return stats?.isDirectory() === true && stats.uid === process.getuid?.();
+  };
+  if (entriesIn(root).every((name) => isIdentity(name) || areMarks(name)) || fs.existsSync(consent))
+    return undefined;
   return `${root} has files that this node has not written: move them away, or run \`touch ${consent}\` if only orion has written them`;
 }
 

@@ -87,7 +87,14 @@ export class Faults {
     }
     if ((report.id ?? report.problem) !== undefined || disks.places.length > 0) this.#schedulePoll();
     const named = [disks.places.map((one) => one.report()), disks.space()];
-    const summary = JSON.stringify([report, named, this.#place?.stamp, [...this.#inspections.values()]]);
+    const warnings = [place, ...disks.places].map(({ warning }) => warning);
+    const summary = JSON.stringify([
+      report,
+      named,
+      warnings,
+      this.#place?.stamp,
+      [...this.#inspections.values()],
+    ]);
     if (summary !== this.#summary) onChange();
     this.#summary = summary;
   }

@@ -4,23 +4,50 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { randomHex } from '../../../src/lib/hash.ts';
-import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { findGap, identityName, markBranches, partsOf } from '../../file-systems/branch-marks.ts';
+import { syncDirectory } from '../../file-systems/operations.ts';
+import { finishRenames } from '../../file-systems/pool-renames.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { type DiskFailure, failureOf, isDiskError, isShortage } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
 
 const identitySchema = z.object({ format: z.literal(1), id: z.string().min(1).max(64) });
 
-export const identityFileOf = (root: string): string => join(root, '.place.json');
+export const identityFileOf = (root: string): string => join(root, identityName);
 
-export type Found =
+type Identity =
   /** `stamp` also changes if a clone of the directory takes its place. */
   | { readonly kind: 'identified'; readonly id: string; readonly stamp: string }
   | { readonly kind: 'anonymous' }
   | { readonly kind: 'unreadable'; readonly failure: DiskFailure };
 
-/** Throws only for a lack of memory or descriptors. */
+/** `gap`: why its pool does not show exactly its files. */
+export type Found = Identity & { readonly gap?: string };
+
+/** On a pool, it also marks new branches, and finishes interrupted renames. Throws only for a lack of memory or descriptors. */
 export function findIdentity(root: string): Found {
+  const found = readIdentity(root);
+  const id = found.kind === 'identified' ? found.id : undefined;
+  const gap = findGap(root, id);
+  if (gap !== undefined) return { ...found, gap };
+  if (id === undefined) return found;
+  let parts: readonly string[];
+  try {
+    parts = partsOf(root);
+    finishRenames(root, parts);
+  } catch (error) {
+    if (isShortage(error)) throw error;
+    return { kind: 'unreadable', failure: failureOf(root, error) };
+  }
+  try {
+    markBranches(root, id, parts);
+  } catch {
+    // The place has a warning, and the next call tries again.
+  }
+  return found;
+}
+
+function readIdentity(root: string): Identity {
   try {
     const { id } = readWhole(identityFileOf(root), identitySchema) ?? {};
     if (id === undefined) return { kind: 'anonymous' };
@@ -35,7 +62,7 @@ export function findIdentity(root: string): Found {
 }
 
 export function createIdentity(root: string): void {
-  if (fs.mkdirSync(root, { recursive: true, mode: 0o700 }) !== undefined) fsyncDirectorySync(dirname(root));
+  if (fs.mkdirSync(root, { recursive: true, mode: 0o700 }) !== undefined) syncDirectory(dirname(root));
   writeWhole(identityFileOf(root), { format: 1, id: randomHex(8) });
 }
 
@@ -47,7 +74,7 @@ export function guardOfCopier(root: string, stamp: string | undefined, onChanged
   const use = (): undefined => {
     if (stamp === undefined) return;
     const found = findIdentity(root);
-    if (found.kind !== 'identified' || found.stamp !== stamp) onChanged();
+    if (found.kind !== 'identified' || found.stamp !== stamp || found.gap !== undefined) onChanged();
   };
   return { obstacle: use, use };
 }

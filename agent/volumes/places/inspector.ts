@@ -17,11 +17,13 @@ import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { DiskFailure } from './disk-errors.ts';
+import { isInDoubt } from './lost-branches.ts';
 import type { NamedDisks } from './named-disks.ts';
 import type { Place, PlaceState } from './place.ts';
 import { hasSentFiles } from './sent-files.ts';
 import {
   failureIn,
+  findLostBranch,
   findReplaced,
   findUnmounted,
   type Sight,
@@ -139,6 +141,11 @@ export class Inspector {
     if (marker?.uid !== uid || marker.epoch > epoch) return {};
     if (marker.epoch < epoch)
       return heldBack(`${directory} is from before its last move, failover or restore`);
+    if (isInDoubt(directory, epoch))
+      return heldBack('its pool has lost a branch, which may have had some of its files');
+    const lost = findLostBranch(known ?? [], found.sights);
+    if (lost !== undefined)
+      return heldBack(`the pool at ${join(directory, lost.path)} lacks its branch ${lost.branch}`);
     const ahead = this.#findAhead(volume, witnesses);
     if (ahead !== undefined) return heldBack(`its files are older than the copy on ${ahead.node}`);
     if (isOnDevice) return this.#inspectDevice(uid, found, failure);

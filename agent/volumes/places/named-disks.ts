@@ -200,7 +200,8 @@ export class NamedDisks implements Disks {
     if (state.kind !== 'present' || state.failure?.isReadable === false) return;
     const content = contentOf(record.root);
     // It may have been unmounted meanwhile.
-    if (findIdentity(record.root).kind === 'identified') Object.assign(record, content, { isUsed: true });
+    const { kind, gap } = findIdentity(record.root);
+    if (kind === 'identified' && gap === undefined) Object.assign(record, content, { isUsed: true });
     if (disk.prepared === state.stamp) return;
     unlessUnreadable(() => {
       const { user } = this.#options;

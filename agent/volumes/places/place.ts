@@ -5,6 +5,7 @@
 //     creates none before it has the orders of its leader: its whole directory may be an empty mount point.
 // P3. Each use reads the identity again. A result lasts only until the next `await`.
 // P4. An idle node is not written to. A test write follows only a sign of trouble.
+// P5. A place on a pool is missing while a branch with some of its files is. Its data would look as if a service had deleted those.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -12,12 +13,14 @@ import { z } from 'zod';
 import type { Place as PlaceReport } from '../../../src/model/volumes/place-schema.ts';
 import { placeText } from '../../../src/model/volumes/places.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
+import { findPoolWarning, partsOf } from '../../file-systems/branch-marks.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { isDiskMissing } from '../paths.ts';
 import { type DiskFailure, failureOf, findFailure, isDiskError } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
 import { createIdentity, findIdentity, type Found, identityFileOf } from './identity.ts';
+import { giveUpBranches } from './lost-branches.ts';
 
 /** P4. The least time between two test writes. */
 const probeMs = 5_000;
@@ -93,6 +96,13 @@ export class Place implements PlaceGuard {
     return state.failure && { kind: 'failing', message: state.failure.message };
   }
 
+  /** For the volumes that have data there. */
+  get warning(): string | undefined {
+    const text =
+      this.state().kind === 'present' ? unlessUnreadable(() => findPoolWarning(this.root)) : undefined;
+    return text && `the pool of ${this.root} ${text}`;
+  }
+
   report(): PlaceReport {
     const { problem } = this;
     const id = this.#id;
@@ -151,6 +161,7 @@ export class Place implements PlaceGuard {
     if (refusal !== undefined) return { kind: 'missing', message: refusal };
     const found = this.#adopt(findIdentity(root));
     this.#save();
+    if (found.gap !== undefined) return { kind: 'missing', message: found.gap }; // P5
     if (found.kind === 'unreadable') return { kind: 'failing', message: found.failure.message };
     const stamp = found.kind === 'identified' && found.id === this.#id ? found.stamp : undefined;
     if (stamp === undefined && (this.#id !== undefined || isDiskMissing(root))) {
@@ -166,7 +177,7 @@ export class Place implements PlaceGuard {
     return {
       kind: 'present',
       stamp,
-      failure: findFailure(root, identityFileOf(root)) ?? this.#probe.failure,
+      failure: findFailureInParts(root) ?? this.#probe.failure,
     };
   }
 
@@ -174,8 +185,18 @@ export class Place implements PlaceGuard {
   #adopt(found: Found): Found {
     if (this.#id !== undefined && !this.#isGivenUp) return found;
     let adopted = found;
+    if (found.gap !== undefined && this.#isGivenUp) {
+      // The next look tries again.
+      unlessUnreadable(() => giveUpBranches(this.root, found.kind === 'identified' ? found.id : undefined));
+      adopted = findIdentity(this.root);
+      if (adopted.gap !== undefined) return adopted;
+    }
     const isDue = this.#options.refusal !== undefined && !this.#options.awaitsOrders();
-    if (found.kind === 'anonymous' && (isDue || this.#isGivenUp || hasData(this.root))) {
+    if (
+      adopted.kind === 'anonymous' &&
+      adopted.gap === undefined &&
+      (isDue || this.#isGivenUp || hasData(this.root))
+    ) {
       unlessUnreadable(() => createIdentity(this.root)); // The next look tries again.
       adopted = findIdentity(this.root);
     }
@@ -197,6 +218,12 @@ export class Place implements PlaceGuard {
     return unlessUnreadable(() => readWhole(this.#memoryFile, memorySchema))?.ids ?? {};
   }
 }
+
+/** A pool stays writable if only one of its branches turns read-only. */
+const findFailureInParts = (root: string): DiskFailure | undefined =>
+  [root, ...(unlessUnreadable(() => partsOf(root)) ?? [])]
+    .map((one) => findFailure(one, identityFileOf(one)))
+    .find((failure) => failure !== undefined);
 
 /** A volume, a copy or kept data. Other files do not count, since a new disk may have some. */
 const hasData = (root: string): boolean =>

@@ -1,13 +1,15 @@
 // What orion has seen of the directories of a volume: `data`, and each mount point at or below the volume's own directory.
 //
 // S1. Nothing is written into a user's directory, so its time of creation identifies it. Device numbers change at a boot.
-// S2. A mount point that is gone always holds the volume back.
+// S2. A mount point that is gone always holds the volume back. So does a lost branch of a pool that is mounted there.
 // S3. Another directory, or a new mount, is taken over only if it has the files that were there. So a user can move data to a disk.
 
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { z } from 'zod';
 import { isWithin } from '../../../src/model/security/privileges.ts';
+import { failureToList, fileIdOn, isPool, onBranch, poolPathOf } from '../../file-systems/pools.ts';
+import { traitsOf } from '../../file-systems/traits.ts';
 import { failedMountPoints } from '../../mounts/mount-points.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { dataName, onDeviceName } from '../paths.ts';
@@ -19,11 +21,13 @@ const mountsMax = 256;
 export const sightSchema = z.object({
   /** From the volume's own directory, which is the empty path. */
   path: z.string(),
-  /** S1. `0` on a file system that does not record it. */
+  /** S1. `0` on a file system that does not record it, and on a pool, where it is that of any branch. */
   birth: z.string(),
   isMount: z.boolean(),
   isFilled: z.boolean(),
   isWritable: z.boolean(),
+  /** Of a mounted pool: the id of the directory on each branch that has it. */
+  branches: z.record(z.string(), z.string()).optional(),
 });
 
 export type Sight = z.infer<typeof sightSchema>;
@@ -48,14 +52,18 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
       const { birthtimeNs } = fs.lstatSync(full, { bigint: true });
       const failure = failed?.has(full) === true ? readOnly(full) : findFailure(full);
       if (failure !== undefined) failures.set(path, failure);
-      const birth = String(hasBirthTimes() ? birthtimeNs : 0);
+      const isMount = mountPoints.has(full);
+      // Asking a mounted share would wait for its server.
+      const { branches } = !isMount || isPool(full) ? traitsOf(full) : {};
+      const birth = String(hasBirthTimes() && branches === undefined ? birthtimeNs : 0);
       return [
         {
           path,
           birth,
-          isMount: mountPoints.has(full),
+          isMount,
           isFilled: isOnDevice || isFilled(full),
           isWritable: !failure,
+          ...(isMount && branches !== undefined && { branches: directoryIdsOf(full, branches) }),
         },
       ];
     } catch (error) {
@@ -68,7 +76,7 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
 
 /** Equal for the same directories. */
 export const stampOf = (sights: readonly Sight[]): string =>
-  JSON.stringify(sights.map(({ path, birth, isMount }) => [path, birth, isMount]));
+  JSON.stringify(sights.map(({ path, birth, isMount, branches }) => [path, birth, isMount, branches]));
 
 /** A mount that was read-only from the start is meant to be. */
 export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFailure | undefined =>
@@ -79,6 +87,28 @@ export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFa
 /** Finds a mount point that is gone, which always holds the volume back (S2). */
 export const findUnmounted = (known: readonly Sight[], found: readonly Sight[]): Sight | undefined =>
   known.find(({ path, isMount }) => isMount && !found.some((one) => one.path === path && one.isMount));
+
+/** S2. */
+export const findLostBranch = (
+  known: readonly Sight[],
+  found: readonly Sight[],
+): Record<'path' | 'branch', string> | undefined =>
+  known.flatMap(({ path, branches = {} }) => {
+    const now = found.find((one) => one.path === path)?.branches;
+    // Another file system has replaced the pool, so S3 applies.
+    if (now === undefined) return [];
+    return Object.entries(branches).flatMap(([branch, id]) => (now[branch] === id ? [] : { path, branch }));
+  })[0];
+
+function directoryIdsOf(directory: string, branches: readonly string[]): Record<string, string> {
+  const path = poolPathOf(directory);
+  return Object.fromEntries(
+    branches.flatMap((branch) => {
+      const id = failureToList(onBranch(branch, path)) === undefined ? fileIdOn(branch, path) : undefined;
+      return id === undefined ? [] : [[branch, id]];
+    }),
+  );
+}
 
 /** S3. `hasFiles`: whether a path has the files of the last copy; undefined if that had none there. */
 export function findReplaced(

@@ -3,7 +3,7 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
-import { hasReflinks } from '../copier/capture-methods.ts';
+import { hasReflinks } from '../../file-systems/traits.ts';
 import type { Copies, ThinSource } from '../copier/copies.ts';
 import { fingerprintOf } from '../copier/fingerprint.ts';
 import { copyTree } from '../copier/local-copy.ts';

@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
-import { hasReflinks } from '../copier/capture-methods.ts';
+import { hasReflinks } from '../../file-systems/traits.ts';
 import { areWithin, type Size } from '../copier/sizes.ts';
 import { Work } from '../copier/work.ts';
 import { localCopyIn } from '../layout.ts';

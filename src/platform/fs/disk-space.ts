@@ -1,6 +1,6 @@
 // Reads the size and the free space of the file system that a path is on.
 
-import { promises, statfsSync, type StatsFs } from 'node:fs';
+import { type PathLike, promises, statfsSync, type StatsFs } from 'node:fs';
 
 export interface DiskSpace {
   /** The magic number of the file system's type, as in statfs(2). */
@@ -17,7 +17,7 @@ export interface DiskSpace {
 export const readDiskSpace = async (path: string): Promise<DiskSpace> =>
   toDiskSpace(await promises.statfs(path));
 
-export const readDiskSpaceSync = (path: string): DiskSpace => toDiskSpace(statfsSync(path));
+export const readDiskSpaceSync = (path: PathLike): DiskSpace => toDiskSpace(statfsSync(path));
 
 const toDiskSpace = ({ type, bsize, blocks, bfree, bavail, files, ffree }: StatsFs): DiskSpace => ({
   type: type >>> 0,

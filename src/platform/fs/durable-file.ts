@@ -5,6 +5,7 @@ import {
   fchmodSync,
   fsyncSync,
   openSync,
+  type PathLike,
   promises,
   renameSync,
   rmSync,
@@ -25,11 +26,13 @@ export interface ReplaceOptions {
    * planted link is never followed.
    */
   readonly temporary?: string;
+  /** Default: rename(2). */
+  readonly rename?: (from: string, to: string) => void;
 }
 
 /** Readers see either the old content or the new content. */
 export function replaceFile(path: string, data: string | Uint8Array, options: ReplaceOptions = {}): void {
-  const { flush = false, mode, temporary = `${path}${unfinishedSuffix}` } = options;
+  const { flush = false, mode, rename = renameSync, temporary = `${path}${unfinishedSuffix}` } = options;
   const isExclusive = options.temporary !== undefined;
   if (isExclusive) rmSync(temporary, { force: true });
   const file = openSync(temporary, isExclusive ? 'wx' : 'w', 0o600);
@@ -37,7 +40,7 @@ export function replaceFile(path: string, data: string | Uint8Array, options: Re
     writeFileSync(file, data);
     if (mode !== undefined) fchmodSync(file, mode);
     if (flush) fsyncSync(file);
-    renameSync(temporary, path);
+    rename(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
     throw error;
@@ -63,7 +66,7 @@ export async function fsyncDirectory(path: string): Promise<void> {
 }
 
 /** As {@link fsyncDirectory}, but blocks the thread. */
-export function fsyncDirectorySync(path: string): void {
+export function fsyncDirectorySync(path: PathLike): void {
   const directory = openSync(path, 'r');
   try {
     fsyncSync(directory);

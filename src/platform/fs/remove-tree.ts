@@ -7,6 +7,7 @@
 
 import * as fs from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import { present } from '../../lib/assert.ts';
 import { isErrno } from '../../lib/errors.ts';
 import { helperPath } from '../helper-programs.ts';
 import { bulkTool, tryRun } from '../process/run.ts';
@@ -22,14 +23,19 @@ const pathOnly = hasHandles ? 0o10000000 : O_RDONLY;
 /** How often a directory is listed again, if a program keeps creating files in it. */
 const listingsMax = 10;
 
+/** Below this depth, a parent is closed and later opened again, so that a tree may have any depth. */
+const openLevelsMax = 128;
+
 /** Paths and names have one character for each byte. */
 interface Level {
   readonly path: string;
-  readonly inode: bigint;
   names: string[];
   listings: number;
   hasMount: boolean;
 }
+
+/** The way back into a directory. A handle is better: on a pool, the inodes of directories change when a parent is renamed. */
+type Way = { readonly handle: number } | { readonly inode: bigint };
 
 /** The mount points that a removal has left. */
 export type LeftMounts = readonly string[];
@@ -53,10 +59,7 @@ export function removeTreeSync(path: string): LeftMounts {
   return [...removalSteps(Buffer.from(resolve(path)))].filter((mount) => mount !== undefined);
 }
 
-/**
- * Yields after each entry: its path if it is a mount point. It goes on after a failure, and throws the first one at the end. Only one
- * directory is open at a time, so a tree may have any depth.
- */
+/** Yields after each entry: its path if it is a mount point. It goes on after a failure, and throws the first one at the end. */
 export function* removalSteps(absolute: Buffer): Generator<string | undefined, void> {
   const path = absolute.toString('latin1');
   const walk = unlessGone(() => new Walk(dirname(path), basename(path)));
@@ -71,7 +74,7 @@ export function* removalSteps(absolute: Buffer): Generator<string | undefined, v
 
 class Walk {
   failure: Error | undefined;
-  readonly #parents: Level[] = [];
+  readonly #parents: (Level & { readonly way: Way })[] = [];
   readonly #mount: string;
   #level: Level;
   #handle: number;
@@ -79,7 +82,7 @@ class Walk {
   constructor(parent: string, name: string) {
     this.#handle = fs.openSync(bytesOf(parent), pathOnly);
     this.#mount = mountOf(this.#handle);
-    this.#level = { path: parent, inode: inodeOf(this.#handle), names: [name], listings: 0, hasMount: false };
+    this.#level = { path: parent, names: [name], listings: 0, hasMount: false };
   }
 
   get isDone(): boolean {
@@ -98,6 +101,7 @@ class Walk {
 
   close(): void {
     fs.closeSync(this.#handle);
+    for (const { way } of this.#parents) if ('handle' in way) fs.closeSync(way.handle);
   }
 
   #removeOrEnter(name: string): 'mount' | undefined {
@@ -110,7 +114,7 @@ class Walk {
       if (!isErrno(error, 'EISDIR') && !fs.lstatSync(this.#at(name)).isDirectory()) throw error;
     }
     const handle = fs.openSync(this.#at(name), pathOnly | O_NOFOLLOW);
-    let unused = handle;
+    let unused: number | undefined = handle;
     try {
       if (mountOf(handle) !== this.#mount) return 'mount'; // R1
       const stats = fs.fstatSync(handle, { bigint: true });
@@ -124,22 +128,26 @@ class Walk {
       if ((stats.mode & 0o700n) !== 0o700n && Number(stats.uid) === process.getuid?.())
         fs.chmodSync(bytesOf(directory), 0o700);
       const names = fs.readdirSync(bytesOf(directory), 'latin1');
-      this.#parents.push(this.#level);
-      this.#level = { path, inode: stats.ino, names, listings: 0, hasMount: false };
-      [this.#handle, unused] = [handle, this.#handle];
+      const staysOpen = this.#parents.length < openLevelsMax;
+      const way = staysOpen ? { handle: this.#handle } : { inode: inodeOf(this.#handle) };
+      this.#parents.push({ ...this.#level, way });
+      this.#level = { path, names, listings: 0, hasMount: false };
+      [this.#handle, unused] = [handle, staysOpen ? undefined : this.#handle];
       return undefined;
     } finally {
-      fs.closeSync(unused);
+      if (unused !== undefined) fs.closeSync(unused);
     }
   }
 
   #leave(): void {
     const { path, hasMount } = this.#level;
-    const [child, parent] = [this.#handle, this.#parents.pop() ?? this.#level];
-    this.#handle = fs.openSync(hasHandles ? this.#at('..') : bytesOf(parent.path), pathOnly);
+    const child = this.#handle;
+    const { way, ...parent } = present(this.#parents.pop(), 'the top has no parent to leave');
+    const above = hasHandles ? this.#at('..') : bytesOf(parent.path);
+    this.#handle = 'handle' in way ? way.handle : fs.openSync(above, pathOnly);
     fs.closeSync(child);
     this.#level = parent;
-    if (inodeOf(this.#handle) !== parent.inode)
+    if ('inode' in way && inodeOf(this.#handle) !== way.inode)
       throw new Error(`${textOf(path)} was moved during its removal`);
     const name = basename(path);
     if (hasMount) parent.hasMount = true;

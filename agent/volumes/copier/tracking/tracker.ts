@@ -11,6 +11,7 @@
 
 import * as fs from 'node:fs';
 import { messageOf } from '../../../../src/lib/errors.ts';
+import { traitsOf } from '../../../file-systems/traits.ts';
 import { mountsWithin } from '../../../mounts/mount-points.ts';
 import { Catalog } from '../catalog.ts';
 import { isBelow, pathFrom, separator } from '../entry.ts';
@@ -19,7 +20,7 @@ import type { Index, Scan } from '../scan.ts';
 import { Tree } from '../tree.ts';
 import type { Work } from '../work.ts';
 import { Selection } from './selection.ts';
-import { isWatchable, Watches } from './watches.ts';
+import { Watches } from './watches.ts';
 
 /** Marks are unique in this process. */
 let lastMark = 0;
@@ -69,7 +70,7 @@ export class Tracker {
     const points = mountsWithin(data).filter(
       (point) => ![...excluded].some((one) => one !== '' && isBelow(within(point) + separator, one)),
     );
-    const foreign = [data, ...points].find((path) => !isWatchable(path));
+    const foreign = [data, ...points].find((path) => !traitsOf(path).reportsChanges);
     if (foreign !== undefined) {
       if (previous.entries > copierLimits.trackedChangesMax)
         work.warn(`${untracked}: the file system of ${foreign} does not report them`);

@@ -4,16 +4,10 @@
 //     although its events may be absent, or have its former path.
 
 import * as fs from 'node:fs';
-import { readDiskSpaceSync } from '../../../../src/platform/fs/disk-space.ts';
 import { separator } from '../entry.ts';
 import { handlePath, Tree } from '../tree.ts';
 import type { Work } from '../work.ts';
 import { eventBits, Inotify } from './inotify.ts';
-
-/** Only local file systems report all changes: ext4, XFS, btrfs, ZFS, F2FS, bcachefs and tmpfs. */
-const localTypes = new Set([0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x01021994]);
-
-export const isWatchable = (path: string): boolean => localTypes.has(readDiskSpaceSync(path).type);
 
 export interface Changed {
   readonly entries: string[];

@@ -1,0 +1,43 @@
+// Lets a place go on without a branch of its pool, once a user has accepted that. Any of its data may then lack files.
+//
+// L1. Each volume is held back in its present epoch. A comparison with its last copy could not show the loss of newer files.
+// L2. Each copy is compared with its index before it counts again (copier/doubted.ts), and a conversion starts over.
+// L3. That is durable before the branch is given up.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
+import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.ts';
+import { closeGaps } from '../../file-systems/branch-marks.ts';
+import { poolPathOf, syncOnBranches } from '../../file-systems/pools.ts';
+import { traitsOf } from '../../file-systems/traits.ts';
+import { readWhole } from '../../files.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { doubtName, markerName } from '../paths.ts';
+
+/** `place`: the identity of the directory `root`, if it has one. */
+export function giveUpBranches(root: string, place: string | undefined): void {
+  const directoriesIn = (area: string): string[] =>
+    entriesIn(join(root, area)).flatMap((name) => (name.startsWith('.') ? [] : join(root, area, name)));
+  const sync = (directory: string): void =>
+    syncOnBranches(traitsOf(root).branches ?? [], poolPathOf(directory));
+  const doubt = (directory: string, text: string): void => {
+    replaceFile(join(directory, doubtName), text, { flush: true });
+    sync(directory);
+  };
+  for (const directory of directoriesIn('')) {
+    const marker = unlessUnreadable(() => readWhole(join(directory, markerName), volumeMarkerSchema));
+    if (marker !== undefined) doubt(directory, String(marker.epoch));
+  }
+  for (const directory of directoriesIn('.copies')) doubt(directory, '');
+  for (const directory of directoriesIn('.filling')) {
+    fs.rmSync(join(directory, 'index'), { force: true });
+    sync(directory);
+  }
+  closeGaps(root, place);
+}
+
+/** L1. `directory` is the volume's own. */
+export const isInDoubt = (directory: string, epoch: number): boolean =>
+  fs.existsSync(join(directory, doubtName)) &&
+  (unlessUnreadable(() => Number(fs.readFileSync(join(directory, doubtName), 'utf8'))) ?? epoch) === epoch;

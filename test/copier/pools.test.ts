@@ -1,0 +1,240 @@
+// What mergerfs hides: syncs that it drops, renames that reach only some branches, and branches that fail.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { findPoolWarning } from '../../agent/file-systems/branch-marks.ts';
+import { link, rename, syncDirectory, syncFileSystem } from '../../agent/file-systems/operations.ts';
+import { findBranches } from '../../agent/file-systems/pools.ts';
+import { hasReflinks, traitsOf } from '../../agent/file-systems/traits.ts';
+import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
+import { giveUpBranches } from '../../agent/volumes/places/lost-branches.ts';
+import {
+  canMount,
+  fileSystems,
+  mountDisk,
+  mountMemory,
+  mountPool,
+  stopFileSystem,
+  unmount,
+} from './disks.ts';
+import { differences, Rig, stampsOf } from './rig.ts';
+
+const run = (command: string, ...args: string[]): void => void execFileSync(command, args, { stdio: 'pipe' });
+
+function put(...parts: string[]): void {
+  fs.mkdirSync(dirname(join(...parts)), { recursive: true });
+  fs.writeFileSync(join(...parts), 'photo');
+}
+
+interface Pool {
+  readonly path: string;
+  readonly root: string;
+  readonly branches: readonly [string, string, string];
+}
+
+/** A pool in memory, with a place on its first branch. */
+function newPool(policy: string): Pool {
+  const branches = [mountMemory('size=16m'), mountMemory('size=16m'), mountMemory('size=16m')] as const;
+  const path = join(mountMemory('size=1m'), 'pool');
+  mountPool(branches, path, policy);
+  onTestFinished(() => unmount(path));
+  fs.mkdirSync(join(branches[0], 'place'));
+  createIdentity(join(path, 'place'));
+  return { path, root: join(path, 'place'), branches };
+}
+
+const setBranches = ({ path }: Pool, change: string): void =>
+  run('setfattr', '-n', 'user.mergerfs.branches', '-v', change, join(path, '.mergerfs'));
+
+describe.each(fileSystems)('on %s', (type) => {
+  test.skipIf(!canMount(type))('a power cut keeps what was synced, and loses the write cache', async () => {
+    const disk = mountDisk(type);
+    const at = (name: string): string => join(disk.path, name);
+    const names = Array.from({ length: 20 }, (_, number) => `photo-${number}`);
+    for (const name of names) put(at('before'), name);
+    fs.writeFileSync(at('block'), Buffer.alloc(4_096, 'old'));
+    await syncFileSystem(disk.path);
+    disk.cutPower();
+    expect(names.filter((name) => fs.readFileSync(at(`before/${name}`), 'utf8') !== 'photo')).toEqual([]);
+
+    rename(at('before'), at('after'));
+    syncDirectory(disk.path);
+    // It has reached the device when dd ends.
+    const block = [...disk.branches, disk.path].map((one) => join(one, 'block')).find(fs.existsSync);
+    run('dd', 'if=/dev/zero', `of=${block}`, 'bs=4096', 'count=1', 'oflag=direct', 'conv=notrunc');
+    disk.cutPower();
+    expect([fs.existsSync(at('before')), fs.readdirSync(at('after')).length]).toEqual([false, 20]);
+    expect(fs.readFileSync(at('block'), 'utf8').slice(0, 3)).toBe('old');
+  });
+
+  test.skipIf(!canMount(type))('its traits are found once', () => {
+    const { path, branches } = mountDisk(type);
+    const isPool = type === 'mergerfs';
+    expect(traitsOf(path)).toMatchObject({
+      passesSyncs: !isPool,
+      reportsChanges: !isPool,
+      holdsOverlays: !isPool,
+      hasSubvolumes: type === 'btrfs',
+      branches: isPool ? branches : undefined,
+    });
+    const scratches = ['first', 'second'].map((name) => fs.mkdtempSync(join(path, name)));
+    expect(new Set(scratches.map(hasReflinks))).toEqual(new Set([type === 'xfs' || type === 'btrfs']));
+    expect(fs.readdirSync(scratches[1] ?? '')).toEqual([]);
+  });
+});
+
+describe.skipIf(!canMount('mergerfs'))('a pool', () => {
+  test('reveals its branches through a bind mount, and without getfattr', () => {
+    const { root, branches } = newPool('ff');
+    const other = mountMemory('size=1m');
+    fs.mkdirSync(join(other, 'bound'));
+    run('mount', '--bind', root, join(other, 'bound'));
+    put(branches[1], 'place/photo');
+    findIdentity(join(other, 'bound'));
+    expect(fs.readdirSync(join(branches[1], 'place'))).toEqual(['.branches', '.place.json', 'photo']);
+
+    fs.symlinkSync('/usr/bin/perl', join(other, 'perl'));
+    vi.stubEnv('PATH', other);
+    const found = findBranches(root);
+    fs.rmSync(join(other, 'perl'));
+    const hidden = findBranches(root);
+    vi.unstubAllEnvs();
+    expect([found, hidden]).toEqual([branches, []]);
+  });
+
+  test('that keeps paths on their branches renames and links files on all of them', () => {
+    const { root, branches } = newPool('epff');
+    fs.mkdirSync(join(root, 'kept'));
+    fs.mkdirSync(join(root, 'links'));
+    for (const [position, branch] of branches.entries()) put(branch, `place/data/${position}`);
+    findIdentity(root);
+    rename(join(root, 'data'), join(root, 'kept/data'));
+    expect(fs.readdirSync(join(root, 'kept/data'))).toEqual(['0', '1', '2']);
+    link(join(root, 'kept/data/2'), join(root, 'links/2'));
+    expect(fs.statSync(join(branches[2], 'place/links/2')).nlink).toBe(2);
+  });
+
+  test('finishes a rename that reached only some branches before a power cut', async () => {
+    const disk = mountDisk('mergerfs');
+    const { path, branches } = disk;
+    createIdentity(path);
+    for (const [position, branch] of branches.entries()) put(branch, `staged/data/${position}`);
+    findIdentity(path);
+    await syncFileSystem(path);
+    const last = join(branches[2] ?? '', 'staged');
+    run('chattr', '+i', last);
+    expect(() => rename(join(path, 'staged/data'), join(path, 'data'))).toThrow(/EPERM/);
+    run('chattr', '-i', last);
+    await syncFileSystem(path);
+    disk.cutPower();
+    expect(fs.readdirSync(join(path, 'data'))).toEqual(['0', '1']);
+    findIdentity(path);
+    disk.cutPower();
+    expect(fs.readdirSync(join(path, 'data'))).toEqual(['0', '1', '2']);
+  });
+
+  test('has a gap while a branch with files is dead or absent, and is not written to at rest', () => {
+    const disk = mountDisk('mergerfs');
+    const root = join(disk.path, 'place');
+    const [first = '', second = '', unused = ''] = disk.branches;
+    for (const branch of [first, second]) fs.mkdirSync(join(branch, 'place'));
+    fs.writeFileSync(join(first, 'place/.place.json'), '{ "format": 1, "id": "id" }');
+    run('sync', '-f', first, second);
+    findIdentity(root);
+    const stamps = disk.branches.map(stampsOf);
+    expect([findIdentity(root).gap, findPoolWarning(root)]).toEqual([undefined, undefined]);
+    expect([disk.branches.map(stampsOf), fs.readdirSync(unused)]).toEqual([stamps, ['lost+found']]);
+
+    for (const branch of [first, second]) {
+      stopFileSystem(branch);
+      expect(findIdentity(root).gap).toBe(`its pool lacks the files in ${branch}/place`);
+      expect(() => syncDirectory(root)).toThrow(branch);
+      disk.cutPower();
+      expect(findIdentity(root)).toEqual({ kind: 'identified', id: 'id', stamp: expect.any(String) });
+    }
+  });
+
+  test('may lose a branch that has no files, or whose files were copied to another', () => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    put(branches[1], 'place/photo');
+    findIdentity(root);
+    setBranches(pool, `-${branches[1]}`);
+    expect(findIdentity(root).gap).toMatch(/lacks/);
+    run('cp', '-a', `${branches[1]}/.`, branches[0]);
+    setBranches(pool, `-${branches[2]}`);
+    setBranches(pool, '+>/absent');
+    expect(findIdentity(root).gap).toBeUndefined();
+    expect(findPoolWarning(root)).toMatch(/cannot read its branch \/absent/);
+  });
+
+  test('may lose a branch whose files were moved to another, unless it has got new ones', () => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    const [first, ...others] = branches;
+    for (const branch of others) put(branch, 'place/album/photo');
+    findIdentity(root);
+    for (const branch of others) run('rsync', '-aI', '--remove-source-files', `${branch}/`, first);
+    put(branches[2], 'place/album/new');
+    expect([findIdentity(root).gap, findPoolWarning(root)]).toEqual([undefined, undefined]);
+    setBranches(pool, `-${branches[1]}`);
+    expect(findIdentity(root).gap).toBeUndefined();
+    setBranches(pool, `-${branches[2]}`);
+    expect(findIdentity(root).gap).toMatch(/lacks/);
+  });
+
+  test('lets no copy lose the files that a branch cannot read', async () => {
+    const { root, branches } = newPool('ff');
+    const rig = new Rig(mountMemory('size=16m'));
+    const [volume, holder] = [{ ...rig.volume('db'), data: join(root, 'data') }, await rig.holder()];
+    put(branches[0], 'place/data/album/one');
+    const album = join(branches[1], 'place/data/album');
+    mountDisk('xfs', album);
+    put(album, 'two');
+    await rig.push([volume], [holder]);
+    stopFileSystem(album);
+    expect(fs.readdirSync(join(volume.data, 'album'))).toEqual(['one']);
+    await expect(rig.push([volume], [holder])).rejects.toThrow(`the branch ${branches[1]} of the pool fails`);
+    expect(fs.readdirSync(join(holder.dataOf(volume), 'album'))).toEqual(['one', 'two']);
+  });
+
+  test('hides no write through another name of a file', async () => {
+    const { root } = newPool('ff,cache.attr=3600,cache.entry=3600');
+    const rig = new Rig(mountMemory('size=16m'));
+    const [volume, holder] = [{ ...rig.volume('db'), data: join(root, 'data') }, await rig.holder()];
+    put(volume.data, 'first');
+    fs.linkSync(join(volume.data, 'first'), join(volume.data, 'second'));
+    await rig.push([volume], [holder]);
+    fs.appendFileSync(join(volume.data, 'second'), ' and more');
+    await rig.push([volume], [holder]);
+    expect(fs.readFileSync(join(holder.dataOf(volume), 'first'), 'utf8')).toBe('photo and more');
+  });
+
+  test('that gives a branch up keeps the copies that are whole, and has the others repaired', async () => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    const rig = new Rig(mountMemory('size=16m'));
+    const volumes = ['spread', 'whole'].map((name) => rig.volume(name, { one: '1', two: '2' }));
+    const holder = await rig.holder('holder', join(root, '.copies'));
+    for (const volume of volumes) await rig.push([volume], [holder]);
+    const file = 'place/.copies/spread-uid/data/two';
+    put(branches[1], file);
+    run('mv', join(branches[0], file), join(branches[1], file));
+    findIdentity(root);
+
+    setBranches(pool, `-${branches[1]}`);
+    giveUpBranches(root, undefined);
+    expect(findIdentity(root).gap).toBeUndefined();
+    await holder.restart();
+    expect(holder.copies.list().map(({ name }) => name)).toEqual(['whole']);
+    for (const volume of volumes) await rig.push([volume], [holder]);
+    expect(volumes.flatMap((volume) => differences(volume.data, holder.dataOf(volume)))).toEqual([]);
+
+    setBranches(pool, `+<${branches[1]}`);
+    expect(findIdentity(root).gap).toMatch(/outdated files .* move that directory away/);
+    fs.renameSync(join(branches[1], 'place'), join(branches[1], 'old'));
+    expect(findIdentity(root).gap).toBeUndefined();
+  });
+});
