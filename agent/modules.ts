@@ -11,6 +11,7 @@ import type { Lifecycle } from './lifecycle.ts';
 import { namedFileModule } from './llm/module.ts';
 import { LogStreams } from './logs/streams.ts';
 import type { ModuleHost } from './module.ts';
+import { mountModule } from './mounts/module.ts';
 import { DataPaths } from './network/data-path/data-paths.ts';
 import { Network, type NetworkOptions } from './network/network.ts';
 import { Redirects } from './network/redirects/redirects.ts';
@@ -95,6 +96,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     sources,
     builds,
     files,
+    mountModule(host),
     new ImageCleanup(host),
     new UsageMeter({ ...host, reconciler }),
     backups,

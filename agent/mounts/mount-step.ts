@@ -8,8 +8,8 @@ import { failure, failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import { diskRootsOf } from '../volumes/places/disk-records.ts';
 import { findUnreachable, prepareMounts } from './directories.ts';
+import { findUnmounted } from './expected-mounts.ts';
 import { diskProblem, mountProblem } from './guard.ts';
-import { findUnmounted } from './mount-points.ts';
 import { withoutSupplied } from './supplied.ts';
 
 export const mountStep = (directory: string, records: Records, runtimes: Runtimes): ReplicaStep => ({
@@ -27,7 +27,7 @@ export const mountStep = (directory: string, records: Records, runtimes: Runtime
       'SPAWN_FAILED',
       problem ??
         mountProblem(assigned, diskRootsOf(directory)) ??
-        findUnmounted(directory, assigned.workload),
+        (await findUnmounted(directory, assigned.workload)),
     );
   },
 });

@@ -5,9 +5,11 @@
 
 import type { PathState, RequiredPath } from '../../src/model/scheduling/path-schema.ts';
 import { isWithin, outermostOf } from '../../src/model/security/privileges.ts';
+import { isSystemPath } from '../../src/model/services/system-paths.ts';
 import type { BodyOf } from '../../src/protocol/agent/declare.ts';
 import { checkPaths } from '../../src/protocol/agent/paths.ts';
 import type { AgentModule } from '../module.ts';
+import { awaitedMountOf } from '../mounts/expected-mounts.ts';
 import { locate, type Location } from './locate.ts';
 
 /** A slower file system counts as unresponsive until the next request. */
@@ -29,14 +31,17 @@ export async function statesOf({ paths, directories }: BodyOf<typeof checkPaths>
   const work = async (): Promise<void> => {
     for (const [at, required] of queue) {
       const mayVisit = isWithin(required.path, directories) ? isPermitted : undefined;
-      states[at] = stateOf(required, await locate(required.path, { timeoutMs, mayVisit }));
+      states[at] = await stateOf(required, await locate(required.path, { timeoutMs, mayVisit }));
     }
   };
   await Promise.all(Array.from({ length: walksMax }, work));
   return states;
 }
 
-function stateOf({ remote }: RequiredPath, location: Location): PathState {
-  if (location.kind === 'found') return remote === true && !location.isOnNetwork ? 'missing' : 'present';
-  return location.kind === 'barred' ? 'present' : location.kind;
+async function stateOf({ remote }: RequiredPath, location: Location): Promise<PathState> {
+  if (location.kind !== 'found') return location.kind === 'barred' ? 'present' : location.kind;
+  if (remote === true && !location.isOnNetwork) return 'missing';
+  return isSystemPath(location.path) || (await awaitedMountOf(location.path)) === undefined
+    ? 'present'
+    : 'missing';
 }

@@ -28,7 +28,7 @@ import type {
 } from '../../src/protocol/agent/backup-orders.ts';
 import { deadlineOf, within } from '../deadline.ts';
 import { rename } from '../file-systems/operations.ts';
-import { freeBytesIn } from '../sources/disk-space.ts';
+import { freeBytesIn, withinFreeSpace } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeDeviceFiles } from '../volumes/device-files.ts';
 import { isDirectory } from '../volumes/directories.ts';
@@ -235,8 +235,7 @@ export async function restoreSnapshot(
   const { signal } = work;
   if ((await listSnapshots(repository, signal))?.some((one) => one.snapshot === snapshot) !== true)
     throw new Error(`the backup ${snapshot} is not in its repository`);
-  const stats = await jsonOf(restic, ['stats', snapshot], signal);
-  const { total_size: totalBytes } = z.object({ total_size: z.number() }).parse(stats);
+  const totalBytes = await sizeOf(restic, [snapshot], signal);
   await unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
 }
 
@@ -253,10 +252,18 @@ export async function unpackSnapshot(
     onLine: (line) => options.add(line.trim().split(' ')[0] ?? ''),
   });
   const directory = dirname(data);
-  if ((await freeBytesIn(directory)) < totalBytes)
-    throw new Error(
-      `the backup needs ${mebibytes(totalBytes)}, and the disk lacks that besides its reserve: free some space`,
-    );
+  const keepsHoles = options.has('--sparse');
+  const hint = keepsHoles
+    ? ''
+    : ', or install restic 0.15 or later, because this version writes the holes of sparse files in full';
+  const problem = new Error(
+    `the backup needs up to ${mebibytes(totalBytes)}, and the disk lacks that besides its reserve: free some space${hint}`,
+  );
+  const freeBytes = await freeBytesIn(directory);
+  // restic does not record holes. So only the attempt shows whether the files fit, unless even their stored form is too large.
+  const mayFit = async (): Promise<boolean> =>
+    freeBytes > (include.length > 0 ? 0 : await sizeOf(restic, [snapshot, '--mode', 'raw-data'], signal));
+  if (freeBytes < totalBytes && !(keepsHoles && (await mayFit()))) throw problem;
   const target = fs.mkdtempSync(join(directory, 'restic-'));
   const deadline = deadlineOf(signal, stalledMs, 'the restore has made no progress for 30 minutes');
   let written = 0;
@@ -270,12 +277,15 @@ export async function unpackSnapshot(
     });
   };
   try {
-    const sparse = options.has('--sparse') ? ['--sparse'] : [];
-    const filter = include.flatMap((pattern) => ['--include', pattern]);
-    await restic(['restore', '--quiet', '--no-lock', ...sparse, ...filter, '--target', target, snapshot], {
-      signal: deadline.signal,
-      onWritten,
-    });
+    const args = ['restore', '--quiet', '--no-lock', ...(keepsHoles ? ['--sparse'] : [])];
+    args.push(...include.flatMap((pattern) => ['--include', pattern]), '--target', target, snapshot);
+    const [outcome] = await Promise.allSettled([
+      withinFreeSpace({ directory, signal: deadline.signal, problem }, (limited) =>
+        restic(args, { signal: limited, onWritten }),
+      ),
+    ]);
+    if ((await freeBytesIn(directory)) < 0) throw problem; // It can fill the disk between two checks.
+    if (outcome.status === 'rejected') throw outcome.reason;
     if (!isDirectory(join(target, dataName))) throw new Error(`the snapshot ${snapshot} is not of a volume`);
     await removeDeviceFiles(target);
     rename(join(target, dataName), data);
@@ -284,6 +294,9 @@ export async function unpackSnapshot(
     await removeTree(target);
   }
 }
+
+const sizeOf = async (restic: Restic, args: readonly string[], signal: AbortSignal): Promise<number> =>
+  z.object({ total_size: z.number() }).parse(await jsonOf(restic, ['stats', ...args], signal)).total_size;
 
 /** Reads from the repository without a lock, so a killed reader leaves none (R4). */
 async function jsonOf(restic: Restic, args: readonly string[], signal: AbortSignal): Promise<unknown> {

@@ -13,7 +13,7 @@ import { servicePorts } from '../model/network/published-ports.ts';
 import type { Job, Service, ServiceSpec } from '../model/objects.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { normalPath } from '../model/services/binding.ts';
-import { isSystemPath } from './compose/translate/system-paths.ts';
+import { isSystemPath } from '../model/services/system-paths.ts';
 import { holdsPassword, passwordsOf } from './variable-values.ts';
 
 export interface Loss {

@@ -7,11 +7,11 @@ import { OrionError } from '../lib/errors.ts';
 import type { DataFacts } from '../model/data-facts.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { imageVolumeNameOf } from '../model/services/image-volumes.ts';
+import { isWideDirectory } from '../model/services/system-paths.ts';
 import type { Converted, Finding, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
 import { validName } from './compose/translate/names.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
-import { isWideDirectory } from './compose/translate/system-paths.ts';
 
 export interface Project {
   readonly name: string;

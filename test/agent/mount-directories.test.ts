@@ -2,7 +2,8 @@ import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync }
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createDirectoryAs, prepareMounts } from '../../agent/mounts/directories.ts';
-import { findUnmounted } from '../../agent/mounts/mount-points.ts';
+import { findUnmounted } from '../../agent/mounts/expected-mounts.ts';
+import { readMountTable } from '../../agent/paths/mount-table.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
@@ -39,17 +40,46 @@ test('read-only and shared sources, sockets, and those of older revisions are no
   expect(readdirSync(directory)).toEqual([]);
 });
 
-test('a source that was a mount point is refused while nothing is mounted there', () => {
+/** A directory with `my disk/films`, and the check of one of its paths while file systems are mounted at others. */
+function mountBench(): (
+  source: string,
+  mount: Partial<Mount>,
+  ...points: string[]
+) => Promise<string | undefined> {
   const directory = realpathSync(temporaryDirectory());
-  const source = join(directory, 'my disk');
-  mkdirSync(source);
-  const find = (mountInfo: string): string | undefined =>
-    findUnmounted(directory, replica(source).workload, () => mountInfo);
-  const mounted = `36 25 8:17 / ${directory}/my\\040disk rw - ext4 /dev/sdb1 rw\n`;
-  expect([find(''), find(mounted), find(mounted)]).toEqual([undefined, undefined, undefined]);
-  const [, marker = ''] = /^nothing is mounted at .* delete (\S+)/.exec(find('') ?? '') ?? [];
+  mkdirSync(join(directory, 'my disk/films/new'), { recursive: true });
+  symlinkSync('my disk', join(directory, 'link'));
+  return (source, mount, ...points) => {
+    const lines = points.map(
+      (one) => `36 25 8:17 / ${directory}/${one.replace(' ', '\\040')} rw - ext4 /dev/sdb1 rw`,
+    );
+    return findUnmounted(directory, replica(join(directory, source), mount).workload, () =>
+      readMountTable(lines.join('\n')),
+    );
+  };
+}
+
+test.each<[string, string, Partial<Mount>]>([
+  ['is', 'my disk', {}],
+  ['is read-only, and is', 'my disk', { readOnly: true }],
+  ['links to', 'link', { readOnly: true }],
+  ['is below', 'my disk/films', { readOnly: true }],
+  ['is just above', '.', { readOnly: true }],
+])('a source that %s a mount point is refused while nothing is mounted there', async (_, source, mount) => {
+  const find = mountBench();
+  for (const points of [[], ['my disk'], ['my disk']])
+    expect(await find(source, mount, ...points)).toBeUndefined();
+  const [, marker = ''] =
+    /^nothing is mounted at .* delete (\S+)/.exec((await find(source, mount)) ?? '') ?? [];
+  expect(await find(source, mount, 'my disk')).toBeUndefined();
   rmSync(marker);
-  expect(find('')).toBeUndefined();
+  expect(await find(source, mount)).toBeUndefined();
+});
+
+test('a source depends neither on deep mounts, nor on a removable disk whose mount point has vanished', async () => {
+  const find = mountBench();
+  expect(await find('.', { readOnly: true }, 'my disk/films/new', 'stick')).toBeUndefined();
+  expect(await find('.', { readOnly: true })).toBeUndefined();
 });
 
 test.skipIf(process.getuid?.() !== 0)('root creates nothing behind a link', async () => {

@@ -1,6 +1,7 @@
 // The agent's use of restic, against the version of this machine and a current one.
 
 import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -27,6 +28,7 @@ import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
+import { canMountTmpfs, mountTmpfs } from '../e2e/mounts.ts';
 import { until } from '../e2e/until.ts';
 import {
   currentRestic,
@@ -310,6 +312,59 @@ describe.for([
     fs.rmSync(join(bench.location, 'index'), { recursive: true });
     expect(await check()).toHaveProperty('error');
   });
+});
+
+describe.skipIf(!canMountTmpfs || currentRestic === undefined)('on a small disk', () => {
+  const MiB = 1_024 ** 2;
+
+  /** Backs up the file `big`. Returns the two ways to restore it into `data`, on a disk of 16 MiB. */
+  async function backedUp(program: string | undefined, content: Buffer, size = content.length) {
+    const bench = new Bench(program);
+    const file = join(bench.data('n1', {}), 'big');
+    fs.writeFileSync(file, content);
+    fs.truncateSync(file, size);
+    const { snapshot } = await bench.backUp(dirname(file), 1);
+    const data = join(bench.directory, 'disk/data');
+    onTestFinished(mountTmpfs(dirname(data), 16));
+    const repository = await bench.open();
+    const restores = [
+      () => restoreSnapshot(repository, { snapshot, data }, work),
+      () => new BackupFiles(repository, { snapshot, path: 'big', ...work }).unpack(data),
+    ];
+    return { file, data, restores };
+  }
+
+  test('a longer sparse file is restored, with its volume or alone', async () => {
+    const { file, data, restores } = await backedUp(currentRestic, randomBytes(MiB), 40 * MiB);
+    for (const restore of restores) {
+      await restore();
+      expect(fs.readFileSync(join(data, 'big')).equals(fs.readFileSync(file))).toBe(true);
+      fs.rmSync(data, { recursive: true });
+    }
+  });
+
+  test.each([
+    ['random', () => randomBytes(20 * MiB)],
+    ['compressible', () => Buffer.alloc(20 * MiB, 'text')],
+  ])('%s data that does not fit is refused, and leaves nothing', async (_, content) => {
+    const { data, restores } = await backedUp(currentRestic, content());
+    for (const restore of restores)
+      await expect(restore()).rejects.toThrow(/needs up to .* free some space$/);
+    expect(fs.readdirSync(dirname(data))).toEqual([]);
+  });
+
+  test.skipIf(systemRestic === undefined)(
+    'the restic of this machine restores it, or is named as the cause',
+    async () => {
+      const { data, restores } = await backedUp(systemRestic, randomBytes(MiB), 40 * MiB);
+      const keepsHoles = execFileSync('restic', ['restore', '--help']).includes('--sparse');
+      for (const restore of restores) {
+        const outcome = await restore().then(() => 'restored', String);
+        expect(outcome).toMatch(keepsHoles ? /^restored$/ : /restic 0\.15 .* sparse files/);
+        fs.rmSync(data, { recursive: true, force: true });
+      }
+    },
+  );
 });
 
 test.skipIf(systemRestic === undefined)('an aborted restic ends, and leaves no lock', async () => {

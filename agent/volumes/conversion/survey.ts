@@ -89,7 +89,7 @@ export class Surveyor {
       };
       if (!measures) return found;
       if (original.kind === 'path') assertNoLinks(original.path, path, inner);
-      const bytes = stats.isFile() ? stats.size : await this.#bytesOf(path);
+      const bytes = stats.isFile() ? Math.min(stats.size, stats.blocks * 512) : await this.#bytesOf(path);
       const target = this.#volumes.layout.sites.named(asked.disk);
       const { root } = target;
       const isUsable = asked.disk === undefined || target.obstacle() === undefined;

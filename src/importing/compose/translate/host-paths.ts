@@ -7,6 +7,7 @@ import { utf8Bytes } from '../../../lib/utf8.ts';
 import { nodeLabel } from '../../../model/data-facts.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
+import { isSystemPath } from '../../../model/services/system-paths.ts';
 import {
   localPathLabel,
   replacedBy,
@@ -16,7 +17,6 @@ import {
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
-import { isSystemPath } from './system-paths.ts';
 
 export interface Mount {
   readonly source?: string;

@@ -2,6 +2,7 @@
 
 import { normalize } from '../../../lib/posix-path.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
+import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { byTarget } from '../../../model/volumes/conversion.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
@@ -19,7 +20,6 @@ import {
 } from './host-paths.ts';
 import { namedMount } from './named-volumes.ts';
 import { hostPathsOf, reportNodeData } from './node-data.ts';
-import { isSystemPath } from './system-paths.ts';
 import { parseBytes } from './units.ts';
 
 type Item = Mount | File | Bind;

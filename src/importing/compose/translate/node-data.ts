@@ -2,9 +2,9 @@
 // must know about the rest.
 
 import { isWithin } from '../../../model/security/privileges.ts';
+import { isSystemPath, isWideDirectory } from '../../../model/services/system-paths.ts';
 import type { App } from './app.ts';
 import type { HostPath, Storage } from './storage.ts';
-import { isSystemPath, isWideDirectory } from './system-paths.ts';
 
 interface Mount {
   readonly source?: string;
