@@ -99,8 +99,8 @@ async function isUnmounted(point: string, path: string, table: readonly FileSyst
 }
 
 /** E3. The mount point of /etc/fstab for which the empty directory `path` waits. `path` is without links. */
-export async function awaitedMountOf(path: string): Promise<string | undefined> {
-  const absent = absentMountPointOf(path);
+export async function awaitedMountOf(path: string, fstab?: string): Promise<string | undefined> {
+  const absent = absentMountPointOf(path, fstab);
   if (absent === undefined) return undefined;
   const { stdout, error } = await tryRun(['find', path, '!', '-type', 'd', '-print', '-quit'], quickTool);
   return error === undefined && stdout === '' ? absent : undefined;

@@ -11,8 +11,8 @@ const ownMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mounti
 export const ownMountPoints = (): ReadonlySet<string> => mountPointsIn(ownMountInfo());
 
 /** A mount point of /etc/fstab at or above `path`, on which nothing is mounted. */
-export function absentMountPointOf(path: string): string | undefined {
-  const table = fs.existsSync('/etc/fstab') ? fs.readFileSync('/etc/fstab', 'utf8') : '';
+export function absentMountPointOf(path: string, fstab = '/etc/fstab'): string | undefined {
+  const table = fs.existsSync(fstab) ? fs.readFileSync(fstab, 'utf8') : '';
   const mounted = ownMountPoints();
   return [...table.matchAll(/^[ \t]*[^\s#]\S*[ \t]+(\/\S+)/gm)]
     .map(([, point = '']) => resolve(unescaped(point)))

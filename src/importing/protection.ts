@@ -1,17 +1,26 @@
 // Decides what protection does with each path and engine volume of an app, from a survey of its node. Pure.
 //
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
-// P2. A directory that another app uses stays, since that app would keep using the original.
+// P2. A directory that another app uses stays, since that app would keep using the original (other-users.ts).
+// P3. So does one with hard links to another mounted path, since no link can leave a volume.
 
 import { OrionError } from '../lib/errors.ts';
 import type { DataFacts } from '../model/data-facts.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { imageVolumeNameOf } from '../model/services/image-volumes.ts';
-import { isWideDirectory } from '../model/services/system-paths.ts';
-import type { Converted, Finding, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
+import { isSystemPath } from '../model/services/system-paths.ts';
+import {
+  conversionLimits,
+  type Converted,
+  type Finding,
+  type Survey,
+  type SurveyBody,
+} from '../model/volumes/conversion-schema.ts';
+import { recognitionLevel } from '../model/volumes/conversion.ts';
+import { defaultPlace } from '../model/volumes/places.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
-import { validName } from './compose/translate/names.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
+import { isOfProject, otherUsersOf, servicesOn } from './other-users.ts';
 
 export interface Project {
   readonly name: string;
@@ -30,6 +39,9 @@ export interface Candidate {
   readonly path?: HostPath;
   /** Its volume already has data, which is never replaced, or belongs to another app. */
   readonly isVolumeTaken?: boolean;
+  /** A container of Compose has it (anonymous-volumes.ts). */
+  readonly isAnonymous?: true;
+  readonly fromImage?: Converted['fromImage'];
 }
 
 export interface Row {
@@ -39,13 +51,25 @@ export interface Row {
   readonly conversion?: Converted | undefined;
 }
 
+/** A path on another disk than the agent's, for whose volume the file names no disk. */
+export interface DiskOffer {
+  readonly title: string;
+  readonly volume: string;
+  readonly mountPoint: string;
+  /** The named disk that it is on. Undefined if that disk has no name yet. */
+  readonly disk: string | undefined;
+  /** The path is all of that file system, so volumes cannot be next to it. */
+  readonly isWholeDisk: boolean;
+}
+
 export interface ProtectionPlan {
   /** Undefined if no node has anything of the app. */
   readonly node: string | undefined;
   readonly rows: readonly Row[];
   readonly fates: ReadonlyMap<string, Fate>;
   readonly conversions: readonly Converted[];
-  /** A candidate starts empty, or stays on its node although the user has not asked for that. */
+  readonly offers: readonly DiskOffer[];
+  /** A candidate that is not anonymous starts empty, or stays on its node although the user has not asked for that. */
   readonly hasChoices: boolean;
 }
 
@@ -60,14 +84,19 @@ export interface Situation {
   readonly hasFilesElsewhere: (path: string) => boolean;
 }
 
+/** Whether a conversion of `app` may fill the volume. */
+export const isFree = (volume: string, app: string, facts: DataFacts): boolean =>
+  facts.volumes.every((one) => one.name !== volume || (!one.hasData && (one.owner ?? app) === app));
+
+export const isConverted = (volume: string, facts: DataFacts): boolean =>
+  facts.volumes.some((one) => one.name === volume && one.original !== undefined);
+
 export function candidatesOf({ name, data }: Project, facts: DataFacts): readonly Candidate[] {
-  const isFree = (volume: string): boolean =>
-    facts.volumes.every((one) => one.name !== volume || (!one.hasData && (one.owner ?? name) === name));
   const ofEngine = [...data.engineVolumes].map(([volume, engineName]): Candidate => ({
     title: `volume ${engineName}`,
     volume,
     source: { kind: 'docker', volume: engineName },
-    isVolumeTaken: !isFree(volume),
+    isVolumeTaken: !isFree(volume, name, facts),
   }));
   const ofImages = facts.services
     .filter(({ app }) => app === name && data.reviewsAll)
@@ -86,13 +115,12 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
       source: { kind: 'path', path: path.path },
       path,
     }));
-  const isConverted = (volume: string): boolean =>
-    facts.volumes.some((one) => one.name === volume && one.original !== undefined);
   return [
     ...ofEngine.filter(
-      ({ volume, isVolumeTaken }) => isVolumeTaken !== true || (data.reviewsAll && !isConverted(volume)),
+      ({ volume, isVolumeTaken }) =>
+        isVolumeTaken !== true || (data.reviewsAll && !isConverted(volume, facts)),
     ),
-    ...ofImages.filter(({ volume }) => isFree(volume)),
+    ...ofImages.filter(({ volume }) => isFree(volume, name, facts)),
     ...ofPaths,
   ];
 }
@@ -102,15 +130,27 @@ export const mayBeCopied = ({ path, isVolumeTaken }: Candidate): boolean =>
   path === undefined ? isVolumeTaken !== true : path.isWritable && path.obstacle === undefined;
 
 /** What a survey must find out. */
-export const originalsOf = (candidates: readonly Candidate[]): SurveyBody['originals'] =>
-  candidates.map((one) => ({
+export function surveyBodyOf(
+  candidates: readonly Candidate[],
+  { level, ...situation }: Pick<Situation, 'facts' | 'node'> & { readonly level: number },
+): SurveyBody {
+  const originals = candidates.map((one) => ({
     source: one.source,
     inner: [...(one.path?.inner ?? [])],
     disk: one.disk,
     measures: mayBeCopied(one),
   }));
+  const mounted = [
+    ...candidates.flatMap(({ path }) => path?.path ?? []),
+    ...servicesOn(situation).flatMap(({ mounts }) => mounts.map(({ source }) => source)),
+  ];
+  const neighbours = [...new Set(mounted)]
+    .filter((path) => !isSystemPath(path))
+    .slice(0, conversionLimits.neighboursMax);
+  return { originals, ...(level >= recognitionLevel && { neighbours }) };
+}
 
-type Decision = Omit<Row, 'title'> & { readonly fate?: Fate };
+type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly offer?: DiskOffer | undefined };
 
 /** Throws CONFLICT. */
 export function planProtection(candidates: readonly Candidate[], situation: Situation): ProtectionPlan {
@@ -131,7 +171,7 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
       candidate,
       keep(candidate, finding, situation) ?? convert(candidate, finding, spaceFor(candidate), situation),
     );
-  assertDistinct(found.filter(({ candidate }) => decisions.get(candidate)?.conversion !== undefined));
+  assertDistinct(found, ({ candidate }) => decisions.get(candidate)?.conversion !== undefined);
   const decided = candidates.map((candidate) => ({ ...candidate, result: '', ...decisions.get(candidate) }));
   return {
     node,
@@ -143,23 +183,42 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
       })),
     ],
     fates: new Map(decided.flatMap(({ path, fate }) => (path && fate ? [[path.path, fate] as const] : []))),
-    hasChoices: decided.some(({ fate, ...candidate }) => fate !== undefined || mayBeCopied(candidate)),
+    hasChoices: decided.some(
+      ({ fate, ...candidate }) =>
+        candidate.isAnonymous !== true && (fate !== undefined || mayBeCopied(candidate)),
+    ),
+    offers: decided.flatMap(({ offer }) => offer ?? []),
     conversions: decided.flatMap(({ conversion }) => conversion ?? []),
   };
 }
 
-/** Two paths that lead to the same files would become two volumes. */
-function assertDistinct(all: readonly { readonly candidate: Candidate; readonly finding: Finding }[]): void {
-  for (const { candidate, finding } of all) {
-    const { realPath } = finding;
-    const other = all.find(
-      (one) =>
-        one.candidate !== candidate &&
-        realPath !== undefined &&
-        isWithin(one.finding.realPath ?? '/', [realPath]),
+interface Found {
+  readonly candidate: Candidate;
+  readonly finding: Finding;
+}
+
+/** The importer keeps the mounts of one app together by their written paths. A conversion would split two that only lead to the same files. */
+function assertDistinct(all: readonly Found[], converts: (one: Found) => boolean): void {
+  const leadsInto = (inner: Found, outer: Found): boolean => {
+    const isReallyWithin =
+      outer.finding.realPath !== undefined &&
+      isWithin(inner.finding.realPath ?? '/', [outer.finding.realPath]);
+    const [innerPath, outerPath] = [inner.candidate.path?.path, outer.candidate.path?.path];
+    if (innerPath === undefined || outerPath === undefined)
+      return converts(inner) && converts(outer) && isReallyWithin;
+    if (isWithin(innerPath, [outerPath]) || !(converts(inner) || converts(outer))) return false;
+    return (
+      isReallyWithin ||
+      outer.finding.within?.includes(innerPath) === true ||
+      inner.finding.above?.includes(outerPath) === true
     );
-    if (other !== undefined)
-      throw refusal(`${other.candidate.title} leads into ${candidate.title}: write both with the same path`);
+  };
+  for (const outer of all) {
+    const inner = all.find((one) => one !== outer && leadsInto(one, outer));
+    if (inner !== undefined)
+      throw refusal(
+        `${inner.candidate.title} leads into ${outer.candidate.title}: write both with the same path`,
+      );
   }
 }
 
@@ -203,81 +262,89 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
       );
     return { result: 'not found: it becomes a new, empty volume', fate: { kind: 'volume' } };
   }
-  const other = path && otherUserOf(path.path, finding, situation);
-  return other === undefined ? undefined : stays(`${other} uses it, too`, situation, finding.bytes);
+  if (path === undefined) return undefined;
+  const other = otherUsersOf(path, finding, situation).find(({ needsFiles }) => needsFiles);
+  if (other !== undefined) return stays(`${other.title} uses it, too`, situation, finding.bytes); // P2
+  const [linked] = finding.hardLinked ?? [];
+  return linked === undefined
+    ? undefined
+    : stays(`its files have hard links in ${linked}`, situation, finding.bytes); // P3
 }
 
-/** The app must not still run under Compose, whatever name it has there. */
-function assertStopped({ title, path }: Candidate, finding: Finding, { project, node }: Situation): void {
-  const isOwn = ({ project: name, directory }: NonNullable<Finding['foreignMounts']>[number]): boolean =>
-    name === undefined
-      ? path?.obstacle === undefined
-      : validName(name) === project.name || directory === project.directory;
-  const writer = finding.foreignMounts?.find(
-    (one) =>
-      one.isRunning && one.isWritable && one.parent === undefined && (path === undefined || isOwn(one)),
+/** The app must not still run under Compose, whatever name it has there. A volume of the engine cannot stay, so no container may use it. */
+function assertStopped({ title, path }: Candidate, finding: Finding, situation: Situation): void {
+  if (path?.isWritable === false) return;
+  const user = finding.foreignMounts?.find((one) => {
+    const isOwn = one.project === undefined ? path?.obstacle === undefined : isOfProject(one, situation);
+    return one.isRunning && one.parent === undefined && (path === undefined || (one.isWritable && isOwn));
+  });
+  if (user === undefined) return;
+  const hint = user.project === undefined ? 'stop it' : `run \`docker compose -p ${user.project} stop\``;
+  throw refusal(
+    `The container ${user.container} on ${situation.node} ${user.isWritable ? 'can write to' : 'reads'} ${title}: ${hint} first`,
   );
-  if (writer === undefined || path?.isWritable === false) return;
-  const hint = writer.project === undefined ? 'stop it' : `run \`docker compose -p ${writer.project} down\``;
-  throw refusal(`The container ${writer.container} on ${node} can write to ${title}: ${hint} first`);
-}
-
-/** P2. A file manager or a monitor that mounts a wide directory above it does not count. */
-function otherUserOf(
-  path: string,
-  finding: Finding,
-  { project, facts, node }: Situation,
-): string | undefined {
-  const countsFromAbove = (parent: string, isWritable: boolean): boolean =>
-    isWritable && !isWideDirectory(parent) && !isWithin(project.directory, [parent]);
-  const service = facts.services.find(
-    (one) =>
-      one.app !== project.name &&
-      (one.node ?? node) === node &&
-      one.mounts.some(
-        ({ source, readOnly }) =>
-          isWithin(source, [path]) ||
-          (isWithin(path, [source]) && countsFromAbove(source, readOnly !== true)),
-      ),
-  );
-  if (service !== undefined) return `the app ${service.app}`;
-  const foreign = finding.foreignMounts?.find(
-    ({ project: name, directory, isRunning, isWritable, parent }) =>
-      (name === undefined
-        ? isRunning
-        : validName(name) !== project.name && directory !== project.directory) &&
-      (parent === undefined || countsFromAbove(parent, isWritable)),
-  );
-  return foreign && `the container ${foreign.container}`;
 }
 
 /** Subtracts the converted bytes from `space`. A path that does not fit stays. */
 function convert(
-  { volume, disk, source, path }: Candidate,
-  { kind, bytes = 0, canMove }: Finding,
+  candidate: Candidate,
+  finding: Finding,
   space: Record<'own' | 'holder', number>,
   situation: Situation,
 ): Decision {
+  const { volume, disk, source, path, fromImage } = candidate;
+  const { kind, bytes = 0, canMove, fileSystem } = finding;
   const { project, isMove: mayMove, node } = situation;
   const isMovable = canMove === true && path?.isPinned === false;
   const isMove = mayMove && isMovable;
   const needed = { own: isMove ? 0 : bytes, holder: project.data.hasCopies(volume) ? bytes : 0 };
+  const offer = offerFor(candidate, finding);
   if (path !== undefined && needed.holder > Math.max(0, space.holder))
-    return stays('no other node has the space for one', situation, bytes);
+    return { ...stays('no other node has the space for one', situation, bytes), offer };
   if (path !== undefined && needed.own > Math.max(0, space.own))
-    return stays(
-      `${node} has no space to hold it twice${isMovable ? '; --move needs none' : ''}`,
-      situation,
-      bytes,
-    );
+    return {
+      ...stays(
+        `${node} has no space to hold it twice${isMovable ? '; --move needs none' : ''}`,
+        situation,
+        bytes,
+      ),
+      offer,
+    };
   space.own -= needed.own;
   space.holder -= needed.holder;
   const isFile = kind === 'file' ? ({ isFile: true } as const) : {};
-  const cannotMove = mayMove && !isMove ? '; it cannot be renamed' : '';
+  const from =
+    fileSystem?.places.includes(disk ?? defaultPlace) === false
+      ? ` from the disk at ${fileSystem.mountPoint}`
+      : '';
+  const others = new Set(otherUsersOf(path, finding, situation).map(({ title }) => title));
+  const remarks = [
+    `${isMove ? 'moved' : 'copied'}${from} into the volume ${volume} on ${disk === undefined ? "the agent's disk" : `the disk ${disk}`}`,
+    ...(mayMove && !isMove ? ['it cannot be renamed'] : []),
+    ...(others.size > 0 ? [`${[...others].join(' and ')} will not see its new files`] : []),
+  ];
   return {
     bytes,
-    result: `${isMove ? 'moved' : 'copied'} into the volume ${volume}${cannotMove}`,
+    offer,
+    result: remarks.join('; '),
     fate: { kind: 'volume', ...isFile },
-    conversion: { volume, source, ...(disk !== undefined && { disk }), ...isFile, ...(isMove && { isMove }) },
+    conversion: {
+      volume,
+      source,
+      ...(disk !== undefined && { disk }),
+      ...isFile,
+      ...(isMove && { isMove }),
+      ...(fromImage && { fromImage }),
+    },
   };
+}
+
+function offerFor(
+  { title, volume, disk, path }: Candidate,
+  { fileSystem, realPath }: Finding,
+): DiskOffer | undefined {
+  if (path === undefined || disk !== undefined || fileSystem === undefined) return undefined;
+  const { mountPoint, places } = fileSystem;
+  if (places.includes(defaultPlace) || mountPoint === '/') return undefined;
+  return { title, volume, mountPoint, disk: places[0], isWholeDisk: mountPoint === realPath };
 }

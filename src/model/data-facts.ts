@@ -31,6 +31,8 @@ const serviceFactsSchema = z.object({
   /** Where it has secrets and settings. */
   filePaths: z.array(z.string()),
   volumes: z.array(z.string()),
+  /** Where it mounts them. */
+  volumeTargets: z.array(z.string()).optional(),
   /** The VOLUMEs of its image that its only replica keeps in the engine. */
   imagePaths: z.array(z.string()),
   /** Its value of {@link nodeLabel}. */
@@ -55,6 +57,8 @@ const volumeFactsSchema = z.object({
       path: z.string().optional(),
       engineVolume: z.string().optional(),
       isFile: z.literal(true).optional(),
+      /** The named disk that the user has chosen in the plan. */
+      keptDisk: z.string().optional(),
     })
     .optional(),
 });
@@ -112,6 +116,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     mounts: (spec.mounts ?? []).map(({ target: _target, ...mount }) => mount),
     filePaths: (spec.files ?? []).map(({ path }) => path),
     volumes: [...volumeNamesOf(spec)],
+    volumeTargets: (spec.volumes ?? []).flatMap(({ target }) => target ?? []),
     imagePaths: binding?.index === 0 && hasOneReplica(spec) ? keptVolumesOf(spec, binding) : [],
     ...(typeof labelledNode === 'string' && { labelledNode }),
     ...(typeof node === 'string' && { node }),
@@ -124,13 +129,14 @@ function serviceFactsOf(service: Service): ServiceFacts {
 
 function volumeFactsOf({ metadata, spec, status }: Volume, imported: ReadonlySet<string>): VolumeFacts {
   const { name, owner } = metadata;
-  const { app = '', node = '', source, isFile } = status.original ?? {};
+  const { app = '', node = '', source, isFile, keepsDisk } = status.original ?? {};
   const original = source && {
     app,
     node,
     ...(source.kind === 'path' && { path: source.path }),
     ...(source.kind === 'docker' && { engineVolume: source.volume }),
     ...(isFile && { isFile }),
+    ...(keepsDisk && spec.disk !== undefined && { keptDisk: spec.disk }),
   };
   return {
     name,

@@ -20,6 +20,7 @@ export const helperPrograms = {
   nameLookup: 'src/platform/resolver/lookup-main.js',
   networkProbe: 'agent/network/data-path/probe-main.js',
   notifier: 'src/features/plugins/notify/main.js',
+  originalMarks: 'agent/volumes/conversion/marks-main.js',
   portProbe: 'agent/volume-backups/probe-main.js',
   proxy: 'src/proxy/main.js',
   proxyCourier: 'src/proxy/courier-main.js',

@@ -1,8 +1,16 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createDirectoryAs, prepareMounts } from '../../agent/mounts/directories.ts';
-import { findUnmounted } from '../../agent/mounts/expected-mounts.ts';
+import { awaitedMountOf, findUnmounted } from '../../agent/mounts/expected-mounts.ts';
 import { readMountTable } from '../../agent/paths/mount-table.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -80,6 +88,16 @@ test('a source depends neither on deep mounts, nor on a removable disk whose mou
   const find = mountBench();
   expect(await find('.', { readOnly: true }, 'my disk/films/new', 'stick')).toBeUndefined();
   expect(await find('.', { readOnly: true })).toBeUndefined();
+});
+
+test('a directory waits for the absent mount of /etc/fstab around it, unless it has files', async () => {
+  const directory = realpathSync(temporaryDirectory());
+  const [fstab, films] = [join(directory, 'fstab'), join(directory, 'nas/films')];
+  mkdirSync(join(films, 'empty'), { recursive: true });
+  writeFileSync(fstab, `nas:/media ${directory}/nas nfs nofail 0 0\n`);
+  expect(await awaitedMountOf(films, fstab)).toBe(join(directory, 'nas'));
+  writeFileSync(join(films, 'one'), '');
+  expect(await awaitedMountOf(films, fstab)).toBeUndefined();
 });
 
 test.skipIf(process.getuid?.() !== 0)('root creates nothing behind a link', async () => {

@@ -1,12 +1,16 @@
-// `orion start` with files next to a Compose file: from a node, and from a machine that is not one.
+// `orion start` with files next to a Compose file: from a node, from a machine that is not one, and with `--protect`.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { cpSync, linkSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
-import { mainFile } from '../e2e/program.ts';
+import type { Outcome } from '../cli/terminal.ts';
+import { mainFile, projectRoot } from '../e2e/program.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
+import { packBusybox } from './engines.ts';
+
+const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 
 describe.skipIf(!canRunApps)('files next to a Compose file', () => {
   let lab: AppLab;
@@ -66,5 +70,157 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       stderr: expect.stringContaining('file survives the loss of') as string,
     });
     expect((await lab.exec('file-web', 'wget -qO- web')).stdout).toBe('file\n');
+  });
+
+  describe('--protect', () => {
+    const withVolume = 'localhost/uploads:1';
+    beforeAll(() => {
+      const files = packBusybox(lab.directory);
+      for (const { engine } of lab.nodes)
+        engine.cli('import', '-c', 'ENV PATH=/bin', '-c', 'VOLUME /uploads', files, withVolume);
+    });
+
+    const at = (path: string): string => join(lab.directory, path);
+
+    function put(path: string, text: string): void {
+      mkdirSync(dirname(at(path)), { recursive: true });
+      writeFileSync(at(path), text);
+    }
+
+    function define(name: string, volumes: readonly string[], more: object = {}, top: object = {}): void {
+      const web = { image, command: ['sleep', '9999'], stop_grace_period: '1s', volumes, ...more };
+      put(`${name}/compose.yaml`, JSON.stringify({ services: { web }, ...top }));
+    }
+
+    function onNode(name: string, ...command: readonly string[]): Promise<Outcome> {
+      const { box, engine } = lab.node;
+      const variables = [
+        `ORION_PEERS=http://${lab.stranger.address}:6060`,
+        `DOCKER_HOST=unix://${engine.socket}`,
+      ];
+      return box.run('env', ['-C', at(name), ...variables, ...command]);
+    }
+
+    const tryStart = (name: string, ...options: readonly string[]): Promise<Outcome> =>
+      onNode(name, process.execPath, mainFile, 'start', 'compose.yaml', ...options);
+
+    async function outputOf(outcome: Promise<Outcome>): Promise<string> {
+      const { exitCode, stdout, stderr } = await outcome;
+      if (exitCode !== 0) throw new Error(`it exited with status ${exitCode}: ${stderr}`);
+      return stdout + stderr;
+    }
+
+    const start = (name: string, ...options: readonly string[]): Promise<string> =>
+      outputOf(tryStart(name, ...options));
+    const compose = (name: string, ...args: readonly string[]): Promise<string> =>
+      outputOf(onNode(name, join(programs, 'compose/bin/docker-compose'), ...args));
+    const inApp = (name: string, script: string): Promise<string> =>
+      outputOf(lab.exec(`${name}-web`, script));
+
+    async function expectRefusal(
+      name: string,
+      message: RegExp,
+      ...options: readonly string[]
+    ): Promise<void> {
+      const { exitCode, stderr } = await tryStart(name, ...options);
+      expect(stderr).toMatch(message);
+      expect(exitCode).not.toBe(0);
+    }
+
+    test('takes anonymous volumes from stopped containers, and names them if those are gone', async () => {
+      for (const name of ['blog', 'shop']) {
+        define(name, ['/cache'], { image: withVolume, restart: 'always', network_mode: 'none' });
+        await compose(name, 'up', '-d');
+        await compose(name, 'exec', '-T', 'web', 'sh', '-c', 'echo logo > /uploads/a; echo page > /cache/a');
+      }
+      await expectRefusal('blog', /docker compose -p blog stop/, '--protect');
+      await compose('blog', 'stop');
+      expect(await start('blog', '--protect')).toMatch(/restart: always.* docker compose -p blog down/);
+      await compose('blog', 'down');
+      expect(await inApp('blog', 'cat /uploads/a /cache/a')).toBe('logo\npage\n');
+      expect(await start('blog', '--protect')).not.toMatch(/empty| (created|updated)$/m);
+
+      await compose('shop', 'down');
+      expect(await start('shop', '--protect')).toMatch(
+        /web:\/cache .* starts empty[^]*web:\/uploads .* starts empty/,
+      );
+    });
+
+    test('shows the disk of each volume, and uses the one that the file names', async () => {
+      for (const { box } of lab.nodes) {
+        const disk = at(`hdd-${box.name}`);
+        mkdirSync(disk);
+        await outputOf(box.run('mount', ['-t', 'tmpfs', '-o', 'mode=755', 'none', disk]));
+        onTestFinished(async () => void (await box.run('umount', ['--lazy', disk])));
+        await outputOf(lab.orion('node', 'disk', 'add', box.name, 'hdd', disk));
+      }
+      const library = at('hdd-pi-1/library');
+      await outputOf(lab.node.box.run('sh', ['-c', 'mkdir "$0" && echo lake > "$0/a"', library]));
+      define('photos', [`${library}:/photos`]);
+      await lab.cluster.until('the agent uses the disk', () =>
+        expectRefusal(
+          'photos',
+          /copied from the disk at \S+hdd-pi-1 .* on the agent's disk[^]*To keep .*disk: hdd/,
+          '--protect',
+        ).then(() => true),
+      );
+      define(
+        'photos',
+        [`${library}:/photos`],
+        {},
+        { 'x-orion': { volumes: { [library]: { disk: 'hdd' } } } },
+      );
+      expect(await start('photos', '--protect', '--yes')).toMatch(
+        /copied into the volume \S+ on the disk hdd/,
+      );
+      expect(await outputOf(onNode('hdd-pi-1', 'sh', '-c', 'cat orion-volumes/photos-*/data/a'))).toBe(
+        'lake\n',
+      );
+      await outputOf(lab.orion('delete', 'app', 'photos', '--yes'));
+    });
+
+    test('no project starts on an outdated original, and the hint gets the current data', async () => {
+      define('notes', ['./data:/data']);
+      put('notes/data/rows', 'january\n');
+      await start('notes', '--protect', '--yes');
+      await inApp('notes', 'echo june > /data/rows');
+      await outputOf(lab.orion('delete', 'app', 'notes', '--yes'));
+      cpSync(at('notes'), at('copied'), { recursive: true });
+      renameSync(at('notes'), at('journal'));
+      await expectRefusal('copied', /the volume notes-data-/, '--protect', '--yes');
+      await expectRefusal(
+        'journal',
+        /the volume notes-data-.* `orion start compose.yaml --name notes --protect`/,
+      );
+      await start('journal', '--name', 'notes', '--protect');
+      expect(await inApp('notes', 'cat /data/rows')).toBe('june\n');
+      define('copied', ['./data:/data'], {}, { 'x-orion': { local: ['./data'] } });
+      await start('copied');
+      expect(await inApp('copied', 'cat /data/rows')).toBe('january\n');
+    });
+
+    test('splits nothing that apps share, whichever starts first', async () => {
+      for (const path of ['media/tv/1', 'media/downloads/1']) put(path, path);
+      mkdirSync(at('media/films'));
+      linkSync(at('media/downloads/1'), at('media/films/1'));
+      symlinkSync('media', at('link'));
+      define(
+        'fetcher',
+        ['tv', 'downloads', 'films'].map((one) => `${at(`media/${one}`)}:/${one}`),
+      );
+      define('viewer', [`${at('link')}:/media:ro`], { network_mode: 'none' });
+      await compose('viewer', 'up', '-d');
+      await expectRefusal('fetcher', /media\/tv .* stays .* the container viewer-web-1 uses it/, '--protect');
+      await compose('viewer', 'down');
+      const plan = await start('fetcher', '--protect', '--yes');
+      expect(plan).toMatch(/tv .* copied[^]*downloads .* stays .* hard links in \S+films[^]*films .* stays/);
+
+      await expectRefusal('viewer', new RegExp(`the volume fetcher-.* mount ${at('media')} in place of`));
+      define('viewer', [`${at('media')}:/media:ro`]);
+      await start('viewer');
+      await inApp('fetcher', 'echo new > /tv/2');
+      expect(await inApp('viewer', 'cat /media/tv/2')).toBe('new\n');
+      expect(await start('viewer')).not.toMatch(/ (created|updated)$/m);
+    });
   });
 });

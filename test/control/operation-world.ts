@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { OperationRequest } from '../../src/model/volumes/operation-commands.ts';
+import type { OriginalMarks } from '../../src/model/volumes/status-schema.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
@@ -94,7 +95,11 @@ export class OperationWorld extends DataWorld {
   }
 
   /** The agents complete the current step of the operation. */
-  report({ error, copied = 7 }: { error?: string; copied?: number } = {}): void {
+  report({
+    error,
+    copied = 7,
+    marks,
+  }: { error?: string; copied?: number; marks?: OriginalMarks } = {}): void {
     const reports = new Map<string, VolumeState>();
     const of = (node: string): VolumeState =>
       reports.set(node, reports.get(node) ?? structuredClone(empty)).get(node) ?? empty;
@@ -103,7 +108,14 @@ export class OperationWorld extends DataWorld {
       const { name, uid } = metadata;
       const { id, step, kind, to } = status.operation;
       const generation = { epoch: status.epoch, number: 7, time: metadata.createdAt };
-      of(kind === 'move' ? (status.node ?? '') : to).results.push({ uid, id, step, generation, error });
+      of(kind === 'move' ? (status.node ?? '') : to).results.push({
+        uid,
+        id,
+        step,
+        generation,
+        error,
+        marks,
+      });
       of(to).copies.push({ name, uid, generation: { ...generation, number: copied } });
     }
     for (const [node, state] of reports) this.states.onReport(node, state);

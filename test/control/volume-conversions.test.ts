@@ -63,6 +63,19 @@ test('the app runs during the copy, is stopped for the last one, and starts on t
   expect(world.volume()).toMatchObject({ phase: 'ready', node: 'n1', original: { app: 'shop', node: 'n1' } });
 });
 
+test.each([
+  [4, undefined],
+  [5, { inode: 'a' }],
+])('at level %i, an original has the marks %j', async (level, marks) => {
+  const world = await OperationWorld.with(shop('1'), { together: true }, level);
+  begin(world);
+  await world.complete();
+  await world.pass(3);
+  world.report({ marks: { inode: 'a' } });
+  await world.react();
+  expect([world.volume().phase, world.volume().original?.marks]).toEqual(['ready', marks]);
+});
+
 test.each(['preparing', 'finishing'])(
   'after a failure while %s, the app runs on its originals',
   async (step) => {

@@ -1,9 +1,10 @@
 // What becomes of the paths and volumes of a Compose project: by default, with `--protect`, and at later starts.
 
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { suggestSync } from '../../src/cli/commands/services/protect/suggest-sync.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import { volumeOfTitle } from '../../src/importing/compose/translate/names.ts';
 import type { Protection } from '../../src/importing/compose/translate/storage.ts';
 import { candidatesOf, planProtection, type Situation } from '../../src/importing/protection.ts';
 import { runningProject } from '../../src/importing/running-project.ts';
@@ -243,6 +244,60 @@ describe('--protect', () => {
     });
   });
 
+  test('leaves a directory that another app sees, however it is spelled, and names those that lose sight of it', () => {
+    const path = projectOf({ web: ['/media/tv:/tv', './config:/config'] });
+    const resultsWith = (source: string, finding: Partial<Finding> = {}): readonly string[] => {
+      const player = serviceFacts({ name: 'player', app: 'player', mounts: [{ source, readOnly: true }] });
+      const findings = { '/media/tv': directory(1, finding), './config': directory() };
+      return Object.values(protect(path, findings, { facts: { services: [player] } }).results);
+    };
+    const [stays, copied] = [
+      expect.stringMatching(/^stays.*the app player/),
+      expect.stringMatching(/^copied[^;]*$/),
+    ];
+    expect(resultsWith('/media')).toEqual([stays, copied]);
+    expect(resultsWith('/media/tv/new')).toEqual([stays, copied]);
+    expect(resultsWith('/link', { above: ['/link'] })).toEqual([stays, copied]);
+    expect(resultsWith('/link', { within: ['/link'] })).toEqual([stays, copied]);
+    expect(resultsWith('/')).toEqual([copied, copied]);
+    expect(resultsWith(dirname(path))).toEqual([
+      copied,
+      expect.stringMatching(/^copied.*the app player will not see/),
+    ]);
+    const stopped = { container: 'player-1', project: 'player', isRunning: false, isWritable: false };
+    expect(resultsWith('/other', { foreignMounts: [stopped] })).toEqual([copied, copied]);
+  });
+
+  test('a new mount above an original shows its volume, and an existing one stays as it is', () => {
+    const path = projectOf({ web: ['/data:/all:ro'] });
+    const ofFetcher = (name: string, from: string): VolumeFacts =>
+      volumeFacts({ name, owner: 'fetcher', original: { app: 'fetcher', node: 'pi-1', path: from } });
+    const volumes = [
+      ofFetcher('tv', '/data/tv'),
+      ofFetcher(volumeOfTitle('fetcher', './config'), '/data/fetcher/config'),
+    ];
+    const shown = [{ volume: 'tv', target: '/all/tv', readOnly: true }];
+    const first = started(path, { volumes });
+    expect(first.service('web').volumes).toEqual(shown);
+    expect(first.text).toMatch(/does not see the current files of\W+data\/fetcher\/config/);
+    const existing = (more: Partial<ServiceFacts>): ComposeApp =>
+      started(path, { volumes, services: [serviceFacts({ mounts: [{ source: '/data' }], ...more })] });
+    expect(existing({ volumes: ['tv'], volumeTargets: ['/all/tv'] }).service('web').volumes).toEqual(shown);
+    expect(existing({}).service('web').volumes).toBeUndefined();
+  });
+
+  test('the disk that was chosen in the plan holds until the file names one', () => {
+    const original = { app: 'app', node: 'pi-1', path: '/mnt/hdd/photos', keptDisk: 'hdd' };
+    const volumes = [volumeFacts({ name: 'photos', owner: 'app', original })];
+    const listed = (extension: object): unknown =>
+      started(projectOf({ web: ['/mnt/hdd/photos:/photos'] }, { 'x-orion': extension }), { volumes }).manifest
+        .sections?.volumes;
+    expect([listed({}), listed({ disk: 'ssd' })]).toEqual([
+      [{ name: 'photos', disk: 'hdd' }],
+      [{ name: 'photos', disk: 'ssd' }],
+    ]);
+  });
+
   test('with --move, needs no space for a second copy, and never renames the project', () => {
     const survey = { findings: [], isMeasuring: false, spareBytes: GiB };
     const large = directory(50 * GiB, { canMove: true });
@@ -266,7 +321,7 @@ describe('--protect', () => {
     expect(() => protect(path, {}, { facts: mounted })).toThrow(/mount its disk/);
     expect(() => protect(path, {}, { hasFilesElsewhere: () => true })).toThrow(/files on this machine/);
     expect(() => protect(path, { './data': directory(1, { foreignMounts: [running] }) })).toThrow(
-      /compose -p app down/,
+      /compose -p app stop/,
     );
     expect(() => protect(path, { './data': directory(1, { refusal: 'no' }) })).toThrow(/x-orion.local/);
   });
@@ -281,7 +336,7 @@ describe('--protect', () => {
       isWritable: true,
     };
     expect(() => protect(path, { './data': directory(1, { foreignMounts: [running] }) })).toThrow(
-      /-p old down/,
+      /-p old stop/,
     );
     const same = directory(1, { realPath: join(path, 'data') });
     expect(() => protect(path, { './data': same, '/mnt/link': same })).toThrow(/leads into/);

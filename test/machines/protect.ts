@@ -93,12 +93,12 @@ export const protect =
       },
       'protection is refused while Compose runs the app': async () => {
         const { stderr } = await second.attempt('cd ~/photos && orion start compose.yaml --protect --yes');
-        assert.match(stderr, /docker compose -p photos down/);
+        assert.match(stderr, /docker compose -p photos stop/);
         assert.equal(await first.type('orion get volumes -o name'), '');
       },
-      'after `docker compose down`, one command protects an app, and leaves its original as it was':
+      'after `docker compose stop`, one command protects an app, and leaves its original as it was':
         async () => {
-          for (const app of apps) await compose(app, 'down');
+          for (const app of apps) await compose(app, 'stop');
           const before = await checksum();
           assert.match(await start('photos', '--protect --yes'), /^photos survives .* by itself/);
           assert.match(

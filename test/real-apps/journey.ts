@@ -15,10 +15,6 @@ import { apps, forAllApps } from './apps.ts';
 import { installDocker } from './lab.ts';
 import { Ledger } from './ledger.ts';
 import { ComposeProject, orionSite } from './sites.ts';
-import { uploadOf } from './wordpress/app.ts';
-
-/** `--protect` does not take over an anonymous volume of Compose, so WordPress loses the file that it got there. */
-const leftBehind = [uploadOf('compose')];
 
 const statusOf = async ({ name }: RealApp): Promise<AppView['status']> =>
   (JSON.parse(await first.type(`orion get app ${name} -o json`)) as AppView).status;
@@ -59,7 +55,7 @@ export function journey(): Steps {
 
   /** The first machine is never lost. */
   const assertIntact = (): Promise<void> =>
-    forAllApps((app) => ledger.assertIntact(app, orionSite(first, app), leftBehind));
+    forAllApps((app) => ledger.assertIntact(app, orionSite(first, app)));
   const writeBatch = (batch: string): Promise<void> =>
     forAllApps((app) => ledger.write(app, orionSite(first, app), batch));
 
@@ -75,14 +71,15 @@ export function journey(): Steps {
         await ledger.assertIntact(app, project);
       }),
 
-    'after `docker compose down`, --protect takes them over': async () => {
-      await forAllApps((app) => new ComposeProject(second, app).compose('down'));
+    'after `docker compose stop`, --protect takes them over': async () => {
+      await forAllApps((app) => new ComposeProject(second, app).compose('stop'));
       await forAllApps(async ({ name }) => {
         const output = await second.type(
           `cd ${name} && orion start compose.yaml --protect --yes --timeout 10m 2>&1`,
         );
         assert.match(output, new RegExp(`^${name} survives the loss of ${second.name}.* by itself`, 'm'));
       });
+      await forAllApps((app) => new ComposeProject(second, app).compose('down'));
       await assertIntact();
     },
 

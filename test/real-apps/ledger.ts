@@ -34,14 +34,12 @@ export class Ledger {
     this.#written.set(app, { ...this.#written.get(app), ...(await app.write(site, batch)) });
   }
 
-  /** Once the app responds, its checks must pass at the first attempt. It must have exactly what was written, apart from the items `except`. */
-  async assertIntact(app: RealApp, site: Site, except: readonly string[] = []): Promise<void> {
+  /** Once the app responds, its checks must pass at the first attempt. It must have exactly what was written. */
+  async assertIntact(app: RealApp, site: Site): Promise<void> {
     await untilReady(app, site);
     for (const check of app.checks)
       await check.run(site).catch((error: unknown) => assert.fail(`${check.name}: ${messageOf(error)}`));
-    const compared = (data: Data): Data =>
-      Object.fromEntries(Object.entries(data).filter(([item]) => !except.includes(item)));
     const written = this.#written.get(app) ?? assert.fail('nothing was written');
-    assert.deepEqual(compared(await app.read(site)), compared(written));
+    assert.deepEqual(await app.read(site), written);
   }
 }

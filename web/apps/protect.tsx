@@ -4,9 +4,9 @@ import type { VNode } from 'preact';
 import type { OrionClient } from '../../src/client/client.ts';
 import {
   candidatesOf,
-  originalsOf,
   planProtection,
   type ProtectionPlan,
+  surveyBodyOf,
 } from '../../src/importing/protection.ts';
 import { runningProject } from '../../src/importing/running-project.ts';
 import type { AppMembers } from '../../src/model/apps.ts';
@@ -106,7 +106,10 @@ async function planConversion({ name, services: members }: AppMembers, signal: A
   const candidates = candidatesOf(project, facts);
   while (candidates.length > 0) {
     signal.throwIfAborted();
-    const survey = await client.survey(node, { originals: originalsOf(candidates) });
+    const survey = await client.survey(
+      node,
+      surveyBodyOf(candidates, { facts, node, level: clusterSizeOf(cluster).level }),
+    );
     if (!survey.isMeasuring)
       return planProtection(candidates, {
         project,

@@ -16,10 +16,10 @@ import type { Task } from '../orders/tasks.ts';
 import { dataName } from '../paths.ts';
 import type { Work } from '../replication/jobs.ts';
 import { canMove, findOriginal, type Surroundings } from './originals.ts';
+import { readMarks } from './recognition.ts';
 
 interface Options extends Surroundings {
   readonly host: VolumeHost;
-  readonly nodeId: string;
   readonly log: Log;
 }
 
@@ -41,7 +41,11 @@ export function conversions(options: Options): VolumeExtension {
           return [{ ...about, step: 'preparing', run: (work) => draft(filling, work, options) }];
         const finishing: Task['run'] = async (work) => {
           await finish(filling, work, options);
-          return { [uid]: { epoch: 1, number: 1, time: new Date().toISOString() } };
+          const generation = { epoch: 1, number: 1, time: new Date().toISOString() };
+          const { source } = filling;
+          const marks =
+            source.kind === 'path' ? await readMarks(nodeId, source.path, work.signal) : undefined;
+          return { [uid]: { ...generation, ...(marks && { marks }) } };
         };
         return [{ ...about, step, run: finishing }];
       }),

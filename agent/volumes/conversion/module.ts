@@ -11,8 +11,8 @@ export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconcil
   { reconciler },
 ) => {
   const { engine, imageVolumes } = runtimes.container;
-  const surroundings = { engine, imageVolumes, agentDirectory: directory };
+  const surroundings = { engine, imageVolumes, nodeId, agentDirectory: directory };
   const surveyor = new Surveyor(surroundings, reconciler);
-  reconciler.extend(conversions({ ...surroundings, host: reconciler, nodeId, log }));
+  reconciler.extend(conversions({ ...surroundings, host: reconciler, log }));
   serve(surveyOriginals, (body) => surveyor.survey(body));
 };

@@ -15,6 +15,7 @@ import {
 } from '../history/import-source.ts';
 
 export interface Surroundings extends ImportSurroundings {
+  readonly nodeId: string;
   readonly imageVolumes: Pick<ImageVolumes, 'find'>;
 }
 

@@ -1,78 +1,81 @@
 // Describes directories, files and engine volumes of this node before a conversion. It only reads.
-// Owns: the measurements that outlast a request.
 
 import * as fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/model/security/privileges.ts';
-import {
-  conversionLimits,
-  type Finding,
-  type SurveyBody,
-} from '../../../src/model/volumes/conversion-schema.ts';
+import type { Finding, SurveyBody } from '../../../src/model/volumes/conversion-schema.ts';
+import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import { EngineGone } from '../../../src/platform/engine/engine.ts';
 import { bulkTool, quickTool, run, tryRun } from '../../../src/platform/process/run.ts';
-import type { ResultOf } from '../../../src/protocol/agent/declare.ts';
+import type { BodyOf, ResultOf } from '../../../src/protocol/agent/declare.ts';
 import type { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import { absentMountPointOf } from '../../mounts/mount-points.ts';
 import { locate, networkTimeoutMs } from '../../paths/locate.ts';
-import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { isEmpty } from '../directories.ts';
-import {
-  type ImportSource,
-  type ListedContainer,
-  MissingSource,
-  resolved,
-} from '../history/import-source.ts';
+import { MissingSource, resolved } from '../history/import-source.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { spareBytesIn } from '../space.ts';
+import { foreignMountsOf, leftoversOf, listForeign, type LocatedMount, locateMounts } from './containers.ts';
+import { Measurements, waitMs } from './measurements.ts';
 import { canMove, findOriginal, type Surroundings } from './originals.ts';
-
-/** How long a request waits for sizes, and looks for edits. */
-const waitMs = 3_000;
-/** A measurement ends when no request has asked for it for so long. */
-const forgetMs = 15_000;
-
-interface Measurement {
-  readonly done: Promise<void>;
-  readonly expiry: NodeJS.Timeout;
-  bytes?: number;
-}
+import { findFormers } from './recognition.ts';
+import { contains, findHardLinked, type Spot, spotOf } from './sharing.ts';
 
 type Asked = SurveyBody['originals'][number];
+
+/** What all findings of one survey need. */
+interface Others {
+  readonly mounts: Promise<readonly LocatedMount[]>;
+  readonly neighbours: readonly Spot[];
+}
 
 export class Surveyor {
   readonly #surroundings: Surroundings;
   readonly #volumes: Pick<VolumeReconciler, 'place' | 'layout'>;
-  /** By path. */
-  readonly #measurements = new Map<string, Measurement>();
+  // One survey waits for several of these, so each must stay until the last one is done.
+  readonly #sizes = new Measurements<number>({ isKept: true });
+  readonly #hardLinks = new Measurements<string[]>({ isKept: true });
+  readonly #recognitions = new Measurements<Awaited<ReturnType<typeof findFormers>>>({ isKept: false });
 
   constructor(surroundings: Surroundings, volumes: Pick<VolumeReconciler, 'place' | 'layout'>) {
     this.#surroundings = surroundings;
     this.#volumes = volumes;
   }
 
-  async survey({ originals }: SurveyBody): Promise<ResultOf<typeof surveyOriginals>> {
+  async survey(body: BodyOf<typeof surveyOriginals>): Promise<ResultOf<typeof surveyOriginals>> {
+    const { originals, neighbours = [], project, recognise: paths = [], formers = [] } = body;
     const { place, layout } = this.#volumes;
+    const { engine, nodeId } = this.#surroundings;
     const measures = originals.some((one) => one.measures === true);
     const isForEdits = originals.every(({ editedSince }) => editedSince !== undefined);
-    const containers = isForEdits ? Promise.resolve([]) : this.#foreignContainers();
-    containers.catch(() => {}); // Each finding reports it.
-    const [unfinished, ...findings] = await Promise.all([
+    const mounts = isForEdits ? Promise.resolve([]) : listForeign(engine).then(locateMounts);
+    mounts.catch(() => {}); // Each finding reports it.
+    const others = { mounts, neighbours: await Promise.all(neighbours.map(spotOf)) };
+    const recognition = { paths, formers };
+    const [unfinished, recognised, ...findings] = await Promise.all([
       measures && layout.entriesOf('filling').length > 0 ? this.#bytesOf(layout.pathOf('filling')) : 0,
-      ...originals.map((one) => this.#inspect(one, containers)),
+      paths.length * formers.length === 0
+        ? []
+        : this.#recognitions.resultOf(JSON.stringify(recognition), (signal) =>
+            findFormers(nodeId, recognition, signal),
+          ),
+      ...originals.map((one) => this.#inspect(one, others)),
     ]);
     const lacksSize = ({ kind, refusal, bytes }: Finding, at: number): boolean =>
-      originals[at]?.measures === true && kind === 'directory' && (refusal ?? bytes) === undefined;
+      originals[at]?.measures === true &&
+      ['directory', 'file'].includes(kind) &&
+      (refusal ?? bytes) === undefined;
     return {
       findings,
-      isMeasuring: unfinished === undefined || findings.some(lacksSize),
+      isMeasuring: unfinished === undefined || recognised === undefined || findings.some(lacksSize),
       spareBytes: (await spareBytesIn(place)) + (unfinished ?? 0),
+      ...(paths.length > 0 && recognised && { recognised }),
+      ...(project && { leftovers: await leftoversOf(project, engine) }),
     };
   }
 
-  async #inspect(asked: Asked, containers: Promise<readonly ListedContainer[]>): Promise<Finding> {
+  async #inspect(asked: Asked, { mounts, neighbours }: Others): Promise<Finding> {
     const { source: original, inner = [], measures = false, editedSince } = asked;
     try {
       const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
@@ -81,23 +84,32 @@ export class Surveyor {
       const stats = fs.statSync(path);
       const kind = stats.isFile() ? 'file' : 'directory';
       if (editedSince !== undefined) return { kind, ...(await editIn(path, editedSince)) };
+      const spot = await spotOf(path);
       const found: Finding = {
         kind,
         realPath: path,
         isEmpty: stats.isDirectory() && isEmpty(path),
-        foreignMounts: foreignMountsOf(await containers, source, path),
+        foreignMounts: foreignMountsOf(await mounts, source, spot),
       };
       if (!measures) return found;
       if (original.kind === 'path') assertNoLinks(original.path, path, inner);
-      const bytes = stats.isFile() ? Math.min(stats.size, stats.blocks * 512) : await this.#bytesOf(path);
+      const [bytes, hardLinked] = await Promise.all([
+        stats.isFile() ? Math.min(stats.size, stats.blocks * 512) : this.#bytesOf(path),
+        original.kind === 'path' ? this.#hardLinkedWith(spot, neighbours) : [],
+      ]);
       const target = this.#volumes.layout.sites.named(asked.disk);
       const { root } = target;
       const isUsable = asked.disk === undefined || target.obstacle() === undefined;
       const site = fs.existsSync(root) ? root : this.#surroundings.agentDirectory;
       return {
         ...found,
-        ...(bytes !== undefined && { bytes }),
+        ...(bytes !== undefined && hardLinked !== undefined && { bytes, hardLinked }),
         canMove: original.kind === 'path' && stats.isDirectory() && isUsable && canMove(path, site),
+        within: neighbours.filter((one) => contains(spot, one)).map(({ written }) => written),
+        above: neighbours
+          .filter((one) => contains(one, spot) && !contains(spot, one))
+          .map(({ written }) => written),
+        fileSystem: { mountPoint: spot.mountPoint, places: await this.#placesOn(spot) },
       };
     } catch (error) {
       const isMissing = error instanceof MissingSource || (error instanceof EngineGone && !measures);
@@ -105,40 +117,27 @@ export class Surveyor {
     }
   }
 
-  async #foreignContainers(): Promise<readonly ListedContainer[]> {
-    try {
-      const all = await this.#surroundings.engine.ask<readonly ListedContainer[]>({
-        path: '/containers/json?all=1',
-      });
-      return all.filter(({ Labels }) => Labels?.[labelNames.agent] === undefined);
-    } catch (error) {
-      if (error instanceof EngineGone) return [];
-      throw error;
-    }
+  /** The places for volumes that are on the file system of `spot`. */
+  async #placesOn({ device }: Spot): Promise<string[]> {
+    const sites = this.#volumes.layout.sites.present();
+    const spots = await Promise.all(sites.map(({ root }) => spotOf(root)));
+    return sites.filter((_, at) => spots[at]?.device === device).map(({ disk = defaultPlace }) => disk);
   }
 
   /** Undefined while it is measured. */
-  async #bytesOf(path: string): Promise<number | undefined> {
-    const measurement = this.#measurements.get(path) ?? this.#measure(path);
-    measurement.expiry.refresh();
-    await Promise.race([measurement.done, sleep(waitMs, undefined, { ref: false })]);
-    return measurement.bytes;
+  #hardLinkedWith(own: Spot, others: readonly Spot[]): Promise<string[] | undefined> {
+    return this.#hardLinks.resultOf(JSON.stringify([own, others]), (signal) =>
+      findHardLinked(own, others, signal),
+    );
   }
 
-  #measure(path: string): Measurement {
-    const stop = new AbortController();
-    const expire = (): void => {
-      stop.abort();
-      this.#measurements.delete(path);
-    };
-    const du = async (): Promise<void> => {
+  /** Undefined while it is measured. */
+  #bytesOf(path: string): Promise<number | undefined> {
+    return this.#sizes.resultOf(path, async (signal) => {
       // du fails if a file vanishes meanwhile, and still prints the sum.
-      const { stdout } = await tryRun(['du', '-skx', '--', path], { ...bulkTool, signal: stop.signal });
-      measurement.bytes = (Number.parseInt(stdout, 10) || 0) * 1_024;
-    };
-    const measurement: Measurement = { done: du(), expiry: setTimeout(expire, forgetMs).unref() };
-    this.#measurements.set(path, measurement);
-    return measurement;
+      const { stdout } = await tryRun(['du', '-skx', '--', path], { ...bulkTool, signal });
+      return (Number.parseInt(stdout, 10) || 0) * 1_024;
+    });
   }
 }
 
@@ -180,35 +179,4 @@ async function editIn(path: string, time: string): Promise<Pick<Finding, 'edited
     if (found !== '') return { edited: found.slice(0, -1) };
   }
   return {};
-}
-
-function foreignMountsOf(
-  containers: readonly ListedContainer[],
-  source: ImportSource,
-  path: string,
-): NonNullable<Finding['foreignMounts']> {
-  const all: NonNullable<Finding['foreignMounts']> = [];
-  for (const { Names, State = '', Labels, Mounts } of containers) {
-    const project = Labels?.['com.docker.compose.project'];
-    const directory = Labels?.['com.docker.compose.project.working_dir'];
-    for (const { Name, Source = '', RW } of Mounts ?? []) {
-      const mounted = Source.startsWith('/') ? (resolved(Source) ?? Source) : undefined;
-      const isWithinIt =
-        (source.kind === 'docker' && (Name === source.volume || Source === source.volume)) ||
-        (mounted !== undefined && isWithin(mounted, [path]));
-      const isAbove = source.kind === 'path' && mounted !== undefined && isWithin(path, [mounted]);
-      if (!isWithinIt && !isAbove) continue;
-      all.push({
-        container: Names[0]?.replace(/^\//, '') ?? '',
-        ...(project !== undefined && { project }),
-        ...(directory !== undefined && { directory }),
-        isRunning: ['running', 'paused', 'restarting'].includes(State),
-        isWritable: RW !== false,
-        ...(!isWithinIt && { parent: Source }),
-      });
-    }
-  }
-  return all
-    .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning))
-    .slice(0, conversionLimits.foreignMountsMax);
 }

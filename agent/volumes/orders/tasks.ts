@@ -5,7 +5,12 @@
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { Generation, Progress, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
+import type {
+  Generation,
+  OriginalMarks,
+  Progress,
+  VolumeOperation,
+} from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Work } from '../replication/jobs.ts';
 
@@ -13,8 +18,10 @@ export interface Task {
   readonly id: string;
   readonly step?: VolumeOperation['step'];
   readonly volumes: readonly VolumeId[];
-  /** May return a generation for each uid. */
-  readonly run: (work: Work) => Promise<Readonly<Record<string, Generation>> | void>;
+  /** May return a generation for each uid, and for a conversion the marks of its original. */
+  readonly run: (
+    work: Work,
+  ) => Promise<Readonly<Record<string, Generation & { marks?: OriginalMarks }>> | void>;
 }
 
 interface Started {
@@ -72,8 +79,10 @@ export class Tasks {
     try {
       const generations = (await run({ signal, onProgress })) ?? {};
       const resultOf = ({ uid }: VolumeId): VolumeState['results'][number] => {
-        const generation = generations[uid];
-        return { ...common, uid, ...(generation !== undefined && { generation }) };
+        const made = generations[uid];
+        if (made === undefined) return { ...common, uid };
+        const { marks, ...generation } = made;
+        return { ...common, uid, generation, ...(marks !== undefined && { marks }) };
       };
       started.results = volumes.map(resultOf);
     } catch (cause) {

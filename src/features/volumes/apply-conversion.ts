@@ -41,7 +41,12 @@ export function switchToVolumes(
   for (const [name, original] of originals) {
     const volume = present(overlay.get('volume', name), 'a converted volume exists');
     const metadata = { ...volume.metadata, owner: app };
-    volumes.push({ ...volume, metadata, status: { ...volume.status, original } });
+    const { fromImage } = original;
+    volumes.push({
+      ...volume,
+      metadata,
+      status: { ...volume.status, original, ...(fromImage && { fromImage }) },
+    });
   }
   const members = [...overlay.services(), ...overlay.jobs()]
     .filter(({ spec }) => spec.app === app)

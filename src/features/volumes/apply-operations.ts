@@ -242,11 +242,8 @@ function finish(overlay: Overlay, running: Running): ApplyResult {
 }
 
 /** Ends the operation in one entry that raises the epoch (X1 of src/model/volumes/operations.ts). */
-function commit(
-  overlay: Overlay,
-  running: Running,
-  { generations, readAt = {} }: CommandOf<'volume.commit'>,
-): ApplyResult {
+function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.commit'>): ApplyResult {
+  const { generations } = command;
   const { id, kind, to, step, volumes } = running;
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
@@ -276,7 +273,7 @@ function commit(
       message: `it was ${participles[kind]} ${where}`,
     });
   }
-  if (app !== undefined) switchToVolumes(overlay, app, originalsOf(overlay, running, readAt));
+  if (app !== undefined) switchToVolumes(overlay, app, originalsOf(overlay, running, command));
   letResume(overlay, to, usersOf(volumes, overlay));
   return { kind: 'done' };
 }
@@ -284,13 +281,23 @@ function commit(
 const originalsOf = (
   { time }: Overlay,
   { to, volumes }: Running,
-  readAt: Readonly<Record<string, string>>,
+  { readAt = {}, marks = {} }: CommandOf<'volume.commit'>,
 ): ReadonlyMap<string, Original> =>
   new Map(
     volumes.flatMap(({ metadata: { name }, status: { operation } }) =>
       operation?.conversion === undefined
         ? []
-        : [[name, { ...operation.conversion, node: to, readAt: readAt[name] ?? time }] as const],
+        : [
+            [
+              name,
+              {
+                ...operation.conversion,
+                node: to,
+                readAt: readAt[name] ?? time,
+                ...(Object.hasOwn(marks, name) && { marks: marks[name] }),
+              },
+            ] as const,
+          ],
     ),
   );
 

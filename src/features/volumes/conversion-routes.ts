@@ -5,6 +5,8 @@ import { agentSupports } from '../../model/capabilities.ts';
 import { dataLevel } from '../../model/data-facts.ts';
 import { firstLevel } from '../../model/level.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { Former } from '../../model/volumes/conversion-schema.ts';
+import { recognitionLevel } from '../../model/volumes/conversion.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -21,6 +23,7 @@ import {
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import { assertLevel } from '../../server/peer/refusals.ts';
+import type { View } from '../../server/state/view.ts';
 import { spareBytesOn } from './control/space.ts';
 import type { VolumeStates } from './control/states.ts';
 import { operationBegun } from './operation-routes.ts';
@@ -57,6 +60,13 @@ export interface ConversionParts {
   readonly spareBytesOf: (node: string) => number | undefined;
 }
 
+const formersIn = (view: View): Former[] =>
+  [...view.table('volume').values()].flatMap(({ metadata, status: { original } }) => {
+    if (original?.source.kind !== 'path') return [];
+    const { node, readAt, marks } = original;
+    return { volume: metadata.name, node, path: original.source.path, readAt, marks };
+  });
+
 export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionParts): readonly Handler[] => [
   handle(
     conversionSpec.survey,
@@ -70,10 +80,13 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
         const reason = node.status.state === 'down' ? 'is down' : 'has an agent older than 0.4.0';
         throw new OrionError('CONFLICT', `${name} ${reason}: see \`orion describe node ${name}\`.`);
       }
-      const found = await agents.call(name, surveyOriginals, body);
+      const found = await agents.call(name, surveyOriginals, {
+        ...body,
+        ...(body.recognise && { formers: formersIn(view) }),
+      });
       // An agent reconnects after each election.
       if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
-      const { findings, isMeasuring, spareBytes } = found;
+      const { findings, isMeasuring, spareBytes, leftovers, recognised } = found;
       const others = [...view.nodes.values()].flatMap(({ metadata }) =>
         metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),
       );
@@ -84,14 +97,24 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
         );
         return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
       });
-      return sendJson(reply, 200, { findings, isMeasuring, spareBytes, ...holder, disks });
+      return sendJson(reply, 200, {
+        findings,
+        isMeasuring,
+        spareBytes,
+        ...holder,
+        disks,
+        leftovers,
+        recognised,
+      });
     },
   ),
 
-  handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {
+  handle(conversionSpec.convert, async ({ context, request, reply, params: { name }, readBody, commit }) => {
     if (!nameSchema.safeParse(name).success)
       throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
     const { node, volumes } = await readBody();
+    if (volumes.some(({ keepsDisk, fromImage }) => (keepsDisk ?? fromImage) !== undefined))
+      assertLevel(recognitionLevel, context.controlPlane.cluster());
     const id = originOf(request).operation;
     await commit({ kind: 'volume.convert', id, app: name, to: node, volumes });
     return sendJson(reply, 202, { id });

@@ -97,14 +97,14 @@ export function convertCompose(
     },
     ...(ofImages !== undefined && { imageVolumes: ofImages }),
     notes: findings.all,
-    data: dataReportOf(app.storage, listed),
+    data: dataReportOf(app, listed),
     stored: [...app.stored.values()],
     files: project.files,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
 }
 
-const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataReport => ({
+const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']): DataReport => ({
   isNew: storage.services.length === 0,
   isProtected: storage.isProtected,
   reviewsAll: storage.reviewsAll,
@@ -113,6 +113,8 @@ const dataReportOf = (storage: Storage, listed: VolumeOptions['listed']): DataRe
   volumes: new Set([...storage.volumeByKey.values()].filter((volume) => volume !== undefined)),
   converted: storage.volumeByKey,
   engineVolumes: storage.engineVolumes,
+  composeName: project.name,
+  composeServices: storage.composeServices,
   sent: [...storage.sent],
   hasCopies: (volume) => {
     const { copies, cache } = listed.find(({ name }) => name === volume) ?? storage.extension;

@@ -3,13 +3,15 @@
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import { diskNameSchema } from './place-schema.ts';
-import { conversionShape, originalSourceSchema } from './status-schema.ts';
+import { conversionShape, originalMarksSchema, originalSourceSchema } from './status-schema.ts';
 
 export const conversionLimits = {
   /** The originals of one survey or conversion. A group has no more volumes. */
   originalsMax: 256,
   /** The mounts of other containers that a survey lists for one original. */
   foreignMountsMax: 16,
+  /** The other mounted paths with which a survey compares its originals. */
+  neighboursMax: 1_024,
 } as const;
 
 const convertedSchema = z.strictObject({
@@ -27,6 +29,34 @@ export const convertBodySchema = z.strictObject({
     .max(conversionLimits.originalsMax)
     .refine((all) => new Set(all.map(({ volume }) => volume)).size === all.length, 'a volume is listed twice')
     .describe('They change together.'),
+});
+
+const pathSchema = z
+  .string()
+  .max(4_096)
+  .regex(/^\/[^\0]*$/, 'must be an absolute path');
+
+const composeProjectSchema = z.strictObject({
+  name: z.string().max(255).describe('Its name in Compose.'),
+  directory: pathSchema.describe('Its directory.'),
+  services: z
+    .array(
+      z.strictObject({
+        name: z.string().max(255).describe('Its name in Compose.'),
+        images: z.array(z.string().max(1_024)).max(4).describe('The names that its image may have.'),
+      }),
+    )
+    .max(conversionLimits.neighboursMax)
+    .describe('Its services.'),
+});
+
+/** The original of an earlier conversion. */
+export const formerSchema = z.strictObject({
+  volume: z.string(),
+  node: z.string(),
+  path: z.string(),
+  readAt: z.string(),
+  marks: originalMarksSchema.optional(),
 });
 
 export const surveyBodySchema = z.strictObject({
@@ -49,6 +79,19 @@ export const surveyBodySchema = z.strictObject({
     )
     .max(conversionLimits.originalsMax)
     .describe('The data to inspect.'),
+  neighbours: z
+    .array(pathSchema)
+    .max(conversionLimits.neighboursMax)
+    .optional()
+    .describe('Mounted paths, which may share files with the originals.'),
+  project: composeProjectSchema
+    .optional()
+    .describe('Also finds the containers and images of this Compose project.'),
+  recognise: z
+    .array(pathSchema)
+    .max(conversionLimits.neighboursMax)
+    .optional()
+    .describe('Also looks at these paths for the originals of earlier conversions.'),
 });
 
 const findingSchema = z.strictObject({
@@ -62,6 +105,18 @@ const findingSchema = z.strictObject({
   bytes: z.number().optional().describe('The disk space that it takes.'),
   edited: z.string().optional().describe('A file that has changed since `editedSince`.'),
   isPartlySearched: z.boolean().optional().describe('It is too large to be searched for changes in time.'),
+  within: z.array(z.string()).optional().describe('The neighbours that lead to it, or into it.'),
+  above: z.array(z.string()).optional().describe('The neighbours that lead to a directory above it.'),
+  hardLinked: z.array(z.string()).optional().describe('The neighbours that have hard links to its files.'),
+  fileSystem: z
+    .strictObject({
+      mountPoint: z.string().describe('Where it is mounted.'),
+      places: z
+        .array(z.string())
+        .describe("The named disks on it, and `default` if it has the agent's volumes."),
+    })
+    .optional()
+    .describe('The file system that it is on.'),
   foreignMounts: z
     .array(
       z.strictObject({
@@ -78,6 +133,38 @@ const findingSchema = z.strictObject({
     .describe('The containers that mount it, other than those of orion.'),
 });
 
+const leftoversSchema = z.strictObject({
+  project: z.string().optional().describe('The project of its containers. Absent: there are none.'),
+  startsAtBoot: z.boolean().describe('A container has `restart: always`.'),
+  services: z
+    .array(
+      z.strictObject({
+        imagePaths: z
+          .array(z.string())
+          .optional()
+          .describe('The VOLUMEs of its image. Absent: the node lacks that.'),
+        volumes: z
+          .array(
+            z.strictObject({
+              path: z.string().describe('Its path in the container.'),
+              volume: z.string().describe('Its name in the engine.'),
+            }),
+          )
+          .describe('The volumes of its containers.'),
+      }),
+    )
+    .describe('In the order of the request.'),
+});
+
+const recognisedSchema = z.strictObject({
+  path: z.string().describe('From the request. The original is at, above or below it.'),
+  volume: z.string().describe('The volume that has replaced the original.'),
+  likeness: z
+    .enum(['same', 'similar'])
+    .describe('same: the original, or an exact copy; similar: it may be other data that looks alike.'),
+  ownPath: z.string().optional().describe("The same place by the original's own path, if that still exists."),
+});
+
 export const nodeSurveyShape = {
   findings: z
     .array(findingSchema)
@@ -85,6 +172,13 @@ export const nodeSurveyShape = {
     .describe('In the order of the request.'),
   isMeasuring: z.boolean().describe('Some sizes are missing: repeat the request.'),
   spareBytes: z.number().describe('The space for volumes on this node, with that of unfinished conversions.'),
+  leftovers: leftoversSchema
+    .optional()
+    .describe('What the engine has of `project`. Absent for an agent up to 0.4.0.'),
+  recognised: z
+    .array(recognisedSchema)
+    .optional()
+    .describe('For `recognise`. Absent for an agent up to 0.4.0.'),
 };
 
 export const surveySchema = z.strictObject({
@@ -107,3 +201,7 @@ export type ConvertBody = z.infer<typeof convertBodySchema>;
 export type SurveyBody = z.infer<typeof surveyBodySchema>;
 export type Survey = z.infer<typeof surveySchema>;
 export type Finding = z.infer<typeof findingSchema>;
+export type ComposeProject = z.infer<typeof composeProjectSchema>;
+export type Leftovers = z.infer<typeof leftoversSchema>;
+export type Former = z.infer<typeof formerSchema>;
+export type Recognised = z.infer<typeof recognisedSchema>;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import type { Fenced } from '../preconditions.ts';
 import type { Converted } from './conversion-schema.ts';
-import type { DataSource, Generation } from './status-schema.ts';
+import type { DataSource, Generation, OriginalMarks } from './status-schema.ts';
 
 export const moveBodySchema = z.strictObject({ to: nameSchema.describe('The node that gets the volume.') });
 
@@ -33,6 +33,8 @@ export type OperationStep = { readonly name: string; readonly id: string } & (
       readonly kind: 'volume.commit';
       readonly generations: Readonly<Record<string, Pick<Generation, 'epoch' | 'number'>>>;
       readonly readAt?: Readonly<Record<string, string>>;
+      /** From level 5 on. */
+      readonly marks?: Readonly<Record<string, OriginalMarks>>;
     }
   | { readonly kind: 'volume.abort'; readonly error: string }
 );

@@ -67,7 +67,27 @@ export const conversionShape = {
     .literal(true)
     .optional()
     .describe('The original is renamed instead of copied, if that is possible.'),
+  keepsDisk: z
+    .literal(true)
+    .optional()
+    .describe('The user has chosen its `disk`, which holds unless the Compose file names one.'),
+  fromImage: z
+    .strictObject({
+      service: nameSchema.describe('The service, which need not exist yet.'),
+      path: absolutePath.describe('The path in its container.'),
+    })
+    .optional()
+    .describe('The VOLUME of an image for which the volume is meant.'),
 };
+
+const mark = z.string().max(64).optional();
+
+export const originalMarksSchema = z.strictObject({
+  inode: mark.describe('Of its inode on its node.'),
+  parent: mark.describe('Of the inode of the directory that it was in.'),
+  content: mark.describe('Of the names, sizes and beginnings of its files.'),
+  times: mark.describe('Of their times.'),
+});
 
 const conversionSchema = z.strictObject({
   app: z.string().describe('The app that has used the original.'),
@@ -78,6 +98,7 @@ const conversionSchema = z.strictObject({
 const originalSchema = conversionSchema.extend({
   node: z.string().describe('The node that has the original.'),
   readAt: time.describe("When it was last read, by that node's clock."),
+  marks: originalMarksSchema.optional().describe('Digests by which it is recognised under another path.'),
 });
 
 /** The data that a restore or an import puts into a volume. */
@@ -396,3 +417,4 @@ export type Kept = z.infer<typeof keptSchema>;
 export type KeptCause = NonNullable<Kept['cause']>;
 export type FailoverPlan = z.infer<typeof failoverPlanSchema>;
 export type FailoverTarget = FailoverPlan['targets'][number];
+export type OriginalMarks = z.infer<typeof originalMarksSchema>;

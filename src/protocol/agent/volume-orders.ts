@@ -14,6 +14,7 @@ import {
   generationSchema,
   keptSchema,
   operationSchema,
+  originalMarksSchema,
   originSchema,
   pauseSchema,
   progressSchema,
@@ -173,6 +174,8 @@ const volumeStateShape = {
         error: z.string().max(4_096).optional(),
         /** Of a copy or a move: what the holders now have. After `finishing`, the final data. */
         generation: generationSchema.optional(),
+        /** After `finishing` of a conversion. */
+        marks: originalMarksSchema.optional(),
         /** Of a backup that succeeded. */
         backup: backupOutcomeSchema.optional(),
       }),

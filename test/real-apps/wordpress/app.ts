@@ -14,7 +14,7 @@ const routeOf = (site: Site, route: string): string => urlOf(site, `/?rest_route
 const form = (fields: Record<string, string>): readonly string[] =>
   Object.entries(fields).flatMap((field) => ['--data-urlencode', field.join('=')]);
 
-export const uploadOf = (batch: string): string => `upload ${batch}`;
+const uploadOf = (batch: string): string => `upload ${batch}`;
 
 /** Logs in as a browser does. Returns the options of curl for that session. */
 async function logIn(site: Site, directory: string): Promise<readonly string[]> {

@@ -7,21 +7,15 @@ import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
 import { lossesText, variablesFor } from '../../../importing/losses.ts';
-import {
-  type Candidate,
-  candidatesOf,
-  mayBeCopied,
-  planProtection,
-  type ProtectionPlan,
-} from '../../../importing/protection.ts';
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import type { ProtectionPlan } from '../../../importing/protection.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
-import { clusterSizeOf, dataFactsOf, dataLevel, nodeLabel } from '../../../model/data-facts.ts';
+import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
-import type { Survey } from '../../../model/volumes/conversion-schema.ts';
+import { imageMountsOf } from '../../../model/services/image-volumes.ts';
+import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
@@ -35,9 +29,11 @@ import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import type { TableStyle } from '../../output/table.ts';
+import { findHome, type Home, type Planning, planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
+import { recogniseOriginals } from './protect/stale-originals.ts';
 import { suggestSync } from './protect/suggest-sync.ts';
-import { commentOn, editsOf, emptySurvey, nodeWithData, surveyOn } from './protect/survey.ts';
+import { commentOn, editsOf } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { readLosses } from './read-losses.ts';
 import { awaitLevel } from './rising-level.ts';
@@ -75,6 +71,7 @@ export class ComposeStart {
   readonly #terminal: Terminal;
   #state: ClusterState;
   #protection: Protection;
+  #home: Home | undefined;
   #plan: ProtectionPlan | undefined;
 
   private constructor(client: OrionClient, request: ComposeRequest, terminal: Terminal, state: ClusterState) {
@@ -91,7 +88,7 @@ export class ComposeStart {
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
-    if (request.protect) await awaitLevel(client, dataLevel);
+    if (request.protect) await awaitLevel(client, recognitionLevel);
     return new ComposeStart(client, request, terminal, await readCluster(client));
   }
 
@@ -125,12 +122,18 @@ export class ComposeStart {
       throw new OrionError('CONFLICT', '--protect needs feature level 4: see `orion cluster status`.');
     if (await this.#acceptsOffer()) this.draft = this.#import({ isAsked: true });
     if (move && !this.draft.data.isProtected) throw new OrionError('USAGE', '--move needs --protect');
-    if (this.draft.data.isProtected) {
-      this.#plan = await this.#planProtection();
+    const own = this.#state.cluster.data?.services.find(
+      ({ app, node }) => app === this.draft.name && node !== undefined,
+    );
+    const known = own?.node ?? this.#state.localNode;
+    if (this.draft.data.isProtected) this.#home = await findHome(this.#planning, known);
+    const notes = await this.#recogniseOriginals(this.#home?.node ?? known);
+    if (this.#home !== undefined) {
+      this.#plan = await this.#planProtection(this.#home);
       const { fates, conversions } = this.#plan;
       this.draft = this.#import({ fates, filled: new Set(conversions.map(({ volume }) => volume)) });
     }
-    this.draft = { ...this.draft, notes: [...this.draft.notes, ...(await this.#notesOnEdits())] };
+    this.draft = { ...this.draft, notes: [...this.draft.notes, ...notes, ...(await this.#notesOnEdits())] };
   }
 
   /** Asks for confirmation, stores secrets and settings, and converts the data. `dryRun` throws if the cluster would refuse it. */
@@ -144,14 +147,17 @@ export class ComposeStart {
     if (suggestion !== undefined) say(printable(suggestion));
     if (plan !== undefined && plan.rows.length > 0) {
       say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
-      const asks = plan.conversions.length > 0 || (this.#request.protect && plan.hasChoices);
-      if (asks && !this.#request.yes) await confirm(context, `this protects ${draft.name} as shown`);
+      if (this.#needsConsent(plan)) await confirm(context, `this protects ${draft.name} as shown`);
     }
     await storeValues(client, draft, { env: context.env, say, dryRun });
     await this.#labelNode();
     if (plan?.node === undefined || plan.conversions.length === 0) return;
     await dryRun();
-    const { id } = await client.convert(draft.name, { node: plan.node, volumes: [...plan.conversions] });
+    const { disks } = this.#protection;
+    const volumes = plan.conversions.map((one) =>
+      disks?.has(one.volume) === true ? { ...one, keepsDisk: true as const } : one,
+    );
+    const { id } = await client.convert(draft.name, { node: plan.node, volumes });
     await this.#follow(
       id,
       plan.conversions.map(({ volume }) => volume),
@@ -165,6 +171,45 @@ export class ComposeStart {
     if (obstacles.some(blocksFailover)) return undefined;
     const automatic = this.#import({ isAutomatic: true });
     return settingsOf(automatic) === settingsOf(this.draft) ? undefined : automatic;
+  }
+
+  /** What the user must know after the start, and what the plan could not say. */
+  async closingNotes(): Promise<readonly string[]> {
+    const { node, leftovers, anonymous } = this.#home ?? {};
+    const unknown = this.draft.data.isNew ? (anonymous?.unknown ?? []) : [];
+    const { items } = unknown.length > 0 ? await this.#client.listAll('services') : { items: [] };
+    const filled = new Set(this.#state.volumes.map(({ metadata }) => metadata.name));
+    const paths = items
+      .filter(({ metadata }) => unknown.includes(metadata.name))
+      .flatMap(({ metadata, spec }) =>
+        imageMountsOf(spec).flatMap(({ volume, target }) =>
+          filled.has(volume) ? [] : `${metadata.name}:${target}`,
+        ),
+      );
+    return [
+      ...paths.map(
+        (path) => `${path} has started empty: no container of Compose was found that has its data`,
+      ),
+      ...(leftovers?.startsAtBoot === true
+        ? [
+            `the containers of Compose have \`restart: always\`, and would run on the old data after a reboot of ${node}. Remove them there: docker compose -p ${leftovers.project} down`,
+          ]
+        : []),
+    ];
+  }
+
+  /** A script needs no `--yes` for anonymous volumes, because it needed none in release 0.4.0. */
+  #needsConsent({ conversions, hasChoices }: ProtectionPlan): boolean {
+    const { candidates = [], rows = [] } = this.#home?.anonymous ?? {};
+    const isNamed = (volume: string): boolean => candidates.every((one) => one.volume !== volume);
+    if (this.#request.yes) return false;
+    if (this.#mayAsk && conversions.length + rows.length > 0) return true;
+    return conversions.some(({ volume }) => isNamed(volume)) || (this.#request.protect && hasChoices);
+  }
+
+  get #mayAsk(): boolean {
+    const { stdin, stderr } = this.#terminal.context;
+    return !this.#request.yes && isTerminal(stdin) && isTerminal(stderr);
   }
 
   async #confirmLosses(manifests: readonly Manifest[]): Promise<void> {
@@ -214,57 +259,62 @@ export class ComposeStart {
     const { name, data } = this.draft;
     const { context } = this.#terminal;
     const hasData = data.engineVolumes.size > 0 || data.paths.some(({ isWritable }) => isWritable);
-    const isOpen = data.isNew && data.isOpen && hasData && !this.#request.yes;
-    if (!isOpen || !isTerminal(context.stdin) || !isTerminal(context.stderr)) return false;
+    if (!data.isNew || !data.isOpen || !hasData || !this.#mayAsk) return false;
     return agrees(
       context,
       `Protect ${name}? Its data then becomes volumes with copies on other nodes, as with --protect. [y/N] `,
     );
   }
 
-  async #planProtection(): Promise<ProtectionPlan> {
-    const { cluster, localNode } = this.#state;
-    const facts = cluster.data ?? { keepsQuorum: false, services: [], volumes: [] };
-    const { draft: project } = this;
-    const candidates = candidatesOf(project, facts).map((one) =>
-      Object.assign(one, { disk: project.data.diskOf(one.volume) }),
-    );
-    const own = facts.services.find(({ app, node }) => app === project.name && node !== undefined)?.node;
-    const { node, survey } = await this.#survey(candidates, own ?? localNode);
-    const isElsewhere = cluster.localNodes.kind !== 'all' && (node === undefined || node !== localNode);
-    const hasFilesElsewhere = (path: string): boolean =>
-      isElsewhere &&
-      (localNode !== undefined || isWithin(path, [project.directory])) &&
-      localDisk().contentAt(path) === 'files';
-    const isMove = this.#request.move;
-    return planProtection(candidates, { project, facts, node, survey, isMove, hasFilesElsewhere });
+  get #planning(): Planning {
+    const { cluster, level, nodes, localNode } = this.#state;
+    return {
+      client: this.#client,
+      lines: new LiveLines(this.#terminal.context.stderr),
+      draft: this.draft,
+      facts: cluster.data ?? { keepsQuorum: false, services: [], volumes: [] },
+      level,
+      nodes,
+      localNodes: cluster.localNodes,
+      localNode,
+      isMove: this.#request.move,
+    };
   }
 
-  async #survey(
-    candidates: readonly Candidate[],
-    known: string | undefined,
-  ): Promise<{ readonly node: string | undefined; readonly survey: Survey }> {
-    const { nodes, localNode } = this.#state;
-    if (candidates.length === 0) return { node: known, survey: emptySurvey };
-    try {
-      const node = known ?? (await nodeWithData(this.#client, nodes, candidates));
-      const lines = new LiveLines(this.#terminal.context.stderr);
-      return {
-        node,
-        survey: node === undefined ? emptySurvey : await surveyOn(this.#client, node, candidates, lines),
-      };
-    } catch (error) {
-      if (!isOrionError(error, 'FORBIDDEN')) throw error;
-      // Compose has filled no volume for a project that is started from another machine.
-      const needed = candidates.find(
-        (one) => mayBeCopied(one) && (one.source.kind !== 'docker' || localNode !== undefined),
-      );
-      if (needed === undefined) return { node: known, survey: emptySurvey };
-      throw new OrionError(
-        'FORBIDDEN',
-        `--protect reads ${needed.title} on a node. This needs the role admin.`,
-      );
+  /** On a terminal, it offers to keep data on the named disk that it is on. */
+  async #planProtection(home: Home): Promise<ProtectionPlan> {
+    const convertible = this.draft.data.paths.filter(
+      ({ isWritable, obstacle }) => isWritable && obstacle === undefined,
+    );
+    const fates = new Map(convertible.map(({ path }) => [path, { kind: 'volume' } as const]));
+    const disks = new Map<string, string>();
+    // The settings of a path apply only once it is a volume.
+    const planned = (): Promise<ProtectionPlan> =>
+      planOn(home, this.#import({ fates, disks }).data, this.#planning);
+    const plan = await planned();
+    if (!this.#mayAsk || this.#state.level < recognitionLevel) return plan;
+    for (const { title, volume, disk, isWholeDisk } of plan.offers) {
+      if (disk === undefined || isWholeDisk) continue;
+      const question = `Keep ${title} on the disk ${disk}? Its copy then needs a disk of that name on another node. [y/N] `;
+      if (await agrees(this.#terminal.context, question)) disks.set(volume, disk);
     }
+    return disks.size === 0 ? plan : planned();
+  }
+
+  /** Throws CONFLICT for an outdated original. */
+  async #recogniseOriginals(node: string | undefined): Promise<ComposeDraft['notes']> {
+    const { level, volumes } = this.#state;
+    if (node === undefined || level < recognitionLevel) return [];
+    const commandFor = (name: string): string =>
+      protectCommandOf({ ...this.#request, options: { ...this.#request.options, name } });
+    const { recognised, notes } = await recogniseOriginals(this.#client, {
+      draft: this.draft,
+      volumes,
+      node,
+      commandFor,
+    });
+    if (recognised.size > 0) this.draft = this.#import({ recognised });
+    return notes;
   }
 
   async #notesOnEdits(): Promise<ComposeDraft['notes']> {

@@ -272,6 +272,7 @@ export class StartCommand extends FollowCommand {
       await this.#printUrls(client, names, { orReplica: false });
     }
     if (this.exitCode !== 0) return;
+    for (const note of (await compose?.closingNotes()) ?? []) this.say(`note: ${printable(note)}`);
     const automatic = await compose?.withFailover();
     if (automatic !== undefined) await this.#apply(client, automatic);
     await this.#saySurvival(client, draft.name, compose);

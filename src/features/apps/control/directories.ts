@@ -48,6 +48,6 @@ function imageVolumeHint(member: Service, path: string): string {
 function directoryHint(member: Service): string {
   if (isProtectable(member)) return protectHint;
   return isProtected(member)
-    ? 'keep it on NFS or CIFS; or take it out of `x-orion.local`, make space for it on another node, and start the app again'
+    ? 'keep it on NFS or CIFS; or start the app with `--protect` again, whose plan says why it stays'
     : `mount a volume in its place, and ${importHint}; or mark the mount \`shared\` if every node has this data`;
 }

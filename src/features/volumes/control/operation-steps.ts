@@ -9,6 +9,7 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { isLive, isTrial, messageOfReplica } from '../../../model/services/replica.ts';
 import { dependentsOf, stopMsOf, stopOrderLimits } from '../../../model/services/stop-order.ts';
+import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
 import {
@@ -61,8 +62,8 @@ export function stepOfOperation(
       : { kind: 'volume.commit', ...about, generations: {} };
   }
   const isFinishing = running.step === 'finishing';
-  const readAt = isFinishing && isConversion ? finalReads(running, observed) : undefined;
-  if (readAt !== undefined) return { kind: 'volume.commit', ...about, generations: {}, readAt };
+  const reads = isFinishing && isConversion ? finalReads(running, observed) : undefined;
+  if (reads !== undefined) return { kind: 'volume.commit', ...about, generations: {}, ...reads };
   const generations = isFinishing && !isConversion ? finalGenerations(running, observed) : undefined;
   if (generations !== undefined) return { kind: 'volume.commit', ...about, generations };
   const error = delayOf(running, observed, elapsed);
@@ -140,14 +141,19 @@ function finalGenerations(
 }
 
 /** Returns undefined until the node has staged the final data of each original. */
-function finalReads(running: Running, observed: Observed): Record<string, string> | undefined {
-  const times: Record<string, string> = {};
+function finalReads(
+  running: Running,
+  observed: Observed,
+): Pick<Extract<OperationStep, { kind: 'volume.commit' }>, 'readAt' | 'marks'> | undefined {
+  const readAt: Record<string, string> = {};
+  const marks: Record<string, NonNullable<Result['marks']>> = {};
   for (const volume of running.volumes) {
-    const time = resultOf(volume, running, observed)?.generation?.time;
-    if (time === undefined) return undefined;
-    times[volume.metadata.name] = time;
+    const result = resultOf(volume, running, observed);
+    if (result?.generation === undefined) return undefined;
+    readAt[volume.metadata.name] = result.generation.time;
+    if (result.marks !== undefined) marks[volume.metadata.name] = result.marks;
   }
-  return times;
+  return { readAt, ...(observed.rows.level >= recognitionLevel && { marks }) };
 }
 
 /** A replica stops after its dependents. */

@@ -65,9 +65,38 @@ export function bindOf(member: Member, { storage }: App, field: Field, place: Pl
 /** The mount that `bind` becomes, followed by those that it implies. `written`: the paths to which services of the app write. */
 export function mountsOfBind(bind: Bind, written: readonly string[], app: App): readonly (Mount | File)[] {
   if (isSystemPath(bind.hostPath)) return [systemMount(bind, app)];
-  const inner = written.filter((path) => path !== bind.hostPath && isWithin(path, [bind.hostPath]));
+  const below = written.filter((path) => path !== bind.hostPath && isWithin(path, [bind.hostPath]));
+  const inner = [...below, ...sharedBelow(bind, written, app)];
   const own = volumeMount(bind, app) ?? sentMount(bind, { written, inner }, app) ?? nodeMount(bind, app);
   return [own, ...('target' in own ? innerMounts(bind, own, inner, app) : [])];
+}
+
+/** S3 of storage.ts. The originals below `bind` whose volumes it shows, besides those of `written`. It reports the others. */
+function sharedBelow(bind: Bind, written: readonly string[], app: App): readonly string[] {
+  const { member, hostPath, place } = bind;
+  const { storage } = app;
+  const { volumes = [], volumeTargets = [] } = storage.serviceNamed(member.draft.name) ?? {};
+  const isNew =
+    existingMountOf(bind, app) === undefined &&
+    !volumes.includes(storage.replacementOf(hostPath)?.volume ?? '');
+  const all = storage
+    .replacedBelow(hostPath)
+    .filter(({ path }) => !written.includes(path) && !storage.isLocal(path));
+  const isShown = ({ path }: Replacement): boolean =>
+    volumeTargets.includes(join(place.target, relative(hostPath, path)));
+  const shared = all.filter((one) => (isNew ? one.mayShare : isShown(one)));
+  const hidden = all.filter((one) => !shared.includes(one));
+  if (hidden.length > 0)
+    member.draft.say(
+      `In ${storage.titleOf(hostPath)}, it does not see the current files of ${hidden.map(({ path, volume }) => `${path} (now the volume ${volume})`).join(', ')}. To share such a volume, mount its path, too.`,
+      'mounts',
+    );
+  if (isNew && shared.length > 0 && place.readOnly !== true)
+    member.draft.say(
+      `No hard link can lead into or out of ${shared.map(({ path }) => path).join(', ')}.`,
+      'mounts',
+    );
+  return shared.map(({ path }) => path);
 }
 
 /** A mounted directory must show the written paths below it. One that is now stored elsewhere needs a mount of its own. */
@@ -158,8 +187,9 @@ function reportSwitch(bind: Bind, { volume, path }: Replacement, app: App): void
   const { draft } = bind.member;
   const { owner = storage.app, hasData = false, original } = storage.volumeNamed(volume) ?? {};
   const title = storage.titleOf(path);
+  const isOriginal = original?.path === path || storage.protection?.recognised?.has(bind.hostPath) === true;
   const isOtherProject =
-    storage.services.length === 0 && original?.path !== path && project.disk.contentAt(path) === 'files';
+    storage.services.length === 0 && !isOriginal && project.disk.contentAt(path) === 'files';
   if (hasData && (existingMountOf(bind, app) !== undefined || isOtherProject)) {
     draft.todo(
       `It would mount the existing volume ${volume} in place of ${title}, and no longer see the files there. To keep them, list the path in x-orion.local.`,

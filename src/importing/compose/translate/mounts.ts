@@ -2,6 +2,7 @@
 
 import { normalize } from '../../../lib/posix-path.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
+import { normalPath } from '../../../model/services/binding.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { byTarget } from '../../../model/volumes/conversion.ts';
 import { costOfSearch } from '../load/budget.ts';
@@ -74,6 +75,7 @@ function itemsOf(member: Member, app: App): readonly Item[] {
   const { service, draft, container } = member;
   const tmpfs = [...(service.get('tmpfs')?.texts() ?? [])];
   const all: Item[] = [];
+  const anonymous = new Map<string, string>();
   for (const [target, { item, owner, isReadOnly }] of volumesOf(member, app)) {
     const type = item.get('type')?.text() ?? 'volume';
     const source = item.get('source');
@@ -88,6 +90,7 @@ function itemsOf(member: Member, app: App): readonly Item[] {
       const volume = app.volumeNames.of(`${owner.title} ${target}`, { hasDigest: true });
       draft.note(`The anonymous volume at ${target} is now ${volume}, which its replicas share.`, 'mounts');
       all.push({ volume, ...place });
+      anonymous.set(normalPath(target), volume);
     } else {
       const subPath = item.get('volume')?.get('subpath')?.text();
       const named = namedMount(member, app, source, { ...place, subPath });
@@ -95,7 +98,26 @@ function itemsOf(member: Member, app: App): readonly Item[] {
     }
   }
   container['tmpfs'] = tmpfs;
-  return [...all, ...filesOf(member, app)];
+  const items = [...all, ...filesOf(member, app)];
+  const targets = [...items.map(targetOf), ...tmpfs.map((one) => one.replace(/:.*/, ''))];
+  app.storage.composeServices.push({
+    title: member.title,
+    name: draft.name,
+    images: imagesOf(member, app),
+    targets: targets.map((one) => normalPath(one)),
+    anonymous,
+    hasOneReplica: Number(draft.get('replicas') ?? 1) <= 1,
+  });
+  return items;
+}
+
+const targetOf = (item: Item): string =>
+  'place' in item ? item.place.target : 'path' in item ? item.path : item.target;
+
+/** Compose names an image that it builds after project and service: with a hyphen, and in version 1 with an underscore. */
+function imagesOf({ title, service }: Member, { project }: App): readonly string[] {
+  const image = service.get('image')?.text() ?? '';
+  return image === '' ? ['-', '_'].map((separator) => project.name + separator + title) : [image];
 }
 
 interface Volume {

@@ -54,3 +54,7 @@ export class Names {
     return name;
   }
 }
+
+/** The volume that a path of the project `app` becomes. `title`: such as `./data`. */
+export const volumeOfTitle = (app: string, title: string): string =>
+  new Names(app).of(title, { hasDigest: true });

@@ -118,7 +118,7 @@ function conflictOf(
       ? local && `${local} listens there on this machine`
       : `${held.holder} listens there on ${held.node}`;
   return holder
-    ? { cause: holder, release: 'stop that program, such as with docker compose down', isRefused: false }
+    ? { cause: holder, release: 'stop that program, such as with docker compose stop', isRefused: false }
     : undefined;
 }
 

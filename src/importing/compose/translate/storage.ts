@@ -2,6 +2,7 @@
 //
 // S1. A service keeps the form of a mount that it has, unless the user asks for protection. So a new default moves no data.
 // S2. A path that a volume has replaced stays replaced, with or without protection, also for other apps on its node.
+// S3. A new mount of a directory above such a path shows the volume there.
 
 import { dirname, relative } from '../../../lib/posix-path.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../../model/data-facts.ts';
@@ -9,7 +10,7 @@ import { isWithin } from '../../../model/security/privileges.ts';
 import type { Replacement } from '../../../model/volumes/conversion.ts';
 import { extensionOf, type ProjectExtension, projectExtensionSchema } from '../extension.ts';
 import type { Project } from '../load/project.ts';
-import { type Names, validName } from './names.ts';
+import { type Names, validName, volumeOfTitle } from './names.ts';
 
 /** What becomes of a path of the node. */
 export type Fate =
@@ -27,6 +28,10 @@ export interface Protection {
   readonly fates?: ReadonlyMap<string, Fate>;
   /** The volumes that get the data of an engine volume. */
   readonly filled?: ReadonlySet<string>;
+  /** By volume: the named disks that the user has chosen in the plan. */
+  readonly disks?: ReadonlyMap<string, string>;
+  /** The paths that have the original of the volume which replaces them, although the project has moved. */
+  readonly recognised?: ReadonlySet<string>;
   /** The app can survive, so it fails over by itself. */
   readonly isAutomatic?: boolean;
 }
@@ -50,6 +55,21 @@ export interface HostPath {
   readonly isPinned: boolean;
 }
 
+/** A service as Compose has run it. */
+export interface ComposeService {
+  /** Its name in Compose. */
+  readonly title: string;
+  /** Its name in the cluster. */
+  readonly name: string;
+  /** The names that its image may have in the engine. */
+  readonly images: readonly string[];
+  /** The paths at which the file mounts something. */
+  readonly targets: readonly string[];
+  /** By target: the volumes that take the place of the file's anonymous ones. */
+  readonly anonymous: ReadonlyMap<string, string>;
+  readonly hasOneReplica: boolean;
+}
+
 /** What an import has found out about the data of the app. */
 export interface DataReport {
   readonly isNew: boolean;
@@ -65,6 +85,9 @@ export interface DataReport {
   readonly converted: ReadonlyMap<string, string | undefined>;
   /** Its named volumes, each with the name that it has in Compose. */
   readonly engineVolumes: ReadonlyMap<string, string>;
+  /** The name of the project in Compose. */
+  readonly composeName: string;
+  readonly composeServices: readonly ComposeService[];
   /** The read-only files and directories that travel with it. */
   readonly sent: readonly string[];
   readonly diskOf: (volume: string) => string | undefined;
@@ -78,6 +101,10 @@ interface Inputs {
   readonly project: Project;
   readonly volumeNames: Names;
 }
+
+/** `path`, and the directories above it that are below `parent`. */
+const directoriesBetween = (parent: string, path: string): readonly string[] =>
+  isWithin(parent, [path]) ? [] : [path, ...directoriesBetween(parent, dirname(path))];
 
 export class Storage {
   readonly extension: ProjectExtension;
@@ -97,6 +124,7 @@ export class Storage {
   /** By the keys that `x-orion.volumes` accepts: a name in the file, or an absolute path. Undefined for a path that is no volume. */
   readonly volumeByKey = new Map<string, string | undefined>();
   paths: readonly HostPath[] = [];
+  readonly composeServices: ComposeService[] = [];
   readonly #inputs: Inputs;
   readonly #volumes: ReadonlyMap<string, VolumeFacts>;
   readonly #local: readonly string[];
@@ -140,6 +168,24 @@ export class Storage {
   /** The volume that `--protect` has filled from this volume of the engine. */
   filledFrom(engineName: string): VolumeFacts | undefined {
     return this.#convertedHere().find(({ original }) => original?.engineVolume === engineName);
+  }
+
+  /** The named disk of a volume for which the file names none. */
+  chosenDiskOf(volume: string): string | undefined {
+    return this.protection?.disks?.get(volume) ?? this.#volumes.get(volume)?.original?.keptDisk;
+  }
+
+  /** S3. The volumes that have replaced paths below `parent`: on the app's node, or on any while that is not known. */
+  replacedBelow(parent: string): readonly (Replacement & { readonly mayShare: boolean })[] {
+    return [...this.#volumes.values()].flatMap(({ name: volume, original }) => {
+      const { app = '', node, path = parent } = original ?? {};
+      if (path === parent || !isWithin(path, [parent]) || node !== (this.#node ?? node)) return [];
+      // A volume is named after the path within its project.
+      const isProject = (directory: string): boolean =>
+        volume === volumeOfTitle(app, `./${relative(directory, path)}`);
+      const isAboveProject = directoriesBetween(parent, path).some(isProject);
+      return { volume, path, mayShare: this.#node !== undefined && !isAboveProject };
+    });
   }
 
   isLocal(path: string): boolean {

@@ -35,7 +35,9 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const names = new Set([...members.values()].flatMap(mountsOf).flatMap(({ volume }) => volume ?? []));
   const entryOf = (name: string): VolumeOptions['listed'] => {
     if (storage.isForeign(name)) return [{ name, external: true }];
+    const disk = storage.chosenDiskOf(name);
     const settings = {
+      ...(disk !== undefined && { disk }),
       ...(wasShared(app, name) && { manyWriters: true }),
       ...settingsOf(own.get(name) ?? {}),
     };

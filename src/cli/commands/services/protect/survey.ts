@@ -2,28 +2,43 @@
 
 import type { OrionClient } from '../../../../client/index.ts';
 import type { Finding } from '../../../../importing/draft.ts';
-import { type Candidate, mayBeCopied, originalsOf } from '../../../../importing/protection.ts';
+import { type Candidate, mayBeCopied } from '../../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
 import type { Node, Volume } from '../../../../model/objects.ts';
-import { conversionLimits, type Survey } from '../../../../model/volumes/conversion-schema.ts';
+import {
+  conversionLimits,
+  type Survey,
+  type SurveyBody,
+} from '../../../../model/volumes/conversion-schema.ts';
 import type { OriginalSource } from '../../../../model/volumes/status-schema.ts';
 import type { LiveLines } from '../../../output/live-lines.ts';
 
 export const emptySurvey: Survey = { findings: [], isMeasuring: false, spareBytes: 0 };
 
-/** Waits until the node has measured the candidates. */
+/** Waits until the node has measured everything. */
 export async function surveyOn(
   client: OrionClient,
   node: string,
-  candidates: readonly Candidate[],
-  lines: LiveLines,
+  body: SurveyBody,
+  lines?: LiveLines,
 ): Promise<Survey> {
   for (;;) {
-    const survey = await client.survey(node, { originals: originalsOf(candidates) });
-    lines.show(survey.isMeasuring ? [{ key: 'survey', text: `measuring the data on ${node}` }] : []);
+    const survey = await client.survey(node, body);
+    lines?.show(survey.isMeasuring ? [{ key: 'survey', text: `measuring the data on ${node}` }] : []);
     if (!survey.isMeasuring) return survey;
   }
 }
+
+/** Undefined if the user is no admin, or if the node is down, gone or too old. */
+export const surveyIfPossible = (
+  client: OrionClient,
+  node: string,
+  body: SurveyBody,
+): Promise<Survey | undefined> =>
+  surveyOn(client, node, body).catch((error: unknown) => {
+    if (isOrionError(error, 'FORBIDDEN', 'CONFLICT', 'NOT_FOUND')) return undefined;
+    throw error;
+  });
 
 /** For a new app that is started from another machine. Throws CONFLICT if several nodes have data for it. */
 export async function nodeWithData(

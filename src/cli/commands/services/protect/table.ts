@@ -1,7 +1,7 @@
 // The table that `orion start --protect` shows before it asks.
 
-import type { ProtectionPlan, Row } from '../../../../importing/protection.ts';
-import { formatBytes } from '../../../../views/text.ts';
+import type { DiskOffer, ProtectionPlan, Row } from '../../../../importing/protection.ts';
+import { formatBytes, printable } from '../../../../views/text.ts';
 import { type Column, renderTable, type TableStyle } from '../../../output/table.ts';
 
 const columns: readonly Column<Row>[] = [
@@ -10,13 +10,21 @@ const columns: readonly Column<Row>[] = [
   { title: 'RESULT', cell: ({ result }) => result, isMessage: true },
 ];
 
+function offerText({ title, mountPoint, disk, isWholeDisk }: DiskOffer, node: string): string {
+  const setting = `add \`x-orion: { volumes: { ${JSON.stringify(title)}: { disk: ${disk ?? 'NAME'} } } }\``;
+  const naming = `name it with \`orion node disk add ${node} NAME ${mountPoint}\`, and `;
+  const move = isWholeDisk ? 'move its files into a subdirectory and mount that, ' : '';
+  return `To keep ${title} on the disk at ${mountPoint}, ${move}${disk === undefined ? naming : ''}${setting}. Its copy then needs a disk of that name on another node.`;
+}
+
 export function renderPlan(
-  { rows, conversions }: ProtectionPlan,
+  { rows, conversions, offers, node = 'NODE' }: ProtectionPlan,
   { isRunning, isSecure }: Readonly<Record<'isRunning' | 'isSecure', boolean>>,
   style: TableStyle,
 ): string {
   const copied = conversions.filter(({ isMove }) => isMove !== true);
   const remarks = [
+    ...offers.map((offer) => printable(offerText(offer, node))),
     ...(copied.length > 0 ? ['What is copied also stays where it is.'] : []),
     ...(conversions.length > 0
       ? [

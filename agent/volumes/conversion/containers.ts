@@ -1,0 +1,133 @@
+// The containers of this node's engine that are not orion's: what they mount, and the volumes that Compose has given them.
+
+import { posix } from 'node:path';
+import {
+  type ComposeProject,
+  conversionLimits,
+  type Finding,
+  type Leftovers,
+} from '../../../src/model/volumes/conversion-schema.ts';
+import { EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import { labelNames } from '../../runtimes/containers/container-body.ts';
+import type { ImportEngine, ImportSource, ListedContainer } from '../history/import-source.ts';
+import { contains, type Spot, spotOf } from './sharing.ts';
+
+interface ForeignContainer extends ListedContainer {
+  readonly Id: string;
+}
+
+interface Inspected {
+  readonly Mounts?:
+    | readonly { readonly Type: string; readonly Name?: string; readonly Destination: string }[]
+    | null;
+  readonly HostConfig?: { readonly RestartPolicy?: { readonly Name?: string } };
+  readonly Config?: { readonly Volumes?: object | null };
+}
+
+const labelOf = ({ Labels }: ListedContainer, name: string): string | undefined =>
+  Labels?.[`com.docker.compose.${name}`];
+
+export async function listForeign(engine: ImportEngine): Promise<readonly ForeignContainer[]> {
+  try {
+    const all = await engine.ask<readonly ForeignContainer[]>({ path: '/containers/json?all=1' });
+    return all.filter(({ Labels }) => Labels?.[labelNames.agent] === undefined);
+  } catch (error) {
+    if (error instanceof EngineGone) return [];
+    throw error;
+  }
+}
+
+export interface LocatedMount {
+  readonly container: ListedContainer;
+  readonly mount: NonNullable<ListedContainer['Mounts']>[number];
+  /** Undefined if its source is no path. */
+  readonly spot: Spot | undefined;
+}
+
+export const locateMounts = (containers: readonly ListedContainer[]): Promise<LocatedMount[]> =>
+  Promise.all(
+    containers.flatMap((container) =>
+      (container.Mounts ?? []).map(async (mount) => ({
+        container,
+        mount,
+        spot: mount.Source?.startsWith('/') === true ? await spotOf(mount.Source) : undefined,
+      })),
+    ),
+  );
+
+export function foreignMountsOf(
+  mounts: readonly LocatedMount[],
+  source: ImportSource,
+  own: Spot,
+): NonNullable<Finding['foreignMounts']> {
+  const all: NonNullable<Finding['foreignMounts']> = [];
+  for (const { container, mount, spot } of mounts) {
+    const isWithinIt =
+      (source.kind === 'docker' && [mount.Name, mount.Source].includes(source.volume)) ||
+      (spot !== undefined && contains(own, spot));
+    const isAbove = source.kind === 'path' && spot !== undefined && contains(spot, own);
+    if (!isWithinIt && !isAbove) continue;
+    const [project, directory] = [labelOf(container, 'project'), labelOf(container, 'project.working_dir')];
+    all.push({
+      container: container.Names[0]?.replace(/^\//, '') ?? '',
+      ...(project !== undefined && { project }),
+      ...(directory !== undefined && { directory }),
+      isRunning: ['running', 'paused', 'restarting'].includes(container.State ?? ''),
+      isWritable: mount.RW !== false,
+      ...(!isWithinIt && { parent: mount.Source }),
+    });
+  }
+  return all
+    .toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning))
+    .slice(0, conversionLimits.foreignMountsMax);
+}
+
+/** Finds the containers by the name of their project, or else by its directory. Those of `docker compose run` do not count. */
+export async function leftoversOf(
+  { name, directory, services }: ComposeProject,
+  engine: ImportEngine,
+): Promise<Leftovers> {
+  const containers = await listForeign(engine);
+  const having = (label: string, value: string | undefined): readonly ForeignContainer[] =>
+    containers.filter(
+      (one) => value !== undefined && labelOf(one, label) === value && labelOf(one, 'oneoff') !== 'True',
+    );
+  const [first] = [...having('project', name), ...having('project.working_dir', directory)];
+  const project = first && labelOf(first, 'project');
+  const inspect = (path: string): Promise<Inspected | undefined> =>
+    engine
+      .ask<Inspected>({ path })
+      .catch((error: unknown) => (error instanceof EngineGone ? undefined : ignoreMissing(error)));
+  const own = await Promise.all(
+    having('project', project).map(async (one) => ({
+      service: labelOf(one, 'service'),
+      facts: await inspect(`/containers/${one.Id}/json`),
+    })),
+  );
+  const serviceOf = async ({
+    name: service,
+    images,
+  }: ComposeProject['services'][number]): Promise<Leftovers['services'][number]> => {
+    // An engine refuses a malformed name. The start of the service reports that.
+    const found = await Promise.all(
+      images.map((one) => inspect(`/images/${encodeURIComponent(one)}/json`).catch(() => undefined)),
+    );
+    const image = found.find((one) => one !== undefined);
+    const volumes = own
+      .flatMap((one) => (one.service === service ? (one.facts?.Mounts ?? []) : []))
+      .flatMap(({ Type, Name, Destination }) =>
+        Type === 'volume' && Name !== undefined
+          ? { path: posix.resolve('/', Destination), volume: Name }
+          : [],
+      );
+    const imagePaths =
+      image && Object.keys(image.Config?.Volumes ?? {}).map((path) => posix.resolve('/', path));
+    return { volumes, ...(imagePaths && { imagePaths }) };
+  };
+  const startsAtBoot = own.some(({ facts }) => facts?.HostConfig?.RestartPolicy?.Name === 'always');
+  return {
+    ...(project !== undefined && { project }),
+    startsAtBoot,
+    services: await Promise.all(services.map(serviceOf)),
+  };
+}

@@ -1,0 +1,49 @@
+// Work that outlasts the request of a survey. A later request gets its result.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** How long a request waits for a result. */
+export const waitMs = 3_000;
+/** A measurement ends when no request has asked for it for so long. */
+const forgetMs = 15_000;
+
+interface Measurement<Result> {
+  readonly result: Promise<Result>;
+  readonly expiry: NodeJS.Timeout;
+}
+
+export class Measurements<Result> {
+  readonly #running = new Map<string, Measurement<Result>>();
+  readonly #isKept: boolean;
+
+  /** `isKept`: a result also serves the following requests. */
+  constructor({ isKept }: { readonly isKept: boolean }) {
+    this.#isKept = isKept;
+  }
+
+  /** Undefined while it is measured. */
+  async resultOf(
+    key: string,
+    measure: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result | undefined> {
+    const { result, expiry } = this.#running.get(key) ?? this.#start(key, measure);
+    expiry.refresh();
+    const found = await Promise.race([result, sleep(waitMs, undefined, { ref: false })]);
+    if (found !== undefined && !this.#isKept) {
+      clearTimeout(expiry);
+      this.#running.delete(key);
+    }
+    return found;
+  }
+
+  #start(key: string, measure: (signal: AbortSignal) => Promise<Result>): Measurement<Result> {
+    const stop = new AbortController();
+    const expire = (): void => {
+      stop.abort();
+      this.#running.delete(key);
+    };
+    const measurement = { result: measure(stop.signal), expiry: setTimeout(expire, forgetMs).unref() };
+    this.#running.set(key, measurement);
+    return measurement;
+  }
+}

@@ -1,0 +1,67 @@
+// Finds the apps and containers that would keep using the original of a conversion. Pure.
+
+import type { DataFacts } from '../model/data-facts.ts';
+import { isWithin } from '../model/security/privileges.ts';
+import { isSystemPath } from '../model/services/system-paths.ts';
+import type { Finding } from '../model/volumes/conversion-schema.ts';
+import { validName } from './compose/translate/names.ts';
+import type { HostPath } from './compose/translate/storage.ts';
+
+export interface Surroundings {
+  readonly project: { readonly name: string; readonly directory: string };
+  readonly facts: DataFacts;
+  readonly node: string | undefined;
+}
+
+export interface OtherUser {
+  /** Such as `the app player`. */
+  readonly title: string;
+  /** False if it may lose sight of the files. The plan then names it. */
+  readonly needsFiles: boolean;
+}
+
+type ForeignMount = NonNullable<Finding['foreignMounts']>[number];
+
+export const isOfProject = ({ project: name, directory }: ForeignMount, { project }: Surroundings): boolean =>
+  name !== undefined && (validName(name) === project.name || directory === project.directory);
+
+export const servicesOn = ({ facts, node }: Omit<Surroundings, 'project'>): DataFacts['services'] =>
+  facts.services.filter((one) => (one.node ?? node) === node);
+
+/** `path`: undefined for a volume of the engine. A monitor that mounts `/` or another directory of the system is no user. */
+export function otherUsersOf(
+  path: HostPath | undefined,
+  finding: Finding,
+  surroundings: Surroundings,
+): readonly OtherUser[] {
+  const { project, facts } = surroundings;
+  const { within = [], above = [], foreignMounts = [] } = finding;
+  // A file manager that mounts all projects would otherwise prevent every conversion.
+  const fromAbove = (title: string, parent: string): OtherUser | [] =>
+    isSystemPath(parent)
+      ? []
+      : { title, needsFiles: path?.isInProject !== true || isWithin(parent, [project.directory]) };
+  const apps = servicesOn(surroundings)
+    .filter(({ app }) => app !== project.name)
+    .flatMap(({ app, mounts }) =>
+      mounts.flatMap(({ source }) => {
+        const title = `the app ${app}`;
+        if (within.includes(source) || (path && isWithin(source, [path.path])))
+          return { title, needsFiles: true };
+        return above.includes(source) || (path && isWithin(path.path, [source]))
+          ? fromAbove(title, source)
+          : [];
+      }),
+    );
+  const isTakenOver = ({ project: name, isRunning }: ForeignMount): boolean =>
+    !isRunning && name !== undefined && facts.services.some(({ app }) => app === validName(name));
+  const containers = foreignMounts
+    .filter((one) => !isOfProject(one, surroundings) && !isTakenOver(one))
+    .flatMap(({ container, project: name, isRunning, isWritable, parent }) => {
+      const title = `the container ${container}`;
+      if (parent !== undefined) return fromAbove(title, parent);
+      // A stopped writer without a project may be the app itself, from before it had a Compose file.
+      return { title, needsFiles: name !== undefined || isRunning || !isWritable };
+    });
+  return [...apps, ...containers];
+}
