@@ -7,6 +7,7 @@
 // B1. The marks are read through the pool. So a user can copy a branch to another, or the pool to one disk, and lose none of them.
 // B2. They are written past the pool, and never change: the pool may have cached their size.
 // B3. A branch without a part of the place is not written to, and may fail. Nor is one that a user has emptied, marks and all.
+// B4. Each branch has a mark that no other has. A copy of its mark would hide the loss of the files that it has got since.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -110,19 +111,40 @@ function isEmptied(part: string, root: string): boolean {
   return true;
 }
 
+/** B4. A pool may list one directory twice. */
+function hasOwnMark(part: string, parts: readonly string[]): boolean {
+  const { dev, ino } = fs.statSync(part, { bigint: true });
+  const others = parts.filter((one) => {
+    const stats = fs.statSync(one, { bigint: true });
+    return stats.dev !== dev || stats.ino !== ino;
+  });
+  const shared = others.flatMap(branchIdsIn);
+  return branchIdsIn(part).some((id) => !shared.includes(id));
+}
+
 /** Writes what is not there yet, and with it a copy of the identity. The place has no gap. */
 export function markBranches(root: string, place: string, parts: readonly string[]): void {
   const known = new Map<string, string>();
   const used = parts.filter((part) => !isEmptied(part, root));
-  for (const part of used) {
+  const onEach = (write: (part: string) => void): void => {
+    for (const part of used) {
+      try {
+        write(part);
+      } catch {
+        // A branch that is full or read-only must not keep the others from their marks. The next call tries again.
+      }
+    }
+  };
+  onEach((part) => {
     const identity = join(part, identityName);
     if (!fs.existsSync(identity)) writeOnBranch(identity, fs.readFileSync(join(root, identityName), 'utf8'));
-    if (branchIdsIn(part).length === 0) writeOnBranch(fileOf(part, randomHex(8), 'here'), place);
+    if (!hasOwnMark(part, used)) writeOnBranch(fileOf(part, randomHex(8), 'here'), place);
     for (const id of branchIdsIn(part)) known.set(id, part);
-  }
-  for (const part of used)
+  });
+  onEach((part) => {
     for (const [id, where] of known)
       if (!fs.existsSync(fileOf(part, id, 'known'))) writeOnBranch(fileOf(part, id, 'known'), where);
+  });
 }
 
 /** What keeps orion from noticing the loss of a branch, or is wrong with one that it does not use (B3). */
@@ -132,7 +154,8 @@ export function findPoolWarning(root: string): string | undefined {
     return 'does not reveal its branches, so copies there may not survive a power cut, and a lost branch is not noticed: run the agent as root, install attr, and remove the option `xattr=nosys`';
   const failed = branches?.find((branch) => failureToList(branch) !== undefined);
   if (failed !== undefined) return `cannot read its branch ${failed}: repair it, or remove it from the pool`;
-  const unmarked = partsOf(root).find((part) => branchIdsIn(part).length === 0 && !isEmptied(part, root));
+  const parts = partsOf(root);
+  const unmarked = parts.find((part) => !hasOwnMark(part, parts) && !isEmptied(part, root));
   return unmarked && `has files in ${unmarked}, where the agent cannot write, so their loss is not noticed`;
 }
 

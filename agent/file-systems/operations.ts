@@ -23,7 +23,9 @@ export async function syncFileSystem(path: string, signal?: AbortSignal): Promis
   if (passesSyncs) return;
   if (branches.length === 0) return sync(); // Its server may write to any disk.
   const root = markedRootOf(path);
-  await sync('-f', ...(root === undefined ? branches.filter((one) => !failureToList(one)) : partsOf(root)));
+  const parts = root === undefined ? branches.filter((one) => !failureToList(one)) : partsOf(root);
+  // A branch may itself be on FUSE, such as NTFS or another pool.
+  await (parts.every((part) => traitsOf(part).passesSyncs) ? sync('-f', ...parts) : sync());
   assertNoGap(root);
 }
 

@@ -10,6 +10,8 @@ import { findBranches } from '../../agent/file-systems/pools.ts';
 import { hasReflinks, traitsOf } from '../../agent/file-systems/traits.ts';
 import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
 import { giveUpBranches } from '../../agent/volumes/places/lost-branches.ts';
+import { Place } from '../../agent/volumes/places/place.ts';
+import { stampOf, survey } from '../../agent/volumes/places/sights.ts';
 import {
   canMount,
   fileSystems,
@@ -183,6 +185,78 @@ describe.skipIf(!canMount('mergerfs'))('a pool', () => {
     expect(findIdentity(root).gap).toBeUndefined();
     setBranches(pool, `-${branches[2]}`);
     expect(findIdentity(root).gap).toMatch(/lacks/);
+  });
+
+  test('notices the loss of a branch that has stayed in it after its files were copied', () => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    put(branches[1], 'place/photo');
+    findIdentity(root);
+    run('cp', '-a', `${branches[1]}/.`, branches[0]);
+    put(branches[1], 'place/newer');
+    findIdentity(root);
+    setBranches(pool, `-${branches[1]}`);
+    expect(findIdentity(root).gap).toBe(`its pool lacks the files in ${branches[1]}/place`);
+  });
+
+  test('that lists a branch twice marks it once', () => {
+    const pool = newPool('ff');
+    fs.mkdirSync(join(pool.branches[2], 'again'));
+    run('mount', '--bind', pool.branches[0], join(pool.branches[2], 'again'));
+    setBranches(pool, `+>${pool.branches[2]}/again`);
+    findIdentity(pool.root);
+    findIdentity(pool.root);
+    expect(fs.readdirSync(join(pool.branches[0], 'place/.branches'))).toHaveLength(2);
+  });
+
+  test('marks a new branch while another is full', () => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    findIdentity(root);
+    expect(() => fs.writeFileSync(join(branches[0], 'filler'), Buffer.alloc(17 << 20))).toThrow(/ENOSPC/);
+    for (const branch of branches.slice(1)) put(branch, 'place/photo');
+    findIdentity(root);
+    setBranches(pool, `-${branches[2]}`);
+    expect(findIdentity(root).gap).toMatch(/lacks/);
+  });
+
+  test('syncs all disks if a branch is itself on FUSE', async () => {
+    const [inner, memory] = [newPool('ff'), mountMemory('size=1m')];
+    const path = join(memory, 'outer');
+    mountPool([inner.path], path, 'ff');
+    onTestFinished(() => unmount(path));
+    fs.writeFileSync(join(memory, 'sync'), `#!/bin/sh\necho "($*)" >> ${memory}/calls`, { mode: 0o700 });
+    vi.stubEnv('PATH', `${memory}:${process.env['PATH']}`);
+    await syncFileSystem(path).finally(() => vi.unstubAllEnvs());
+    expect(fs.readFileSync(join(memory, 'calls'), 'utf8')).toBe(`(-f ${path})\n()\n`);
+  });
+
+  test('names the outdated branch, also if it shows the former identity on that', () => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    findIdentity(root);
+    setBranches(pool, `-${branches[0]}`);
+    fs.mkdirSync(join(branches[1], 'place'));
+    createIdentity(root);
+    const agentDirectory = mountMemory('size=1m');
+    const place = new Place({ name: 'default', root, agentDirectory, awaitsOrders: () => false });
+    expect(place.problem).toBeUndefined();
+    setBranches(pool, `+<${branches[0]}`);
+    place.onOrders();
+    expect(place.problem?.message).toContain(`outdated files in ${branches[0]}/place`);
+  });
+
+  test('that gives a branch up leaves the volumes of other disks alone, which keep the stamps of 0.4.0', () => {
+    const { root } = newPool('ff');
+    const volume = join(mountMemory('size=1m'), 'db');
+    put(volume, 'data/photo');
+    fs.writeFileSync(join(volume, 'volume.json'), JSON.stringify({ format: 1, uid: 'uid', epoch: 1 }));
+    fs.symlinkSync(volume, join(root, 'db'));
+    giveUpBranches(root, undefined);
+    expect(fs.readdirSync(volume)).toEqual(['data', 'volume.json']);
+    expect(JSON.parse(stampOf(survey(volume, new Set()).sights))).toEqual([
+      ['data', expect.any(String), false],
+    ]);
   });
 
   test('lets no copy lose the files that a branch cannot read', async () => {

@@ -32,6 +32,20 @@ test.each([removeTree, removeTreeSync])(
   },
 );
 
+test.runIf(process.getuid?.() === 0)('a user removes an empty directory that only root may list', () => {
+  const { root, tree } = prepare();
+  const nobody = 65_534;
+  fs.mkdirSync(join(tree, 'private'), 0o700);
+  for (const path of [root, tree, join(tree, 'inner')]) fs.chownSync(path, nobody, nobody);
+  process.seteuid?.(nobody);
+  try {
+    removeTreeSync(tree);
+  } finally {
+    process.seteuid?.(0);
+  }
+  expect(fs.readdirSync(root)).toEqual(['outside']);
+});
+
 test('a tree may be deeper than the longest path', () => {
   const { root, tree } = prepare();
   for (let depth = 0; depth < 1_500; depth++) {

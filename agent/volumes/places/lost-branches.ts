@@ -12,13 +12,16 @@ import { closeGaps } from '../../file-systems/branch-marks.ts';
 import { poolPathOf, syncOnBranches } from '../../file-systems/pools.ts';
 import { traitsOf } from '../../file-systems/traits.ts';
 import { readWhole } from '../../files.ts';
-import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { entriesIn, isDirectory, unlessUnreadable } from '../directories.ts';
 import { doubtName, markerName } from '../paths.ts';
 
 /** `place`: the identity of the directory `root`, if it has one. */
 export function giveUpBranches(root: string, place: string | undefined): void {
+  // A link leads to a volume on another disk.
   const directoriesIn = (area: string): string[] =>
-    entriesIn(join(root, area)).flatMap((name) => (name.startsWith('.') ? [] : join(root, area, name)));
+    entriesIn(join(root, area))
+      .flatMap((name) => (name.startsWith('.') ? [] : join(root, area, name)))
+      .filter(isDirectory);
   const sync = (directory: string): void =>
     syncOnBranches(traitsOf(root).branches ?? [], poolPathOf(directory));
   const doubt = (directory: string, text: string): void => {

@@ -13,7 +13,7 @@ import { z } from 'zod';
 import type { Place as PlaceReport } from '../../../src/model/volumes/place-schema.ts';
 import { placeText } from '../../../src/model/volumes/places.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
-import { findPoolWarning, partsOf } from '../../file-systems/branch-marks.ts';
+import { findGap, findPoolWarning, partsOf } from '../../file-systems/branch-marks.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { isDiskMissing } from '../paths.ts';
@@ -161,7 +161,8 @@ export class Place implements PlaceGuard {
     if (refusal !== undefined) return { kind: 'missing', message: refusal };
     const found = this.#adopt(findIdentity(root));
     this.#save();
-    if (found.gap !== undefined) return { kind: 'missing', message: found.gap }; // P5
+    // P5. The pool may show the identity on a branch that was given up. By that one, the good branches would be the outdated ones.
+    if (found.gap !== undefined) return { kind: 'missing', message: findGap(root, this.#id) ?? found.gap };
     if (found.kind === 'unreadable') return { kind: 'failing', message: found.failure.message };
     const stamp = found.kind === 'identified' && found.id === this.#id ? found.stamp : undefined;
     if (stamp === undefined && (this.#id !== undefined || isDiskMissing(root))) {

@@ -74,9 +74,16 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
   return { sights, failures };
 }
 
-/** Equal for the same directories. */
+/** Equal for the same directories. An agent of 0.4.0 may start a newer copier, which compares its own stamp with the agent's. */
 export const stampOf = (sights: readonly Sight[]): string =>
-  JSON.stringify(sights.map(({ path, birth, isMount, branches }) => [path, birth, isMount, branches]));
+  JSON.stringify(
+    sights.map(({ path, birth, isMount, branches }) => [
+      path,
+      birth,
+      isMount,
+      ...(branches === undefined ? [] : [branches]),
+    ]),
+  );
 
 /** A mount that was read-only from the start is meant to be. */
 export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFailure | undefined =>

@@ -127,7 +127,7 @@ class Walk {
       // Go and others make their directories read-only.
       if ((stats.mode & 0o700n) !== 0o700n && Number(stats.uid) === process.getuid?.())
         fs.chmodSync(bytesOf(directory), 0o700);
-      const names = fs.readdirSync(bytesOf(directory), 'latin1');
+      const names = namesUnlessDenied(directory);
       const staysOpen = this.#parents.length < openLevelsMax;
       const way = staysOpen ? { handle: this.#handle } : { inode: inodeOf(this.#handle) };
       this.#parents.push({ ...this.#level, way });
@@ -198,6 +198,16 @@ const textOf = (path: string): string => bytesOf(path).toString();
 const nameOf = (handle: number, path: string): string => (hasHandles ? `/proc/self/fd/${handle}` : path);
 
 const inodeOf = (handle: number): bigint => fs.fstatSync(handle, { bigint: true }).ino;
+
+/** The directory of another user can still be removed if it is empty. */
+function namesUnlessDenied(directory: string): string[] {
+  try {
+    return fs.readdirSync(bytesOf(directory), 'latin1');
+  } catch (error) {
+    if (isErrno(error, 'EACCES')) return [];
+    throw error;
+  }
+}
 
 function mountOf(handle: number): string {
   const details = hasHandles ? fs.readFileSync(`/proc/self/fdinfo/${handle}`, 'latin1') : '';
