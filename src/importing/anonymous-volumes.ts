@@ -35,6 +35,12 @@ function pathsOf(service: ComposeService, found: Leftovers['services'][number] |
   }));
 }
 
+/** Why a path starts empty if no volume of the engine is known for it. */
+export const whyNoSource = (leftovers: Leftovers | undefined): string =>
+  leftovers === undefined
+    ? 'the containers of Compose were not searched, which needs the role admin, feature level 5 and an agent of 0.5.0'
+    : 'no container of Compose was found that has its data';
+
 /** `leftovers`: undefined if no node was asked. */
 export function anonymousVolumesOf(
   app: string,
@@ -49,7 +55,7 @@ export function anonymousVolumesOf(
     );
   const whyEmpty = ({ sources, canHaveVolume }: Path): string | undefined => {
     const [source, ...others] = sources;
-    if (source === undefined) return 'no container of Compose was found that has its data';
+    if (source === undefined) return whyNoSource(leftovers);
     if (others.length > 0 || !canHaveVolume)
       return `it has several replicas; the engine keeps the data in ${sources.join(', ')}`;
     const holder =

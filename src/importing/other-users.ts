@@ -3,7 +3,7 @@
 import type { DataFacts } from '../model/data-facts.ts';
 import { isWithin } from '../model/security/privileges.ts';
 import { isSystemPath } from '../model/services/system-paths.ts';
-import type { Finding } from '../model/volumes/conversion-schema.ts';
+import type { Finding, Leftovers } from '../model/volumes/conversion-schema.ts';
 import { validName } from './compose/translate/names.ts';
 import type { HostPath } from './compose/translate/storage.ts';
 
@@ -11,6 +11,8 @@ export interface Surroundings {
   readonly project: { readonly name: string; readonly directory: string };
   readonly facts: DataFacts;
   readonly node: string | undefined;
+  /** Undefined if the node has not searched for the project's containers. */
+  readonly leftovers?: Leftovers | undefined;
 }
 
 export interface OtherUser {
@@ -34,7 +36,7 @@ export function otherUsersOf(
   finding: Finding,
   surroundings: Surroundings,
 ): readonly OtherUser[] {
-  const { project, facts } = surroundings;
+  const { project, facts, leftovers } = surroundings;
   const { within = [], above = [], foreignMounts = [] } = finding;
   // A file manager that mounts all projects would otherwise prevent every conversion.
   const fromAbove = (title: string, parent: string): OtherUser | [] =>
@@ -55,8 +57,14 @@ export function otherUsersOf(
     );
   const isTakenOver = ({ project: name, isRunning }: ForeignMount): boolean =>
     !isRunning && name !== undefined && facts.services.some(({ app }) => app === validName(name));
+  // Several projects may have their files in one directory.
+  const isOwn = (one: ForeignMount): boolean =>
+    isOfProject(one, surroundings) &&
+    (leftovers === undefined ||
+      one.project === leftovers.project ||
+      validName(one.project ?? '') === project.name);
   const containers = foreignMounts
-    .filter((one) => !isOfProject(one, surroundings) && !isTakenOver(one))
+    .filter((one) => !isOwn(one) && !isTakenOver(one))
     .flatMap(({ container, project: name, isRunning, isWritable, parent }) => {
       const title = `the container ${container}`;
       if (parent !== undefined) return fromAbove(title, parent);

@@ -13,11 +13,13 @@ import {
   conversionLimits,
   type Converted,
   type Finding,
+  type Leftovers,
   type Survey,
   type SurveyBody,
 } from '../model/volumes/conversion-schema.ts';
 import { recognitionLevel } from '../model/volumes/conversion.ts';
 import { defaultPlace } from '../model/volumes/places.ts';
+import { uncopiedHint } from '../model/volumes/policy.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
 import { isOfProject, otherUsersOf, servicesOn } from './other-users.ts';
@@ -79,6 +81,7 @@ export interface Situation {
   readonly node: string | undefined;
   /** Its findings are in the order of the candidates. */
   readonly survey: Survey;
+  readonly leftovers?: Leftovers | undefined;
   readonly isMove: boolean;
   /** Whether a path of the project has files on this machine, which is not that node. */
   readonly hasFilesElsewhere: (path: string) => boolean;
@@ -300,7 +303,14 @@ function convert(
   const needed = { own: isMove ? 0 : bytes, holder: project.data.hasCopies(volume) ? bytes : 0 };
   const offer = offerFor(candidate, finding);
   if (path !== undefined && needed.holder > Math.max(0, space.holder))
-    return { ...stays('no other node has the space for one', situation, bytes), offer };
+    return {
+      ...stays(
+        `no other node has the space for one; for a volume without a copy, ${uncopiedHint} for it in x-orion.volumes`,
+        situation,
+        bytes,
+      ),
+      offer,
+    };
   if (path !== undefined && needed.own > Math.max(0, space.own))
     return {
       ...stays(

@@ -3,6 +3,7 @@
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { suggestSync } from '../../src/cli/commands/services/protect/suggest-sync.ts';
+import { anonymousVolumesOf } from '../../src/importing/anonymous-volumes.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import { volumeOfTitle } from '../../src/importing/compose/translate/names.ts';
 import type { Protection } from '../../src/importing/compose/translate/storage.ts';
@@ -235,7 +236,7 @@ describe('--protect', () => {
       './config': directory(),
     };
     expect(protect(path, findings, { facts: { services: [other] } }).results).toEqual({
-      '/mnt/hdd/films': expect.stringMatching(/^stays.*no other node has the space/),
+      '/mnt/hdd/films': expect.stringMatching(/^stays.*no other node has the space.*`copies: 0`.*x-orion/),
       '/data/media/tv': expect.stringMatching(/^stays.*the app arr/),
       '/data/inbox': expect.stringMatching(/^stays.*scanner/),
       '/mnt/hdd/mine': expect.stringMatching(/^stays.*x-orion.local/),
@@ -284,6 +285,33 @@ describe('--protect', () => {
       started(path, { volumes, services: [serviceFacts({ mounts: [{ source: '/data' }], ...more })] });
     expect(existing({ volumes: ['tv'], volumeTargets: ['/all/tv'] }).service('web').volumes).toEqual(shown);
     expect(existing({}).service('web').volumes).toBeUndefined();
+    const failedOver = existing({ node: 'pi-2', volumes: ['tv'], volumeTargets: ['/all/tv'] });
+    expect(failedOver.service('web').volumes).toEqual(shown);
+  });
+
+  test('leaves a directory that another project of the same directory mounts', () => {
+    const path = projectOf({ web: ['./media:/media'] });
+    const reader = { container: 'tv-1', project: 'tv', directory: path, isRunning: true, isWritable: false };
+    const resultWith = (project: string): string | undefined =>
+      protect(
+        path,
+        { './media': directory(1, { foreignMounts: [reader] }) },
+        { leftovers: { project, startsAtBoot: false, services: [] } },
+      ).results['./media'];
+    expect(resultWith('app')).toMatch(/^stays.*the container tv-1/);
+    expect(resultWith('tv')).toMatch(/^copied/);
+  });
+
+  test('says whether the containers of an anonymous volume are gone, or were not searched', () => {
+    const { composeServices } = started(projectOf({ web: ['/cache'] })).data;
+    const results = [{ startsAtBoot: false, services: [] }, undefined].map(
+      (leftovers) =>
+        anonymousVolumesOf('app', composeServices, { leftovers, facts: factsOf({}) }).rows[0]?.result,
+    );
+    expect(results).toEqual([
+      expect.stringContaining('no container'),
+      expect.stringContaining('not searched'),
+    ]);
   });
 
   test('the disk that was chosen in the plan holds until the file names one', () => {

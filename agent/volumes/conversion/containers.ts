@@ -82,9 +82,9 @@ export function foreignMountsOf(
     .slice(0, conversionLimits.foreignMountsMax);
 }
 
-/** Finds the containers by the name of their project, or else by its directory. Those of `docker compose run` do not count. */
+/** Finds the containers by the name of their project, or else by its file, if only one project has that. Those of `docker compose run` do not count. */
 export async function leftoversOf(
-  { name, directory, services }: ComposeProject,
+  { name, directory, file, services }: ComposeProject,
   engine: ImportEngine,
 ): Promise<Leftovers> {
   const containers = await listForeign(engine);
@@ -92,8 +92,13 @@ export async function leftoversOf(
     containers.filter(
       (one) => value !== undefined && labelOf(one, label) === value && labelOf(one, 'oneoff') !== 'True',
     );
-  const [first] = [...having('project', name), ...having('project.working_dir', directory)];
-  const project = first && labelOf(first, 'project');
+  const [first, ...others] = new Set(
+    having('project.working_dir', directory)
+      .filter((one) => posix.basename(labelOf(one, 'project.config_files')?.split(',')[0] ?? file) === file)
+      .map((one) => labelOf(one, 'project')),
+  );
+  const ofFile = others.length === 0 ? first : undefined;
+  const project = having('project', name).length > 0 ? name : ofFile;
   const inspect = (path: string): Promise<Inspected | undefined> =>
     engine
       .ask<Inspected>({ path })

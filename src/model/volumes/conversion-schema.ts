@@ -39,6 +39,7 @@ const pathSchema = z
 const composeProjectSchema = z.strictObject({
   name: z.string().max(255).describe('Its name in Compose.'),
   directory: pathSchema.describe('Its directory.'),
+  file: z.string().max(255).describe('The name of its first file, without the directory.'),
   services: z
     .array(
       z.strictObject({

@@ -2,6 +2,7 @@
 
 import { networkInterfaces } from 'node:os';
 import type { OrionClient } from '../../../client/index.ts';
+import { whyNoSource } from '../../../importing/anonymous-volumes.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
@@ -187,12 +188,10 @@ export class ComposeStart {
         ),
       );
     return [
-      ...paths.map(
-        (path) => `${path} has started empty: no container of Compose was found that has its data`,
-      ),
+      ...paths.map((path) => `${path} has started empty: ${whyNoSource(leftovers)}`),
       ...(leftovers?.startsAtBoot === true
         ? [
-            `the containers of Compose have \`restart: always\`, and would run on the old data after a reboot of ${node}. Remove them there: docker compose -p ${leftovers.project} down`,
+            `the containers of Compose have \`restart: always\`, and would run on the old data after a reboot of ${node ?? 'their node'}. Remove them there: docker compose -p ${leftovers.project} down`,
           ]
         : []),
     ];

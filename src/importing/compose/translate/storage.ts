@@ -175,11 +175,12 @@ export class Storage {
     return this.protection?.disks?.get(volume) ?? this.#volumes.get(volume)?.original?.keptDisk;
   }
 
-  /** S3. The volumes that have replaced paths below `parent`: on the app's node, or on any while that is not known. */
+  /** S3. The volumes that have replaced paths below `parent`: the app's own, those that it mounts or has on its node, or all while that is not known. */
   replacedBelow(parent: string): readonly (Replacement & { readonly mayShare: boolean })[] {
-    return [...this.#volumes.values()].flatMap(({ name: volume, original }) => {
-      const { app = '', node, path = parent } = original ?? {};
-      if (path === parent || !isWithin(path, [parent]) || node !== (this.#node ?? node)) return [];
+    const known = this.#node === undefined ? [...this.#volumes.values()] : this.#convertedHere();
+    return known.flatMap(({ name: volume, original }) => {
+      const { app = '', path = parent } = original ?? {};
+      if (path === parent || !isWithin(path, [parent])) return [];
       // A volume is named after the path within its project.
       const isProject = (directory: string): boolean =>
         volume === volumeOfTitle(app, `./${relative(directory, path)}`);

@@ -14,6 +14,7 @@ import {
   surveyBodyOf,
 } from '../../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
+import { basename } from '../../../../lib/posix-path.ts';
 import type { DataFacts } from '../../../../model/data-facts.ts';
 import type { Node } from '../../../../model/objects.ts';
 import { isWithin } from '../../../../model/security/privileges.ts';
@@ -78,14 +79,14 @@ async function leftoversOn(node: string, { client, draft, level }: Planning): Pr
   return (
     await surveyIfPossible(client, node, {
       originals: [],
-      project: { name, directory: draft.directory, services },
+      project: { name, directory: draft.directory, file: basename(draft.files[0] ?? ''), services },
     })
   )?.leftovers;
 }
 
 /** `settings`: of the volumes as they would be if all paths were converted. */
 export async function planOn(
-  { node, anonymous }: Home,
+  { node, leftovers, anonymous }: Home,
   settings: Pick<DataReport, 'diskOf' | 'hasCopies'>,
   planning: Planning,
 ): Promise<ProtectionPlan> {
@@ -104,7 +105,15 @@ export async function planOn(
     isElsewhere &&
     (localNode !== undefined || isWithin(path, [project.directory])) &&
     localDisk().contentAt(path) === 'files';
-  const plan = planProtection(candidates, { project, facts, node, survey, isMove, hasFilesElsewhere });
+  const plan = planProtection(candidates, {
+    project,
+    facts,
+    node,
+    survey,
+    leftovers,
+    isMove,
+    hasFilesElsewhere,
+  });
   return { ...plan, rows: [...plan.rows, ...anonymous.rows] };
 }
 
