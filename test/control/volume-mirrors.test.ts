@@ -261,6 +261,23 @@ describe('after a power cut of both nodes', () => {
     expect(keepsImage).toBe(level === 5);
   });
 
+  test.each([
+    [{}, false],
+    [{ n3: { ...able, capabilities: namesAt(4) } }, true],
+  ])(
+    'a mirror that returns after its owner keeps its image only if its node is weaker: %#',
+    async (agents, keeps) => {
+      const world = await start({ level: 5, agents: { n2: unable, ...agents } });
+      const { id, link } = world.row().status.device!;
+      for (const node of ['n1', 'n3']) world.kill(node);
+      await world.pass(15);
+      world.says['n1'] = { phase: 'closed', link };
+      world.connect('n1');
+      await world.pass(2);
+      expect([roles(world), world.row().status.device?.id !== id]).toEqual(['n1, n3 missing, n2', keeps]);
+    },
+  );
+
   test('a user can choose that mirror, and is told of the loss', async () => {
     const world = await cutBoth({ isSuspect: true });
     expect(world.status().warnings).toEqual([expect.stringMatching(/in a power cut.*stale mirror on n3/)]);

@@ -10,6 +10,7 @@ import type { Volume } from '../../src/model/objects.ts';
 import { currentBuild, isRelease } from '../released/build.ts';
 import { unpack } from '../released/home.ts';
 import { enterNamespaces, type Step } from './fleet.ts';
+import { agentDirectory } from './guest.ts';
 import { type Expected, manifest, Pair } from './pair.ts';
 
 const release = process.argv[2] ?? '';
@@ -21,14 +22,20 @@ unpack(`mirrored/${release}`, pair.directory);
 const expected = JSON.parse(readFileSync(join(pair.directory, 'expected.json'), 'utf8')) as Expected;
 const laterRows = [100, 101, 102];
 
-const identityOf = ({ metadata, spec, status }: Volume): unknown => [metadata.uid, spec, status.device?.id];
+const identityOf = ({ metadata, spec, status }: Volume): unknown => [
+  metadata.uid,
+  spec,
+  status.node,
+  status.epoch,
+];
 
 const steps: Record<string, Step[1]> = {
-  async 'the volume continues on its images, with every row'() {
+  async 'the volume continues on its owner with every row, and the mirror keeps its image'() {
     await pair.start();
-    const { volume, owner } = await pair.untilMirrored();
+    const { volume, owner, mirror } = await pair.untilMirrored();
     assert.deepEqual(identityOf(volume), identityOf(expected.volume));
     assert.deepEqual(await pair.rowsOn(owner), expected.rows);
+    await mirror.run(`ls ${agentDirectory}/volumes/.kept/*/data/db`);
   },
 
   async 'the level rises, and the manifest is unchanged'() {

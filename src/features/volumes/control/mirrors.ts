@@ -60,9 +60,15 @@ function changeOf(
   if (owner === 'closed') {
     // The controller asks only if the mirror was not promoted. It still may be, once it has reported.
     const target = losslessTargetOf(group.volumes);
-    const isAwaited = target !== undefined && (other ?? 'idle') === 'idle' && !isDown(target, facts.view);
-    if (isAwaited || facts.view.nodes.get(group.node)?.status.leaving === true) return undefined;
-    return { kind: facts.view.level >= 5 && mayLackWrites(volume, facts) ? 'renew' : 'release' }; // M7
+    const { view } = facts;
+    const isSilent = (other ?? 'idle') === 'idle';
+    const isAwaited = target !== undefined && isSilent && !isDown(target, view);
+    if (isAwaited || view.nodes.get(group.node)?.status.leaving === true) return undefined;
+    const row = view.nodes.get(currentMirrorOf(volume) ?? '');
+    const isUnsure = isSilent
+      ? row !== undefined && !canWriteThrough(row, view.level)
+      : mayLackWrites(volume, facts);
+    return { kind: view.level >= 5 && isUnsure ? 'renew' : 'release' }; // M7
   }
   if (owner === 'broken') return { kind: 'release' };
   if (chosen !== undefined && chosen !== mirror.node) return { kind: 'pair', node: chosen };
