@@ -163,6 +163,7 @@ const seen: Sight = { path: 'data', birth: '1', isMount: false, isFilled: true, 
 test.each<[string, Partial<Sight>, boolean | undefined, boolean]>([
   ['the same directory, emptied by its service', { isFilled: false }, false, false],
   ['another one with the files of the last copy', { birth: '2' }, true, false],
+  ['the same one on a pool, whose time of birth only 0.4.0 has recorded', { birth: '0' }, undefined, false],
   ['another one with older files', { birth: '2' }, false, true],
   ['another one, without a copy to compare with', { birth: '2' }, undefined, true],
   ['an empty disk mounted over it', { isMount: true, isFilled: false }, undefined, true],

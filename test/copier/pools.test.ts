@@ -8,6 +8,7 @@ import { findPoolWarning } from '../../agent/file-systems/branch-marks.ts';
 import { link, rename, syncDirectory, syncFileSystem } from '../../agent/file-systems/operations.ts';
 import { findBranches } from '../../agent/file-systems/pools.ts';
 import { hasReflinks, traitsOf } from '../../agent/file-systems/traits.ts';
+import { findDamageIn } from '../../agent/volumes/copier/seals.ts';
 import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
 import { giveUpBranches } from '../../agent/volumes/places/lost-branches.ts';
 import { Place } from '../../agent/volumes/places/place.ts';
@@ -257,6 +258,15 @@ describe.skipIf(!canMount('mergerfs'))('a pool', () => {
     expect(JSON.parse(stampOf(survey(volume, new Set()).sights))).toEqual([
       ['data', expect.any(String), false],
     ]);
+  });
+
+  test('that gives a branch up no longer trusts kept data without checksums', async () => {
+    const { root } = newPool('ff');
+    const kept = join(root, '.kept/before');
+    put(kept, 'data/photo');
+    expect(await findDamageIn(kept, {})).toBeUndefined();
+    giveUpBranches(root, undefined);
+    expect(await findDamageIn(kept, {})).toContain('may lack files');
   });
 
   test('lets no copy lose the files that a branch cannot read', async () => {

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { link } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { unlessUnreadable } from '../directories.ts';
-import { dataName, sealName } from '../paths.ts';
+import { dataName, doubtName, sealName } from '../paths.ts';
 import { namesOf } from './entry.ts';
 import { keySchema, readRecord, type Sealed } from './records.ts';
 import type { Outset } from './scan.ts';
@@ -46,6 +46,9 @@ export function readSeal(directory: string): (Sealed & { readonly outset: Outset
 /** Reads kept data or a pinned copy, and describes its damage. Data without checksums, such as that of release 0.3.0, passes. */
 export async function findDamageIn(directory: string, options: CopyOptions): Promise<string | undefined> {
   const seal = readSeal(directory);
+  const listsAllFiles = seal !== undefined && seal.outset === undefined;
+  if (!listsAllFiles && fs.existsSync(join(directory, doubtName)))
+    return 'it may lack files, because its pool has lost a branch';
   if (seal === undefined) return undefined;
   const { file, key, digest, outset } = seal;
   const [data, work] = [join(directory, dataName), new Work(directory, options)];

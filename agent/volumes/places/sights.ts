@@ -126,7 +126,9 @@ export function findReplaced(
   return found.find(({ path, birth, isMount, isFilled: isFilledNow }) => {
     const before = known.find((one) => one.path === path);
     const isNewMount = isMount && before?.isMount !== true;
-    if (!isNewMount && (before?.birth ?? birth) === birth) return false;
+    // Release 0.4.0 recorded a time on pools, too.
+    const isSame = (before?.birth ?? birth) === birth || (birth === '0' && !isMount);
+    if (!isNewMount && isSame) return false;
     const wasFilled = before?.isFilled === true;
     return (wasFilled && !isFilledNow) || !(hasFiles(path) ?? (isNewMount || !wasFilled));
   });
