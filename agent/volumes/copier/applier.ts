@@ -188,8 +188,13 @@ class Applier {
 
   async #remove(path: string): Promise<void> {
     const stats = fs.lstatSync(this.#tree.at(path), { throwIfNoEntry: false });
-    if (stats?.isDirectory() === true) await removeAll(this.#tree.at(path), this.#work);
-    else if (stats !== undefined) fs.unlinkSync(this.#tree.at(path));
+    if (stats?.isDirectory() === true) return removeAll(this.#tree.at(path), this.#work);
+    try {
+      if (stats !== undefined) fs.unlinkSync(this.#tree.at(path));
+    } catch (error) {
+      // The kernel remembers the names of a pool for a moment after their branch has left.
+      if (!isErrno(error, 'ENOENT')) throw error;
+    }
   }
 
   /** In this order, since a change of the owner clears setuid bits and capabilities. */
