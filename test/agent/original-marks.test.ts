@@ -81,3 +81,12 @@ test('one without marks, from release 0.4.0, is compared directly, or suspected 
   fs.renameSync(bench.at('notes'), bench.at('journal'));
   expect(bench.likenessOf('journal/data')).toBe('similar');
 });
+
+test('the marks of a single file say nothing about its content', () => {
+  const [first, second] = ['hunter2', 'letmein'].map((password) => {
+    const path = join(temporaryDirectory(), 'password');
+    fs.writeFileSync(path, password);
+    return marksOf('n1', path).content;
+  });
+  expect(first).toBe(second);
+});

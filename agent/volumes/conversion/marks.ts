@@ -1,7 +1,7 @@
 // The marks by which the original of a conversion is recognised under another path. These functions block, so only marks-main.ts calls them.
 //
 // K1. Nothing is written to an original, so the marks come from what it has: its inode, and the names, sizes and times of its files.
-// K2. Everyone who can read the cluster sees them. So the content adds only 16 bits, too few to confirm a guessed password.
+// K2. Everyone who can read the cluster sees them. So the content adds only 16 bits, and none for a single file, which may be a password.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -54,7 +54,10 @@ function digestsOf(root: string): Pick<OriginalMarks, 'content' | 'times'> {
   }
   if (files.length === 0) return {};
   const sizes = files.map(({ path, stats }) => [relative(root, path), stats.size]);
-  const samples = files.slice(0, samplesMax).map(({ path }) => attempt(() => sampleOf(path)));
+  const samples = files
+    .filter(({ path }) => path !== root)
+    .slice(0, samplesMax)
+    .map(({ path }) => attempt(() => sampleOf(path)));
   return {
     content: hash128(JSON.stringify(sizes)) + hash128(samples.join()).slice(0, 4), // K2
     times: hash128(files.map(({ stats }) => Math.floor(stats.mtimeMs)).join()),
