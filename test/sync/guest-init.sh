@@ -36,4 +36,4 @@ if $hasPodman; then
   podman system service --time 0 &
   until [ -S /run/podman/podman.sock ]; do sleep 0.5; done
 fi
-while :; do [ -e /run/no-agent ] || sh "$start"; sleep 2; done
+while :; do [ -e /run/no-agent ] || sh "$start"; sleep 0.5; done
