@@ -278,6 +278,14 @@ describe('after a power cut of both nodes', () => {
     },
   );
 
+  test('an owner that has gone on after a disk error of its mirror is preferred, too', async () => {
+    const world = await start({ level: 5, says: { n3: { isWriteThrough: true } } });
+    const link = world.row().status.device?.link;
+    world.says['n1'] = { phase: 'closed', link, aloneIn: link };
+    await world.pass(2);
+    expect(roles(world)).toBe('n1, n3 missing, n2');
+  });
+
   test('a user can choose that mirror, and is told of the loss', async () => {
     const world = await cutBoth({ isSuspect: true });
     expect(world.status().warnings).toEqual([expect.stringMatching(/in a power cut.*stale mirror on n3/)]);

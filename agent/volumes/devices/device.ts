@@ -160,6 +160,7 @@ export class Device {
       ...(performance.now() - this.#cutOffAtMs < returnMs && { wasCutOff: true }),
       ...(isWhole && { whole: record.id }),
       ...(record?.isWhole === false && record.isComplete && { spoiledIn: record.link }),
+      ...(record?.aloneIn !== undefined && { aloneIn: record.aloneIn }),
       ...(this.#drafted !== undefined && { drafted: this.#drafted }),
       capacityBytes: record?.sizeBytes ?? 0,
       ...(kernel?.isPrimary === true &&
@@ -309,7 +310,10 @@ export class Device {
       const needsLink = hasGrown || !this.#contents.isMounted;
       return step.phase === 'complete' && needsLink ? 'broken' : step.phase;
     }
-    if (wouldFreeze && !mayFreeze) return 'broken'; // D3
+    if (wouldFreeze && !mayFreeze) {
+      const isRecorded = record?.aloneIn === record?.link;
+      return isRecorded ? 'broken' : ['record', () => this.#linker.recordAlone()]; // D3
+    }
     return [step.action, () => this.#linker.actions[step.action](order)];
   }
 

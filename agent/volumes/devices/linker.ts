@@ -44,7 +44,7 @@ export class Linker {
     disconnect: () => disconnect(this.#image.minor),
     spoil: () => this.#image.update({ isWhole: false, isSuspect: true }),
     writeThrough: () => this.#image.writeThrough(),
-    freeze: () => tool('drbdsetup', 'suspend-io', this.#image.minor),
+    freeze: () => tool('drbdsetup', 'suspend-io', this.#image.minor).then(() => this.recordAlone()),
     release: (order) => goAlone(this.#image.minor).then(() => this.#enterLink(order)),
     promote: () => this.#image.promote(),
     connect: (order) => this.#connect(order),
@@ -68,6 +68,11 @@ export class Linker {
       kernel,
       doorbell: this.#waiting?.doorbell,
     };
+  }
+
+  /** M2. The mirror may be unable to record its own error, and would look current after a power cut of both nodes. */
+  recordAlone(): void {
+    this.#image.update({ aloneIn: this.#image.record?.link });
   }
 
   /** K3 of drbd.ts. */

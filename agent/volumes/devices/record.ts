@@ -36,6 +36,8 @@ const recordSchema = z.object({
   isWriteThrough: z.boolean().optional(),
   /** Why not. */
   weakness: z.string().optional(),
+  /** The complete link in which this owner has acknowledged writes that its mirror could not store. */
+  aloneIn: z.int().optional(),
 });
 
 export type ImageRecord = z.infer<typeof recordSchema>;

@@ -5,7 +5,8 @@
 //
 // M1. A mirror becomes current only in a link to which the owner is bound, and only once it has flushed what the resync wrote.
 // M2. A bound owner acknowledges a write that the mirror lacks only in a later link. The entry that begins it ends `current`.
-//     After an I/O error of the mirror, it goes on until its agent has frozen it. That mirror no longer offers its image.
+//     After an I/O error of the mirror, it goes on until its agent has frozen it. That mirror no longer offers its image,
+//     and the owner records it, too.
 // M3. A mirror is promoted without a user only while it is current. That entry begins a link, too, with the roles swapped.
 // M4. Each of these entries names the link that it was decided on, so of M2 and M3 only one succeeds.
 // M5. An owner without an acknowledged fence may write without a quorum. While it is down, older data takes its place only if a user

@@ -54,6 +54,8 @@ export const deviceReportSchema = volumeIdSchema.extend({
   whole: z.string().max(128).optional(),
   /** The complete link in which its image has had I/O errors. */
   spoiledIn: z.int().optional(),
+  /** M2. The complete link in which this owner has gone on after an I/O error of the mirror. */
+  aloneIn: z.int().optional(),
   /** M7. In `link`, its image has cached no write. */
   isWriteThrough: z.literal(true).optional(),
   /** Why it cannot be write-through, with a hint. */

@@ -172,7 +172,7 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
     return `${node} has not reported it since the cluster was restored`;
   const unsure = volumes.find((one) => mayLackWrites(one, facts));
   if (unsure !== undefined)
-    return `the mirror of ${unsure.metadata.name} may have lost the last writes in a power cut`; // M7 of mirrors.ts
+    return `the mirror of ${unsure.metadata.name} may have lost the last writes in a power cut or a disk error`; // M2, M7 of mirrors.ts
   if (losslessTargetOf(volumes) !== undefined) return undefined;
   const behind = volumes.find((one) => one.status.device !== undefined && currentMirrorOf(one) === undefined);
   if (behind !== undefined) return `the mirror of ${behind.metadata.name} is not current`;

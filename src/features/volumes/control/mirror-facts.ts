@@ -27,11 +27,14 @@ export function phaseOn(
   return report?.link !== undefined && report.link === volume.status.device?.link ? report.phase : undefined;
 }
 
-/** M7: the log calls the mirror current, but its machine has restarted, and its disk may have cached the last writes. */
+/** The log calls the mirror current, but its disk has failed (M2), or may have lost the last writes in a restart (M7). */
 export function mayLackWrites(volume: Volume, facts: VolumeFacts): boolean {
   const node = currentMirrorOf(volume);
   const report = deviceOn(node, volume, facts);
-  if (node === undefined || report === undefined || report.isWriteThrough === true) return false;
+  if (node === undefined) return false;
+  const { aloneIn } = deviceOn(volume.status.node, volume, facts) ?? {};
+  if (aloneIn !== undefined && aloneIn === volume.status.device?.link) return true;
+  if (report === undefined || report.isWriteThrough === true) return false;
   const currentMs = Math.abs(facts.states.wallMs() - Date.parse(volume.status.mirror?.since ?? ''));
   return report.isSuspect ?? (facts.states.times.uptimeMs(node) ?? Infinity) < currentMs;
 }

@@ -65,9 +65,11 @@ function changeOf(
     const isAwaited = target !== undefined && isSilent && !isDown(target, view);
     if (isAwaited || view.nodes.get(group.node)?.status.leaving === true) return undefined;
     const row = view.nodes.get(currentMirrorOf(volume) ?? '');
-    const isUnsure = isSilent
-      ? row !== undefined && !canWriteThrough(row, view.level)
-      : mayLackWrites(volume, facts);
+    // Without a report on its image, only the agent's own directory is known.
+    const isUnsure =
+      isSilent || other === 'failed'
+        ? row !== undefined && (volume.spec.disk !== undefined || !canWriteThrough(row, view.level))
+        : mayLackWrites(volume, facts);
     return { kind: view.level >= 5 && isUnsure ? 'renew' : 'release' }; // M7
   }
   if (owner === 'broken') return { kind: 'release' };
