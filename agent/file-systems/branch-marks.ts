@@ -118,8 +118,8 @@ function hasOwnMark(part: string, parts: readonly string[]): boolean {
     const stats = fs.statSync(one, { bigint: true });
     return stats.dev !== dev || stats.ino !== ino;
   });
-  const shared = others.flatMap(branchIdsIn);
-  return branchIdsIn(part).some((id) => !shared.includes(id));
+  const shared = new Set(others.flatMap(branchIdsIn));
+  return branchIdsIn(part).some((id) => !shared.has(id));
 }
 
 /** Writes what is not there yet, and with it a copy of the identity. The place has no gap. */
