@@ -28,7 +28,10 @@ export const failoverBodySchema = z.strictObject({
     .describe(
       'Fails over even if its services cannot run on that node, or if the owner of a synchronous volume may still write.',
     ),
-  empty: z.boolean().optional().describe('Volumes with `copies: 0` start empty even if they have backups.'),
+  empty: z
+    .boolean()
+    .optional()
+    .describe('Volumes with `copies: 0` start empty even if they have backups or `cache: false`.'),
 });
 
 export type FailoverBody = z.infer<typeof failoverBodySchema>;

@@ -38,7 +38,7 @@ function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean):
     {
       title: 'LACKS',
       cell: ({ lacks, isComplete }) =>
-        lacks.map((name) => (isComplete ? `${name} (cache)` : name)).join(', '),
+        lacks.map((name) => (isComplete ? `${name} (no copy)` : name)).join(', '),
     },
   ];
 }
