@@ -176,6 +176,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     const isChunked = bodyLength === undefined;
     body?.on('data', (data: Buffer) => this.#sendPiece(connection, data, isChunked));
     body?.on('end', () => {
+      this.#activeMs = this.traffic.nowMs; // The time until now was the client's.
       if (this.#connection === connection) connection.finish(isChunked);
     });
     this.exchange.continue();
