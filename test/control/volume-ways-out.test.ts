@@ -277,6 +277,22 @@ test('a developer can neither empty nor verify the volume of a privileged servic
   expect(results).toMatchObject([{ code: 'FORBIDDEN' }, { code: 'FORBIDDEN' }]);
 });
 
+test('volumes that all start empty wait for a node that the scheduler may use', async () => {
+  const it = await running({
+    services: { db: mounting('cache'), web: {} },
+    together: true,
+    volumes: [cache],
+  });
+  for (const name of ['n2', 'n3']) it.world.run({ kind: 'node.schedule', name, schedulable: false });
+  it.breakDisk('n1', 'failing');
+  await it.pass(3);
+  expect(await orion(it, 'volume failover cache --yes', 5)).toContain('`orion node uncordon n2`');
+  await orion(it, 'node uncordon n2');
+  await orion(it, 'volume failover cache --yes');
+  await it.pass(6);
+  expect(it.world.where()).toEqual(['db@n2', 'web@n2']);
+});
+
 test('a failed disk fails over by itself', async () => {
   const it = await running({ volumes: [{ name: 'data', failover }] });
   it.breakDisk('n1', 'failing');

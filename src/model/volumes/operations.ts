@@ -200,7 +200,7 @@ function obstacleInUsers({ kind, to }: Intent, app: App): string | undefined {
   return once && `${once} runs only once, and has not ended: wait for it, or run \`orion stop ${once}\``;
 }
 
-function cordonOf(name: string, rows: OperationRows): string | undefined {
+export function cordonOf(name: string, rows: OperationRows): string | undefined {
   const node = rows.get('node', name);
   return node?.spec.schedulable === false
     ? `${name} is ${shownNodeState(node)}: \`orion node uncordon ${name}\` lets it take replicas`

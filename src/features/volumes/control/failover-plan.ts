@@ -7,10 +7,11 @@ import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
-import type { Intent } from '../../../model/volumes/operations.ts';
+import { cordonOf, type Intent } from '../../../model/volumes/operations.ts';
 import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
 import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import { type Candidate, candidatesOf, isOwnerOutdated, mirrorStateOf, newerFirst } from './candidates.ts';
 import { volumeEpoch, isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { hasUndoneWrites } from './faults.ts';
@@ -89,8 +90,13 @@ function optionsOf(
   const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, context, facts) });
   if (copied.length === 0) {
     const isOwner = ({ to }: Option): number => Number(to === group.node);
+    // No data takes the services to the target, so the scheduler must be free to choose it.
+    const unlessCordoned = (option: Option): Option => {
+      const obstacle = option.rank === 0 ? cordonOf(option.to, rowsOf(facts.view)) : undefined;
+      return obstacle === undefined ? option : { ...option, rank: 1, obstacle };
+    };
     return usableNodes(facts)
-      .map(optionOn)
+      .map((node) => unlessCordoned(optionOn(node)))
       .sort((a, b) => a.rank - b.rank || isOwner(a) - isOwner(b));
   }
   const usable = usableNodes(facts);

@@ -55,6 +55,7 @@ import {
   trialFailure,
   trialsOn,
 } from '../../../model/services/trials.ts';
+import { placeProblem } from '../../../model/volumes/places.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
@@ -103,13 +104,24 @@ const wait = (explanation: string, isProvisional = false, full: readonly Site[] 
   full,
 });
 
+/** For an app without data: its volumes would be created on a broken disk, and then bind it to that node. */
+function diskFaultOf({ members }: App, site: Site | undefined): string | undefined {
+  const needsDisk = members.some(
+    (one) => !isJobMember(one) && one.spec.volumes !== undefined && one.spec.stopped !== true,
+  );
+  return site !== undefined && needsDisk && placeProblem(site.node) !== undefined
+    ? `${site.node.metadata.name} has no working disk for volumes`
+    : undefined;
+}
+
 export function decideApp(app: App, sites: Sites): AppDecision {
   const pins = pinsOf(app);
   if (pins.length > 1) return wait(`${pinsText(pins)}: ${splitDataHint}`);
   const home = nodeOfApp(app);
   const needs = needsOf(app);
   const active = app.replicas.filter(isActiveReplica);
-  const fault = pins.length === 0 ? startFailureOf(app, home) : undefined;
+  const fault =
+    pins.length === 0 ? (startFailureOf(app, home) ?? diskFaultOf(app, sites.on(home ?? ''))) : undefined;
   if (needs.length + active.length === 0 && fault === undefined) return { kind: 'stay', node: home };
   if (home === undefined) return chooseNode(app, sites);
   const site = sites.on(home);
