@@ -293,13 +293,15 @@ const stoppedCache: Story = {
 
 /**
  * Known faults of the prediction. It expects no capacity for an app that continues on a cordoned node after a rival has filled the
- * others. And it expects services that share only a cache to start on a draining node.
+ * others. And it expects services that share only a cache to start together, although the first may take a node that is too small for both.
  */
 function isMispredicted(story: Story, obstacles: AppView['status']['obstacles']): boolean {
   const isDraining = story.troubles.includes('draining');
   const isCrowdedOut = obstacles.some(({ message }) => message.startsWith('no node has capacity'));
   if (story.rival && isCrowdedOut) return isDraining || story.troubles.includes('cordoned');
-  return isDraining && !story.together && obstacles.some(({ kind }) => kind === 'cache');
+  return (
+    story.troubles.includes('small') && !story.together && obstacles.some(({ kind }) => kind === 'cache')
+  );
 }
 
 test(
