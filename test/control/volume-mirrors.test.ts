@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { ownerStep } from '../../agent/volumes/devices/link.ts';
+import { stepOfOperation } from '../../src/features/volumes/control/operation-steps.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { obstacleToOperation } from '../../src/model/volumes/operations.ts';
 import type { DeviceOrder, DeviceReport } from '../../src/protocol/agent/device-orders.ts';
@@ -286,6 +287,75 @@ describe('after a power cut of both nodes', () => {
     expect(roles(world)).toBe('n1, n3 missing, n2');
   });
 
+  test.each([
+    { level: 5, isSuspect: true, keeps: true, event: /lacks the last writes if.*n1 keeps its own data/ },
+    { level: 5, isSuspect: false, keeps: false, event: /has every synced write/ },
+    { level: 4, isSuspect: true, keeps: false, event: /has every synced write/ },
+  ])(
+    'the former owner keeps its image if the mirror has crashed: $isSuspect, level $level',
+    async ({ level, isSuspect, keeps, event }) => {
+      const world = await cutBoth({ isSuspect, isWriteThrough: true }, level);
+      const { device, promotes } = orderOn(world, 'n3')!;
+      expect([world.where(), device?.id !== promotes]).toEqual([['db@n3'], keeps]);
+      expect(world.row().status.origin).toMatchObject({ since: 1 });
+      expect(world.events('VolumeFailedOver')).toEqual([expect.stringMatching(event)]);
+    },
+  );
+
+  test('the status does not promise that a crashed mirror loses nothing', async () => {
+    const world = await start({ level: 5, volumes: [{ ...synchronous, failover: 'manual' }] });
+    world.kill('n1');
+    world.says['n3'] = { isSuspect: true, isWriteThrough: true };
+    await world.pass(20);
+    const { losesNothing, warnings } = world.status();
+    expect([losesNothing, warnings]).toEqual([undefined, [expect.stringMatching(/n3, which has crashed/)]]);
+    expect(world.failOver()).toBeUndefined();
+  });
+
+  /** The owner has been preferred to the mirror, which still has its image of the device `id`. The holder gets no copies. */
+  async function preferOwner(): Promise<{ world: World; id: string }> {
+    const world = await cutBoth({ isSuspect: true });
+    const { id, link } = world.row().status.device!;
+    world.lagging.add('n2');
+    world.says['n1'] = { phase: 'closed', link };
+    world.connect('n1');
+    await world.pass(2);
+    Object.assign(world.says, { n1: {}, n3: { phase: 'idle', whole: id, isSuspect: true } });
+    return { world, id };
+  }
+
+  test.each([false, true])(
+    'if the preferred owner fails, the newest data is used; a copy: %s',
+    async (isCopied) => {
+      const { world, id } = await preferOwner();
+      if (isCopied) world.lagging.clear();
+      await world.pass(2);
+      world.kill('n1');
+      await world.pass(30);
+      expect([world.row().status.node, world.failOver({ force: true })]).toEqual(['n1', undefined]);
+      expect(world.row().status).toMatchObject(
+        isCopied
+          ? { node: 'n2', origin: { kind: 'copy' } }
+          : { node: 'n3', origin: { device: id, since: 2 } },
+      );
+      expect(world.events('VolumeFailedOver')).toEqual([expect.stringMatching(/are lost/)]);
+    },
+  );
+
+  test('the mirror sets its image aside only after a fresh copy', async () => {
+    const { world } = await preferOwner();
+    const seen = new Set<string>();
+    for (let second = 0; second < 5; second++) {
+      await world.pass(1);
+      const copied = world.row().status.results?.some(({ kind }) => kind === 'copy') === true;
+      seen.add(`${copied} ${orderOn(world, 'n3')?.peer !== undefined}`);
+    }
+    expect([...seen]).toEqual(['false false', 'true true']);
+    world.says['n3'] = {};
+    await world.pass(3);
+    expect([roles(world), world.row().status.device?.former]).toEqual(['n1, n3 current, n2', undefined]);
+  });
+
   test('a user can choose that mirror, and is told of the loss', async () => {
     const world = await cutBoth({ isSuspect: true });
     expect(world.status().warnings).toEqual([expect.stringMatching(/in a power cut.*stale mirror on n3/)]);
@@ -307,6 +377,23 @@ test.each<[Setup, RegExp | undefined]>([
 test.each([4, 5])('an owner learns of a write-through mirror only at level 5: %i', async (level) => {
   const world = await start({ level, says: { n3: { isWriteThrough: true } } });
   expect(orderOn(world, 'n1')?.peer?.isWriteThrough).toBe(level === 5 || undefined);
+});
+
+test.each(['crash', 'disk error'])('a move to the mirror fails after its %s', async (fault) => {
+  const world = await start({ level: 5 });
+  world.run({ kind: 'volume.begin', id: 'm', operation: 'move', name: 'data', to: 'n3' });
+  const volume = world.row();
+  const step = (): unknown =>
+    stepOfOperation(
+      { ...volume.status.operation!, volumes: [volume] },
+      { rows: rowsOf(world.lab.state), stateOf: (node) => world.states.current.get(node) },
+      { inStepMs: 0, sinceProgressMs: 0 },
+    );
+  expect(step()).toBeUndefined();
+  if (fault === 'crash') world.says['n3'] = { isSuspect: true };
+  else world.says['n1'] = { aloneIn: volume.status.device?.link };
+  await world.pass(1);
+  expect(step()).toMatchObject({ kind: 'volume.abort', error: expect.stringContaining(fault) });
 });
 
 test('a mirror that was cut off lets its owner return', async () => {

@@ -1,9 +1,10 @@
-// Write-through images on this machine's kernel. test/sync/ cuts the power of another.
+// Write-through and flushed images on this machine's kernel. test/sync/ cuts the power of another.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { flushImage } from '../../agent/volumes/devices/flush.ts';
 import { makeWriteThrough } from '../../agent/volumes/devices/write-through.ts';
 import { canMount, mountDisk, mountMemory } from '../copier/disks.ts';
 
@@ -33,6 +34,14 @@ for (const type of ['ext4', 'xfs', 'btrfs'] as const)
     expect(await makeWriteThrough(file, loop)).toBeUndefined();
     expect(flushesOfWrites()).toBeGreaterThanOrEqual(50);
   });
+
+test.skipIf(!canMount('ext4'))('the flush before a move ends with a durable write of its own', async () => {
+  const disk = mountDisk('ext4');
+  fs.utimesSync(disk.path, 0, 0);
+  await flushImage(disk.path);
+  disk.cutPower();
+  expect(fs.statSync(disk.path).mtimeMs).toBeGreaterThan(0);
+});
 
 test.skipIf(!canMount('ext4'))('an image without direct I/O loses the attribute', async () => {
   const { file, loop } = imageIn(mountDisk('ext4').path, '');

@@ -22,7 +22,7 @@ export interface TaskContext {
   readonly extensions: readonly VolumeExtension[];
   readonly isUsed: (name: string) => boolean;
   readonly copy: (request: CopyRequest, work: Work) => Promise<Generations>;
-  /** Writes out what its services have not synced. */
+  /** Makes all that its services have written durable on its mirror. */
   readonly flush: (volume: VolumeId, signal: AbortSignal) => Promise<void>;
   readonly verify: (volumes: readonly VolumeId[], work: Work) => Promise<void>;
 }

@@ -16,7 +16,6 @@ import { removeTree } from '../../../src/platform/fs/remove-tree.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, Witness } from '../../../src/protocol/agent/volume-orders.ts';
-import { syncFileSystem } from '../../file-systems/operations.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
 import type { ModuleHost } from '../../module.ts';
 import { unmountOverlays } from '../../trials/overlays.ts';
@@ -390,7 +389,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       },
       flush: async (volume, signal) => {
         assertReadable(this.#parts, [volume]);
-        await syncFileSystem(this.directories.dataOf(volume.name), signal);
+        await this.synchronous.flush(volume.uid, signal);
       },
       verify: async (volumes, work) => {
         assertReadable(this.#parts, volumes);

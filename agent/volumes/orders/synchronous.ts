@@ -1,5 +1,6 @@
 // Connects the synchronous volumes (../devices/) to the reconciler. A node without any does not load their code.
 
+import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { VolumeClaim } from '../../../src/model/services/volume-schema.ts';
@@ -64,6 +65,11 @@ export class Synchronous implements VolumeExtension {
     await this.#loading;
     this.review();
     await this.devices?.remove(uid);
+  }
+
+  async flush(uid: string, signal: AbortSignal): Promise<void> {
+    const { flushImage } = await import('../devices/flush.ts');
+    await flushImage(join(this.#parts.layout.pathOf('devices', uid), 'root'), signal);
   }
 
   stage(staging: Staging): Promise<void> | undefined {

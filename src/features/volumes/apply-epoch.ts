@@ -16,10 +16,16 @@ interface NewEpoch {
   readonly origin: Origin;
   /** Why the operation in progress has failed. Absent: this commit completes it. */
   readonly error?: string;
+  /** The former owner sets its image aside, even if its current mirror takes over (M8 of mirrors.ts). */
+  readonly keepsImage?: boolean;
 }
 
 /** Call it for each volume of a group in one command. The volume need not be ready. Its tasks fail, and its operation ends. */
-export function commitEpoch(overlay: Overlay, volume: Volume, { node, origin, error }: NewEpoch): void {
+export function commitEpoch(
+  overlay: Overlay,
+  volume: Volume,
+  { node, origin, error, keepsImage = false }: NewEpoch,
+): void {
   const { node: former = node, epoch, holders = [], device, operation } = volume.status;
   // A former owner that is up takes the place of the holder that becomes the owner.
   const successors = former !== node && isAlive(former, overlay) ? [former] : [];
@@ -35,7 +41,7 @@ export function commitEpoch(overlay: Overlay, volume: Volume, { node, origin, er
     epoch: next,
     origin,
   };
-  const isSwap = origin.kind === 'mirror' && origin.since === device?.since;
+  const isSwap = !keepsImage && origin.kind === 'mirror' && origin.since === device?.since;
   const isOrderly =
     error === undefined &&
     operation !== undefined &&
@@ -50,9 +56,17 @@ export function commitEpoch(overlay: Overlay, volume: Volume, { node, origin, er
 }
 
 /** A mirror that is not current continues none of the earlier epochs. */
-export function mirrorOriginOf({ status: { device, epoch } }: Volume, isCurrent: boolean): Origin {
-  const { id, since } = present(device, 'a volume with a mirror has a device');
-  return { kind: 'mirror', device: id, since: isCurrent ? since : epoch + 1 };
+export function mirrorOriginOf(
+  { status: { device, epoch } }: Volume,
+  node: string,
+  isCurrent: boolean,
+): Origin {
+  const { id, since, former } = present(device, 'a volume with a mirror has a device');
+  return {
+    kind: 'mirror',
+    device: former?.node === node ? former.id : id,
+    since: isCurrent ? since : epoch + 1,
+  };
 }
 
 /** `status` after its tasks have failed, and its operation has ended with `error`. */

@@ -127,16 +127,22 @@ function failOver(
     const volume = { ...rest, metadata: { ...metadata, uid } };
     commitEpoch(overlay, volume, {
       node: to,
-      origin: mirror === undefined ? { kind: 'copy', generation } : mirrorOriginOf(volume, mirror.isCurrent),
+      origin:
+        mirror === undefined ? { kind: 'copy', generation } : mirrorOriginOf(volume, to, mirror.isCurrent),
       error: 'the volume failed over',
+      keepsImage: mirror?.hasCrashed === true,
     });
     stopReplicas(overlay, volume);
     if (isLossless(failover)) abandonUsers(overlay, volume);
     const from = volume.status.phase === 'ready' ? ` from ${volume.status.node}` : '';
     const age = secondsText(secondsSince(time, overlay.timeMs));
+    const promise =
+      mirror?.hasCrashed === true
+        ? `the mirror has crashed, too, and lacks the last writes if its disk failed just before; ${volume.status.node} keeps its own data`
+        : 'the mirror has every synced write';
     const loss =
       mirror?.isCurrent === true
-        ? 'the mirror has every synced write'
+        ? promise
         : `the ${mirror === undefined ? 'copy' : 'mirror'} is ${age} old, and writes after ${time} are lost${extent}`;
     const message = `it failed over${from} to ${to} ${cause}: ${loss}${notes}`;
     report(overlay, volume, { type: 'Warning', reason, message });

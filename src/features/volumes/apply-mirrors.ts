@@ -1,4 +1,4 @@
-// The commands of synchronous volumes (M1 to M7 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
+// The commands of synchronous volumes (M1 to M8 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { usersOf } from '../../model/volumes/operations.ts';
@@ -52,7 +52,8 @@ function changeMirror(
   if (change.kind === 'renew') {
     const renewed = withNewDevice(overlay, volume);
     if (overlay.level < 5 || renewed.device === undefined) return stale('it cannot get a new device');
-    const keeping = { ...renewed.device, keepsBefore: status.epoch + 1 };
+    const former = { id: device.id, node, since: mirror.since, until: overlay.time };
+    const keeping = { ...renewed.device, keepsBefore: status.epoch + 1, former };
     const missing = { node, state: 'missing', since: overlay.time } as const;
     overlay.put('volume', { ...volume, status: { ...status, device: keeping, mirror: missing } });
     const message = `it continues on ${status.node}, because a power cut may have cost its mirror the last writes; ${node} keeps that data`;
@@ -68,7 +69,7 @@ function changeMirror(
   }
   if (mirror.state === 'current') return stale('only a new link ends that'); // M2
   const { state } = change;
-  const { stale: _stale, ...caughtUp } = device;
+  const { stale: _stale, former: _former, ...caughtUp } = device;
   overlay.put('volume', {
     ...volume,
     status: {

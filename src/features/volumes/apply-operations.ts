@@ -259,7 +259,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
     if (volume.status.operation?.isSwap === true) {
       if (step !== 'finishing' || currentMirrorOf(volume) !== to)
         return stale(`volume "${name}" has no current mirror`);
-      origin = mirrorOriginOf(volume, true);
+      origin = mirrorOriginOf(volume, to, true);
     } else if (kind === 'move') {
       if (step !== 'finishing' || generation?.epoch !== volume.status.epoch)
         return stale(`volume "${name}" has no final copy`);

@@ -42,7 +42,12 @@ export interface Failover {
   readonly volumes: readonly (VolumeEpoch & {
     readonly copy: Generation & { readonly uid: string };
     /** It continues from its mirror, for which `copy` stands. */
-    readonly mirror?: { readonly link: number; readonly isCurrent: boolean };
+    readonly mirror?: {
+      readonly link: number;
+      readonly isCurrent: boolean;
+      /** From level 5 on (M8 of mirrors.ts). */
+      readonly hasCrashed?: true;
+    };
   })[];
   /** The owner has lost the data, or another node has later data. So the owner need not be down. */
   readonly isOwnerOutdated: boolean;

@@ -14,7 +14,10 @@
 // M6. An owner whose disk fails goes on writing to its current mirror, and may be unable to record that. So the log does, and then
 //     only a new epoch ends that link.
 // M7. DRBD does not wait until the mirror has flushed, so only a *write-through* image has every synced write after a power cut. Any
-//     other mirror counts as stale once its machine has restarted. If the owner then continues, the mirror's image is set aside.
+//     other mirror counts as stale once its machine has restarted. If the owner then continues, the mirror's image is set aside,
+//     after a fresh copy. Until then, a user can fail over to it.
+// M8. A crash can wipe out both records of M2, and nothing then shows that the mirror lacks writes. So one that has crashed is promoted
+//     with a new device, which makes the former owner set its image aside.
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
@@ -32,6 +35,10 @@ export const mirrorLimits = {
 } as const;
 
 export const weaknessCharsMax = 1_024;
+
+/** M8. Follows the name of a mirror. */
+export const crashedMirrorText =
+  'which has crashed, and lacks the last writes if its disk failed just before';
 
 /** The node that has every synced write of the volume, besides its owner. */
 export const currentMirrorOf = ({ status: { mirror } }: Volume): string | undefined =>

@@ -228,7 +228,7 @@ const scheduleStateSchema = z.strictObject({
 
 /** See mirrors.ts. */
 const deviceSchema = z.strictObject({
-  id: z.string().describe('Changes unless a new epoch continues from the current mirror.'),
+  id: z.string().describe('Changes when another image may have writes that the owner lacks.'),
   since: z.int().min(1).describe('The epoch in which it got that id.'),
   link: z.int().describe('Increases with each attempt to make the mirror current.'),
   pair: z.int().describe('The link in which its two nodes were paired.'),
@@ -243,6 +243,15 @@ const deviceSchema = z.strictObject({
     })
     .optional()
     .describe('While the mirror is not current: the last other node that had all writes.'),
+  former: z
+    .strictObject({
+      id: z.string().describe('The id of that device.'),
+      node: z.string().describe('The node of its mirror.'),
+      since: time.describe('When that mirror became current.'),
+      until: time.describe('When the owner continued without it.'),
+    })
+    .optional()
+    .describe('While the mirror is not current: the device that this one has replaced after a power cut.'),
   isSpoiled: z
     .literal(true)
     .optional()
@@ -351,9 +360,11 @@ const failoverPlanSchema = z.strictObject({
           .optional()
           .describe('What it continues from. Absent: all volumes start empty.'),
         mirror: z
-          .enum(['current', 'stale'])
+          .enum(['current', 'crashed', 'stale'])
           .optional()
-          .describe('`copy` stands for its mirror. current: the whole group loses nothing.'),
+          .describe(
+            '`copy` stands for its mirror. current: the whole group loses nothing; crashed: the same, unless its disk failed just before the crash.',
+          ),
         newerOn: z.string().optional().describe('A node with a newer copy, which this choice gives up.'),
         obstacle: z.string().optional().describe('Why the services cannot run there, with a hint.'),
         unfenced: z

@@ -4,6 +4,7 @@ import type { Node, Volume } from '../../model/objects.ts';
 import { presentMs, secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { FailoverBody } from '../../model/volumes/copy-commands.ts';
 import { chooseTarget } from '../../model/volumes/failover-choice.ts';
+import { crashedMirrorText } from '../../model/volumes/mirrors.ts';
 import type {
   FailoverTarget,
   Progress,
@@ -95,21 +96,22 @@ export function failoverWarning(
   const isAway = node !== undefined && nodeOf(node)?.status.state !== 'ready';
   const { emptied = [] } = failover ?? {};
   const [first, ...others] = [name, ...groupedWith].filter((one) => !emptied.includes(one));
-  const isLossless = mirror === 'current';
+  const isCurrent = mirror === 'current' || mirror === 'crashed';
   const source = mirror === undefined ? 'copy' : 'stale mirror';
   const lines = [
-    isLossless && `volume/${first} continues on ${to}, from its mirror, and loses nothing.`,
-    !isLossless &&
+    isCurrent &&
+      `volume/${first} continues on ${to}, from its mirror, ${mirror === 'crashed' ? crashedMirrorText : 'and loses nothing'}.`,
+    !isCurrent &&
       copy &&
       `volume/${first} continues on ${to}, from a ${source} that is ${secondsText(secondsSince(copy.time, presentMs(asOf, nowMs)))} old.`,
-    !isLossless && copy && `Writes after ${timeText(copy.time)} are lost.`,
+    !isCurrent && copy && `Writes after ${timeText(copy.time)} are lost.`,
     newerOn &&
       `The copy on ${newerOn} is newer, and is given up. To use it instead, pass --to ${newerOn}, and --force if its services cannot run there.`,
     copy && others.length > 0 && `These volumes fail over with it: ${others.join(', ')}.`,
     ...emptied.map((one) => `volume/${one} has no copy, and starts empty.`),
     obstacle && `Its services cannot run on ${to}, and stay down.`,
     isAway &&
-      !isLossless &&
+      !isCurrent &&
       `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,
   ];
   return lines.filter((line) => typeof line === 'string');
@@ -118,5 +120,6 @@ export function failoverWarning(
 /** The result of a failover to `target`. */
 export function failedOverText({ node, mirror }: FailoverTarget): string {
   if (mirror === 'current') return `failed over to its mirror on ${node}, which loses nothing`;
+  if (mirror === 'crashed') return `failed over to its mirror on ${node}, ${crashedMirrorText}`;
   return `failed over to ${mirror === undefined ? '' : 'its stale mirror on '}${node}`;
 }

@@ -56,7 +56,8 @@ export const newerFirst = (a: Candidate, b: Candidate): number =>
 /** What it continues from, if that is mirrors only. */
 export function mirrorStateOf({ volumes }: Candidate): FailoverTarget['mirror'] {
   if (volumes.some(({ mirror }) => mirror === undefined)) return undefined;
-  return volumes.every(({ mirror }) => mirror?.isCurrent === true) ? 'current' : 'stale';
+  if (volumes.some(({ mirror }) => mirror?.isCurrent !== true)) return 'stale';
+  return volumes.some(({ mirror }) => mirror?.hasCrashed === true) ? 'crashed' : 'current';
 }
 
 /** Whether only a user may choose this candidate (A4). */

@@ -14,7 +14,7 @@ import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { DeviceOrder } from '../../../protocol/agent/device-orders.ts';
 import { isServed, volumeEpoch, type VolumeFacts } from './copies.ts';
-import { deviceOn, phaseOn } from './mirror-facts.ts';
+import { deviceOn, mayHaveFormerImage, phaseOn } from './mirror-facts.ts';
 import { awaitsFreshCopy } from './refresh.ts';
 
 /** O3. The most that DRBD takes. */
@@ -52,7 +52,8 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
   const { node: owner } = group;
   const isCurrent = currentMirrorOf(volume) !== undefined;
   const hasRole = node === owner || node === mirror?.node;
-  const isHeldUp = node === owner && awaitsFreshCopy(volume, group, facts); // O1
+  const isHeldUp =
+    (node === owner || mayHaveFormerImage(volume, facts)) && awaitsFreshCopy(volume, group, facts); // O1
   const peer = hasRole && !isHeldUp ? peerOf(volume, node, facts) : undefined;
   const hasHadData = mirror?.node !== undefined && device?.stale?.node === mirror.node;
   const isPlain =

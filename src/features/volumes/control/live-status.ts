@@ -6,6 +6,7 @@ import { backupWarnings } from '../../../model/volumes/backups.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { crashedMirrorText } from '../../../model/volumes/mirrors.ts';
 import { disksOf, holderDiskHint, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { failsOverByItself, policyOf, uncopiedHint } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
@@ -195,6 +196,7 @@ const emptiedText = (names: readonly string[] = []): string =>
 
 function sourceText({ node, mirror }: FailoverTarget, time: string, { states }: VolumeFacts): string {
   if (mirror === 'current') return `the mirror on ${node}, which loses nothing`;
+  if (mirror === 'crashed') return `the mirror on ${node}, ${crashedMirrorText}`;
   const age = secondsText(secondsSince(time, states.wallMs()));
   return `the ${mirror === undefined ? 'copy' : 'stale mirror'} on ${node}, which is ${age} old`;
 }

@@ -39,6 +39,13 @@ export function mayLackWrites(volume: Volume, facts: VolumeFacts): boolean {
   return report.isSuspect ?? (facts.states.times.uptimeMs(node) ?? Infinity) < currentMs;
 }
 
+/** M7. Whether the mirror may still have the image of the former device. It sets that aside as soon as it learns of its peer. */
+export function mayHaveFormerImage(volume: Volume, facts: VolumeFacts): boolean {
+  const { device, mirror } = volume.status;
+  if (device?.former === undefined || device.former.node !== mirror?.node) return false;
+  return (phaseOn(mirror.node, volume, facts) ?? 'idle') === 'idle';
+}
+
 /** Whether a group has synchronous volumes, and others that only their copies protect. */
 export const isMixed = ({ volumes }: VolumeGroup): boolean =>
   volumes.some(({ spec }) => spec.sync === true) &&
@@ -55,7 +62,9 @@ export function mirrorAsCopy(
     metadata,
     status: { device, mirror, epoch },
   } = volume;
-  if (device === undefined || deviceOn(node, volume, facts)?.whole !== device.id) return undefined;
+  const report = deviceOn(node, volume, facts);
+  const former = device?.former?.node === node ? device.former : undefined; // M7
+  if (device === undefined || report?.whole !== (former ?? device).id) return undefined;
   const wasCurrent = currentMirrorOf(volume) === node;
   const copies = [...states.current.values()].flatMap((state) => copyIn(state, metadata) ?? []);
   const isConfirmed = wasCurrent && !isUnconfirmed(volume, view.clusterId);
@@ -63,14 +72,18 @@ export function mirrorAsCopy(
   let time = device.stale?.node === node ? device.stale.time : undefined;
   if (wasCurrent) time = mirror?.since;
   // It was connected until the power cut, whose time is unknown.
-  if (isConfirmed) time = [time ?? '', ...copies.map((copy) => copy.time)].toSorted().at(-1);
+  const times = copies.map((copy) => copy.time);
+  if (isConfirmed) time = [time ?? '', ...times].toSorted().at(-1);
+  if (former !== undefined)
+    time = [former.since, ...times.filter((one) => one < former.until)].toSorted().at(-1);
   if (isCurrent) time = new Date(states.wallMs()).toISOString();
   if (time === undefined || (!isCurrent && copies.some((copy) => copy.time > time))) return undefined;
   const number = 1 + Math.max(0, ...copies.map((copy) => copy.number));
+  const hasCrashed = isCurrent && view.level >= 5 && report.isSuspect === true; // M8
   return {
     ...volumeEpoch(volume),
     copy: { uid: metadata.uid, epoch, number, time },
-    mirror: { link: device.link, isCurrent },
+    mirror: { link: device.link, isCurrent, ...(hasCrashed && { hasCrashed }) },
   };
 }
 

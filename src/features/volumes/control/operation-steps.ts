@@ -101,10 +101,23 @@ function failureOf(running: Running, { rows, stateOf }: Observed): string | unde
     const error = stateOf(name)?.results.find((one) => one.id === id && one.error !== undefined)?.error;
     if (error !== undefined) return error;
   }
+  const unsure = running.volumes.find((one) => isSwapUnsafe(one, stateOf));
+  if (unsure !== undefined)
+    return `the mirror of ${unsure.metadata.name} on ${to} has had a crash or a disk error`;
   if (running.isForDrain === true && rows.get('node', workerOf(running))?.spec.drain === undefined)
     return 'the drain was cancelled';
   const failed = heldReplicas(running, rows).find(({ status }) => status.state === 'failed');
   return failed && `${failed.spec.service} ${notPrepared} on ${to}: ${messageOfReplica(failed)}`;
+}
+
+/** The log may still call such a mirror current (M2, M7 and M8 of src/model/volumes/mirrors.ts). */
+function isSwapUnsafe({ metadata, status }: Volume, stateOf: Observed['stateOf']): boolean {
+  const { node = '', operation, device } = status;
+  if (operation?.isSwap !== true || device === undefined) return false;
+  const [owner, mirror] = [node, operation.to].map((one) =>
+    stateOf(one)?.devices?.find(({ uid }) => uid === metadata.uid),
+  );
+  return mirror?.isSuspect === true || owner?.aloneIn === device.link;
 }
 
 function resultOf({ metadata }: Volume, running: Running, { stateOf }: Observed): Result | undefined {

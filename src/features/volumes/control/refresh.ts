@@ -1,10 +1,10 @@
-// Copies a group before a resync that compares all blocks. Its mirror is unusable for that long, so only copies protect it. Pure.
+// Copies a group before a resync that compares or sends all blocks. Its mirror is unusable for that long, so only copies protect it. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { mirrorLimits } from '../../../model/volumes/mirrors.ts';
 import { isCopied, isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
-import { deviceOn, phaseOn } from './mirror-facts.ts';
+import { deviceOn, mayHaveFormerImage, phaseOn } from './mirror-facts.ts';
 
 /** One copy serves the links of all its volumes. */
 const taskIdOf = ({ volumes }: VolumeGroup): string =>
@@ -13,9 +13,10 @@ const taskIdOf = ({ volumes }: VolumeGroup): string =>
 export function awaitsFreshCopy(volume: Volume, group: VolumeGroup, facts: VolumeFacts): boolean {
   const { mirror, tasks, results, operation } = volume.status;
   const sides = [group.node, mirror?.node];
-  const isImminent =
-    sides.every((node) => phaseOn(node, volume, facts) === 'ready') &&
-    sides.some((node) => deviceOn(node, volume, facts)?.isSuspect === true);
+  const isImminent = mayHaveFormerImage(volume, facts)
+    ? phaseOn(group.node, volume, facts) === 'ready'
+    : sides.every((node) => phaseOn(node, volume, facts) === 'ready') &&
+      sides.some((node) => deviceOn(node, volume, facts)?.isSuspect === true);
   if (!isImminent || !isCopied(volume) || operation !== undefined) return false;
   if (!holdersOf(group).some((node) => facts.states.current.has(node)) || isDown(group.node, facts.view))
     return false;
