@@ -8,6 +8,7 @@
 // B2. They are written past the pool, and never change: the pool may have cached their size.
 // B3. A branch without a part of the place is not written to, and may fail. Nor is one that a user has emptied, marks and all.
 // B4. Each branch has a mark that no other has. A copy of its mark would hide the loss of the files that it has got since.
+// B5. A branch that was rebuilt, as by snapraid, has its marks but may lack its newest files. Its marks are then other inodes.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,7 +16,7 @@ import { isErrno } from '../../src/lib/errors.ts';
 import { randomHex } from '../../src/lib/hash.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { fsyncDirectorySync, replaceFile } from '../../src/platform/fs/durable-file.ts';
-import { failureToList, onBranch, poolPathOf } from './pools.ts';
+import { failureToList, fileIdOn, onBranch, poolPathOf } from './pools.ts';
 import { traitsOf } from './traits.ts';
 
 export const marksName = '.branches';
@@ -181,6 +182,14 @@ export function markedRootOf(path: fs.PathLike): string | undefined {
   )
     if (fs.existsSync(join(at, marksName)) && fs.existsSync(join(at, identityName))) found = at;
   return found;
+}
+
+/** B5. Identifies the branches of the place that has `path`. Empty unless that is on a pool. */
+export function branchStampsOf(path: string): string[] {
+  const root = traitsOf(path).branches && markedRootOf(path);
+  return (root === undefined ? [] : partsOf(root))
+    .flatMap((part) => branchIdsIn(part).flatMap((id) => fileIdOn(part, fileOf('/', id, 'here')) ?? []))
+    .sort();
 }
 
 /** Follows a change that all branches must have got. */

@@ -6,44 +6,17 @@ import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
-import { quickTool, tryRunSync } from '../../src/platform/process/run.ts';
-import { fileSystemOf, readMountTable } from '../paths/mount-table.ts';
-
-const poolType = 'fuse.mergerfs';
-const attribute = 'user.mergerfs.branches';
-/** The number of getxattr, for a machine without the package attr. */
-const systemCalls: Partial<Record<string, number>> = { x64: 191, arm64: 8 };
-const perlProgram = String.raw`my ($call, $path, $name, $value) = (@ARGV, "\0" x 65536);
-my $length = syscall($call + 0, $path, $name, $value, 65536);
-exit 1 if $length < 0;
-print substr($value, 0, $length)`;
-
-/** `path` has no links. No file system is asked. */
-export const isPool = (path: string): boolean => fileSystemOf(path, readMountTable())?.type === poolType;
+import { fileSystemOf, readMountTable } from '../../src/platform/fs/mount-table.ts';
+import { poolType, readBranches } from '../../src/platform/fs/pool-mounts.ts';
 
 /** Undefined unless `path` is on mergerfs. Empty if that does not reveal them, or if this process cannot reach them. */
 export function findBranches(path: fs.PathLike): readonly string[] | undefined {
   const table = readMountTable();
   const mount = fileSystemOf(fs.realpathSync.native(path), table);
   if (mount?.type !== poolType) return undefined;
-  // A bind mount of a subdirectory lacks the control file.
-  const whole = table.find(({ device, root }) => device === mount.device && root === '/');
-  const branches = whole === undefined ? [] : readBranches(`${whole.point}/.mergerfs`);
+  const branches = readBranches(mount, table);
   const failures = branches.map(failureToList);
   return failures.includes(undefined) && !failures.some((one) => isErrno(one, 'EACCES')) ? branches : [];
-}
-
-function readBranches(controlFile: string): string[] {
-  const call = systemCalls[process.arch];
-  const commands = [
-    ['getfattr', '--absolute-names', '--only-values', '--name', attribute, controlFile],
-    ...(call === undefined ? [] : [['perl', '-e', perlProgram, String(call), controlFile, attribute]]),
-  ];
-  for (const command of commands) {
-    const { stdout, error } = tryRunSync(command, quickTool);
-    if (error === undefined) return stdout.split(':').map((one) => one.replace(/\/*(=(RW|RO|NC)\b.*)?$/, ''));
-  }
-  return [];
 }
 
 /** Undefined if `directory` can be listed. */

@@ -14,10 +14,10 @@ import type { Mount } from '../../src/model/services/container-schema.ts';
 import { isCreatable } from '../../src/model/services/node-mounts.ts';
 import { isSystemPath } from '../../src/model/services/system-paths.ts';
 import { writeDurably } from '../../src/platform/fs/durable-file.ts';
+import { type FileSystem, fileSystemOf, readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { makeDirectory } from '../files.ts';
 import { locate, networkTimeoutMs } from '../paths/locate.ts';
-import { type FileSystem, fileSystemOf, readMountTable } from '../paths/mount-table.ts';
 import { absentMountPointOf } from './mount-points.ts';
 
 /** E1. Deeper and hidden mounts belong to programs, such as an engine, and come and go. */

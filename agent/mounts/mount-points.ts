@@ -3,7 +3,8 @@
 import * as fs from 'node:fs';
 import { resolve } from 'node:path';
 import { isWithin } from '../../src/model/security/privileges.ts';
-import { readMountTable, unescaped } from '../paths/mount-table.ts';
+import { readMountTable, unescaped } from '../../src/platform/fs/mount-table.ts';
+import { mountsInBranches } from '../../src/platform/fs/pool-mounts.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 
 const ownMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mountinfo', 'utf8') : '');
@@ -19,9 +20,9 @@ export function absentMountPointOf(path: string, fstab = '/etc/fstab'): string |
     .find((point) => isWithin(path, [point]) && !mounted.has(point));
 }
 
-/** The mount points at or below `directory`, which is without links. */
+/** The mount points at or below `directory`, which is without links. On a pool, also those in its branches. */
 export const mountsWithin = (directory: string): string[] =>
-  [...ownMountPoints()].filter((point) => isWithin(point, [directory]));
+  [...ownMountPoints(), ...mountsInBranches(directory)].filter((point) => isWithin(point, [directory]));
 
 /** The mount points of an ext4 that has turned read-only after an error. Recent kernels still mark these mounts as writable. */
 export const failedMountPoints = (): ReadonlySet<string> =>

@@ -7,8 +7,14 @@
 
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
+import {
+  type FileSystem,
+  fileSystemOf,
+  isNetwork,
+  mayHang,
+  readMountTable,
+} from '../../src/platform/fs/mount-table.ts';
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
-import { type FileSystem, fileSystemOf, isNetwork, mayHang, readMountTable } from './mount-table.ts';
 
 /** The kernel follows this many links in one path. */
 const linksMax = 40;

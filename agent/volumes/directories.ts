@@ -16,9 +16,9 @@ import { isErrno } from '../../src/lib/errors.ts';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type LeftMounts, removeTree, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
-import { rename, syncDirectory } from '../file-systems/operations.ts';
+import { rename, syncDirectory, writeFile } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import { dataName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
+import { dataName, doubtName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
@@ -80,12 +80,14 @@ export class VolumeDirectories {
   /** D1. Turns `directory`, which has a durable `data`, into the volume, and removes its other files. The name must be free. */
   install(name: string, directory: string, marker: VolumeMarker): void {
     this.#sites.ofName(name).use();
+    const doubt = join(directory, doubtName);
+    if (fs.existsSync(doubt)) writeFile(doubt, String(marker.epoch)); // L2 of places/lost-branches.ts
     writeWhole(join(directory, markerName), marker);
     fs.chmodSync(directory, 0o700);
     this.#moveIn(name, directory);
     syncDirectory(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
-      if (![dataName, markerName, onDeviceName].includes(entry))
+      if (![dataName, doubtName, markerName, onDeviceName].includes(entry))
         removeTreeSync(join(this.pathOf(name), entry));
   }
 

@@ -37,7 +37,7 @@ export function linkedDirectoryOf(volumes: string, name: string): string | undef
   }
 }
 
-/** In a volume or a copy that may have lost files with a branch of its pool (places/lost-branches.ts). */
+/** Next to data that may have lost files with a branch of its pool (places/lost-branches.ts). */
 export const doubtName = 'doubted';
 export const markerName = 'volume.json';
 /** The part of a volume's directory that services see. */

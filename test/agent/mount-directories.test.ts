@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createDirectoryAs, prepareMounts } from '../../agent/mounts/directories.ts';
 import { awaitedMountOf, findUnmounted } from '../../agent/mounts/expected-mounts.ts';
-import { readMountTable } from '../../agent/paths/mount-table.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
+import { readMountTable } from '../../src/platform/fs/mount-table.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
 

@@ -8,9 +8,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { findUnreachable } from '../../agent/mounts/directories.ts';
 import { withSupplied } from '../../agent/mounts/supplied.ts';
 import { statesOf } from '../../agent/paths/module.ts';
-import { fileSystemOf, isNetwork, readMountTable } from '../../agent/paths/mount-table.ts';
 import { unusualPath } from '../../agent/volumes/conversion/survey.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
+import { fileSystemOf, isNetwork, readMountTable } from '../../src/platform/fs/mount-table.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
 

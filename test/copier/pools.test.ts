@@ -8,11 +8,16 @@ import { findPoolWarning } from '../../agent/file-systems/branch-marks.ts';
 import { link, rename, syncDirectory, syncFileSystem } from '../../agent/file-systems/operations.ts';
 import { findBranches } from '../../agent/file-systems/pools.ts';
 import { hasReflinks, traitsOf } from '../../agent/file-systems/traits.ts';
+import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import { findDamageIn } from '../../agent/volumes/copier/seals.ts';
+import { Tree } from '../../agent/volumes/copier/tree.ts';
+import { Work } from '../../agent/volumes/copier/work.ts';
+import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
-import { giveUpBranches } from '../../agent/volumes/places/lost-branches.ts';
+import { giveUpBranches, isInDoubt } from '../../agent/volumes/places/lost-branches.ts';
 import { Place } from '../../agent/volumes/places/place.ts';
 import { stampOf, survey } from '../../agent/volumes/places/sights.ts';
+import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import {
   canMount,
   fileSystems,
@@ -22,7 +27,7 @@ import {
   stopFileSystem,
   unmount,
 } from './disks.ts';
-import { differences, Rig, stampsOf } from './rig.ts';
+import { differences, Rig, stampsOf, watchLookups } from './rig.ts';
 
 const run = (command: string, ...args: string[]): void => void execFileSync(command, args, { stdio: 'pipe' });
 
@@ -50,6 +55,13 @@ function newPool(policy: string): Pool {
 
 const setBranches = ({ path }: Pool, change: string): void =>
   run('setfattr', '-n', 'user.mergerfs.branches', '-v', change, join(path, '.mergerfs'));
+
+/** As snapraid does it: each file of the place is a new one, and `lost` is absent. */
+function rebuild(branch: string, lost: string): void {
+  fs.renameSync(join(branch, 'place'), join(branch, 'old'));
+  run('cp', '-a', join(branch, 'old'), join(branch, 'place'));
+  fs.rmSync(join(branch, lost));
+}
 
 describe.each(fileSystems)('on %s', (type) => {
   test.skipIf(!canMount(type))('a power cut keeps what was synced, and loses the write cache', async () => {
@@ -282,6 +294,98 @@ describe.skipIf(!canMount('mergerfs'))('a pool', () => {
     expect(fs.readdirSync(join(volume.data, 'album'))).toEqual(['one']);
     await expect(rig.push([volume], [holder])).rejects.toThrow(`the branch ${branches[1]} of the pool fails`);
     expect(fs.readdirSync(join(holder.dataOf(volume), 'album'))).toEqual(['one', 'two']);
+  });
+
+  test.each(['ff', 'ff,xattr=nosys'])('keeps a share inside a branch from a removal, with %s', (policy) => {
+    const { root, branches } = newPool(policy);
+    const share = mountMemory('size=1m');
+    put(share, 'photo');
+    put(branches[0], 'place/volume/other/file');
+    fs.mkdirSync(join(branches[1], 'place/volume/my share'), { recursive: true });
+    run('mount', '--bind', share, join(branches[1], 'place/volume/my share'));
+    const deleted = join(root, 'deleted');
+    rename(join(root, 'volume'), deleted);
+    expect(removeTreeSync(deleted)).toEqual([join(deleted, 'my share')]);
+    expect([fs.readdirSync(share), fs.readdirSync(deleted)]).toEqual([['photo'], ['my share']]);
+    expect(mountsWithin(deleted)).toEqual([join(deleted, 'my share')]);
+  });
+
+  test('takes no mount elsewhere for one inside a branch', () => {
+    const { path, root } = newPool('ff');
+    const elsewhere = join(mountMemory('size=1m'), 'place');
+    fs.mkdirSync(elsewhere);
+    run('mount', '-t', 'tmpfs', 'tmpfs', elsewhere);
+    expect([mountsWithin(path), removeTreeSync(root), fs.existsSync(root)]).toEqual([[path], [], false]);
+  });
+
+  test.each(['/album', '/album/two'])('fails a walk if a branch is away only at %s', async (moment) => {
+    const { root, branches } = newPool('ff,cache.attr=0,cache.entry=0');
+    for (const name of ['album/one', 'last']) put(branches[0], 'place/data', name);
+    put(branches[1], 'place/data/album/two');
+    findIdentity(root);
+    const [part, away] = [join(branches[1], 'place'), join(branches[1], 'away')];
+    onTestFinished(
+      watchLookups((path) => {
+        if (path === moment) fs.renameSync(part, away);
+        else if (fs.existsSync(away)) fs.renameSync(away, part);
+      }),
+    );
+    const walk = Tree.with(join(root, 'data'), async (tree) => [...tree.walk(new Set(), new Work(root, {}))]);
+    await expect(walk).rejects.toThrow(`its pool lacks the files in ${part}`);
+  });
+
+  test.each(['.staged', '.scratch'])('that gives a branch up holds back the data from %s', (area) => {
+    const { path } = newPool('ff');
+    const [root, directories] = [join(path, 'volumes'), new VolumeDirectories(path)];
+    put(root, area, 'restored/data/photo');
+    giveUpBranches(root, undefined);
+    directories.install('db', join(root, area, 'restored'), { format: 1, uid: 'uid', epoch: 4 });
+    expect([4, 5].map((epoch) => isInDoubt(directories.pathOf('db'), epoch))).toEqual([true, false]);
+  });
+
+  test.each([
+    ['was rebuilt', 'damage'],
+    ['was lost before it had marks', 'spare'],
+  ])('has the files of a branch that %s kept by each holder, once', async (_, cause) => {
+    const pool = newPool('ff');
+    const { root, branches } = pool;
+    const rig = new Rig(mountMemory('size=16m'));
+    const volume = { ...rig.volume('db'), data: join(root, 'data') };
+    const holders = [await rig.holder('early'), await rig.holder('late')];
+    put(branches[0], 'place/data/old');
+    put(branches[1], 'place/data/newest');
+    if (cause === 'damage') findIdentity(root);
+    await rig.push([volume], holders);
+    if (cause === 'damage') rebuild(branches[1], 'place/data/newest');
+    else setBranches(pool, `-${branches[1]}`);
+    for (const [round, reached] of [holders.slice(0, 1), holders, holders].entries()) {
+      expect(findIdentity(root).gap).toBeUndefined();
+      rig.sender = rig.newSender();
+      await rig.push([volume], reached);
+      put(branches[2], `place/data/later-${round}`); // A further branch is no reason to keep anything.
+    }
+    for (const holder of holders)
+      expect(holder.kept().map((one) => [one.cause, fs.readdirSync(one.data)])).toEqual([
+        [cause, ['newest', 'old']],
+      ]);
+  });
+
+  test('has a copy repaired whose branch was rebuilt without a file', async () => {
+    const { root, branches } = newPool('ff,cache.attr=0,cache.entry=0');
+    findIdentity(root);
+    const rig = new Rig(mountMemory('size=16m'));
+    const volume = rig.volume('db', { old: '1', newest: '2' });
+    const holder = await rig.holder('holder', join(root, '.copies'));
+    await rig.push([volume], [holder]);
+    await holder.restart();
+    const stamps = stampsOf(branches[0]);
+    await holder.restart();
+    expect([holder.numbers(), stampsOf(branches[0])]).toEqual([[1], stamps]);
+    rebuild(branches[0], 'place/.copies/db-uid/data/newest');
+    await holder.restart();
+    expect(holder.numbers()).toEqual([]);
+    await rig.push([volume], [holder]);
+    expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
   });
 
   test('hides no write through another name of a file', async () => {

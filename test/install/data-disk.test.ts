@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { readMountTable } from '../../agent/paths/mount-table.ts';
 import { dataDiskProblem } from '../../src/cli/install/data-disk.ts';
+import { readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 test('a data directory that does not exist yet is judged by the file system that it will be on', async () => {

@@ -4,9 +4,9 @@ import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { isWithin } from '../../../src/model/security/privileges.ts';
+import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { RunError, streamOutput } from '../../../src/platform/process/run.ts';
 import { locate } from '../../paths/locate.ts';
-import { fileSystemOf, readMountTable } from '../../paths/mount-table.ts';
 import { waitMs } from './measurements.ts';
 
 /** Where a path leads. */

@@ -8,10 +8,10 @@ import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { rename, syncDirectory } from '../../file-systems/operations.ts';
 import { entriesIn, isDirectory } from '../directories.ts';
 import { keptIdOf, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
-import { doubtName, sealName } from '../paths.ts';
+import { sealName } from '../paths.ts';
 import { dependentsOf, passOn, setHeirs } from '../thin.ts';
 import { applyBacklog, type Backlog } from './backlog.ts';
-import { matchesIndex } from './doubted.ts';
+import { endDoubt, isDoubted, matchesIndex } from './doubted.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
@@ -218,10 +218,12 @@ export class CopyStore {
 
   async #checkIfDoubted(uid: string): Promise<void> {
     const directory = this.directoryOf(uid);
-    const file = join(filesOf(directory, uid).home, doubtName);
-    if (!fs.existsSync(file)) return;
+    const { home } = filesOf(directory, uid);
+    const isAtRest =
+      this.records.get(uid)?.whole !== undefined && this.isSettled([uid]) && !this.isBehind(uid);
+    if (!isDoubted(home, isAtRest)) return;
     if (!(await matchesIndex(this.baseOf(uid), new Work(directory, {})))) this.markDamaged(uid);
-    if (this.isSettled([uid])) fs.rmSync(file);
+    if (this.isSettled([uid])) endDoubt(home);
   }
 
   /** Files without a valid record are of no known generation. They stay, as the base of the next transfer. */

@@ -1,8 +1,32 @@
-// Checks a copy whose pool has lost a branch (places/lost-branches.ts). A branch takes whole files with it, so none needs to be read.
+// Checks a copy whose pool has lost a branch (places/lost-branches.ts), or has other branches than at its last check.
+// A branch takes whole files with it, so none needs to be read.
 
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { branchStampsOf } from '../../file-systems/branch-marks.ts';
+import { writeFile } from '../../file-systems/operations.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { doubtName } from '../paths.ts';
 import { IndexReader } from './index-file.ts';
 import { Tree } from './tree.ts';
 import { isDamage, type Work } from './work.ts';
+
+const stampsName = 'branches';
+
+/** `home` is the copy's own directory. `isAtRest`: its files should match its index now. */
+export function isDoubted(home: string, isAtRest: boolean): boolean {
+  if (fs.existsSync(join(home, doubtName))) return true;
+  if (!isAtRest) return false;
+  const stamps = unlessUnreadable(() => branchStampsOf(home).join()) ?? '';
+  return stamps !== '' && stamps !== unlessUnreadable(() => fs.readFileSync(join(home, stampsName), 'utf8'));
+}
+
+/** On a full disk, the copy is checked again at the next start. */
+export function endDoubt(home: string): void {
+  fs.rmSync(join(home, doubtName), { force: true });
+  const stamps = branchStampsOf(home).join();
+  if (stamps !== '') unlessUnreadable(() => writeFile(join(home, stampsName), stamps));
+}
 
 /** Whether the directory `data` has exactly the paths of `index`, and its files have their sizes and times. */
 export async function matchesIndex(

@@ -26,6 +26,8 @@ const recordSchema = z.object({
   /** In the order of their paths. `stamp` is empty for a missing file, and `guarded` is a hash of the intact content. */
   files: z.array(z.object({ path: z.string(), stamp: z.string(), guarded: z.string().optional() })),
   doubt: doubtSchema.optional(),
+  /** On a pool: the stamps of its branches at the last generation. */
+  branches: z.array(z.string()).optional(),
   /** The data came from a copy that was not read. */
   isUnverified: z.literal(true).optional(),
   /** The doubt outlasts the verification (X2 of thin-data.ts). */
@@ -122,6 +124,19 @@ export class Findings {
   /** Holders keep `last` and earlier generations. */
   raiseDoubt({ epoch, number }: Numbered): void {
     this.#save({ ...this.#record, doubt: { epoch, number, cause: 'damage' } });
+  }
+
+  /**
+   * Holders keep what precedes this generation if a branch was replaced since the last one (B5 of branch-marks.ts). If the branches
+   * of that are unknown, as after release 0.4.0, they keep it only for a while.
+   */
+  reviewBranches(branches: string[], { epoch, number }: Numbered): void {
+    const { branches: known, doubt: earlier } = this.#record;
+    if (branches.length === 0) return;
+    const isTrusted = number === 1 || known?.every((stamp) => branches.includes(stamp)) === true;
+    const cause = known === undefined ? (earlier?.cause ?? 'spare') : 'damage';
+    const doubt = { epoch, number: number - 1, cause };
+    this.#save({ ...this.#record, epoch, branches, ...(!isTrusted && { doubt }) });
   }
 
   /** `isComplete`: all of the inherited data was compared, so the other copies of it are not needed. */

@@ -8,6 +8,7 @@ import { assert, present } from '../../../src/lib/assert.ts';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations, type Numbered } from '../../../src/model/volumes/generations.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { branchStampsOf } from '../../file-systems/branch-marks.ts';
 import { link } from '../../file-systems/operations.ts';
 import { Turns } from '../../turns.ts';
 import type { PauseLengths } from './capture-methods.ts';
@@ -327,17 +328,17 @@ export class Sender {
     });
 
     const commit: MessageOf<'commit'>['volumes'] = [];
-    for (const [position, { uid, epoch, replacedEpoch, ledger, descent }] of volumes.entries()) {
+    for (const [position, { uid, epoch, data, replacedEpoch, ledger, descent }] of volumes.entries()) {
       const index = present(indexes[position], 'each volume has an index');
       const findings = this.findingsOf(uid);
       if (ledger.last !== undefined && ledger.last.digest !== index.digest)
         await findings.review(index.file, ledger.last, work);
-      const { doubt } = findings;
       const number = numberOf(
-        { uid, epoch, digest: index.digest, floor: descent?.highest ?? 0, doubt },
+        { uid, epoch, digest: index.digest, floor: descent?.highest ?? 0, doubt: findings.doubt },
         ledger,
         links,
       );
+      findings.reviewBranches(branchStampsOf(data), { epoch, number });
       descent?.offer(
         links.flatMap(({ node, error }) => (error === undefined ? node : [])),
         number,
@@ -346,7 +347,7 @@ export class Sender {
       commit.push({
         digest: index.digest,
         generation: { epoch, number, time: captured.time },
-        doubt,
+        doubt: findings.doubt,
         replacedEpoch,
         keep: push.keepOf?.(uid, captured.time),
       });

@@ -54,6 +54,8 @@ export class Tree {
   readonly #rootHandle: number;
   /** The directories that lead to the last path. */
   readonly #open: { readonly path: string; readonly handle: number }[] = [];
+  /** T4. The first directory on a pool that a walk has met. */
+  #pool: PoolDirectory | undefined;
   /** Whether a walk has met another file system, or a nested subvolume. */
   hasMounts = false;
   /** The disk space of the files that walks have met. */
@@ -175,8 +177,8 @@ export class Tree {
       if (kind !== 'directory') continue;
       const selected = parent?.isWhole === true ? undefined : selection?.namesIn(path);
       const pooled = parent?.device === stats.dev ? parent.pooled?.child(name) : this.#pooled(path);
-      const names = selected ?? this.namesIn(path);
-      pooled?.assertListable();
+      const names = selected ?? pooled?.complete(this.namesIn(path)) ?? this.namesIn(path);
+      this.#pool ??= pooled;
       levels.push({ path, names, isWhole: selected === undefined, device: stats.dev, pooled });
     }
   }
@@ -215,7 +217,10 @@ export class Tree {
       return read();
     } catch (error) {
       // EINVAL: it is no symlink any more.
-      if (isErrno(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL')) return undefined;
+      if (isErrno(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL')) {
+        this.#pool?.assertNoGap();
+        return undefined;
+      }
       if (!isErrno(error, 'EACCES')) throw error;
       throw new OrionError(
         'FORBIDDEN',

@@ -4,9 +4,9 @@
 
 import { readFile, stat } from 'node:fs/promises';
 import { namesIn } from '../../../src/platform/fs/directories.ts';
+import { readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { trySignal } from '../../../src/platform/process/signals.ts';
-import { readMountTable } from '../../paths/mount-table.ts';
 
 /** Repeats until it finds no new process, since those that it has not reached yet may fork. */
 export async function killUsersOf(device: string): Promise<void> {

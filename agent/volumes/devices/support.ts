@@ -3,10 +3,10 @@
 import * as fs from 'node:fs';
 import { release } from 'node:os';
 import { basename, dirname } from 'node:path';
+import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { findExecutable } from '../../../src/platform/process/find-executable.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
-import { fileSystemOf, readMountTable } from '../../paths/mount-table.ts';
 
 const packages = { drbdsetup: 'drbd-utils', losetup: 'mount', resize2fs: 'e2fsprogs' } as const;
 

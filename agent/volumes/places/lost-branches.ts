@@ -3,6 +3,7 @@
 // L1. Each volume is held back in its present epoch. A comparison with its last copy could not show the loss of newer files.
 // L2. Each copy is compared with its index before it counts again (copier/doubted.ts), and a conversion starts over.
 //     Kept data counts as damaged, unless its checksums show that it is whole (copier/seals.ts).
+//     Data that is staged, or about to be, is held back in the epoch that it begins (../directories.ts).
 // L3. That is durable before the branch is given up.
 
 import * as fs from 'node:fs';
@@ -33,7 +34,8 @@ export function giveUpBranches(root: string, place: string | undefined): void {
     const marker = unlessUnreadable(() => readWhole(join(directory, markerName), volumeMarkerSchema));
     if (marker !== undefined) doubt(directory, String(marker.epoch));
   }
-  for (const directory of ['.copies', '.kept'].flatMap(directoriesIn)) doubt(directory, '');
+  for (const directory of ['.copies', '.kept', '.staged', '.scratch'].flatMap(directoriesIn))
+    doubt(directory, '');
   for (const directory of directoriesIn('.filling')) {
     fs.rmSync(join(directory, 'index'), { force: true });
     sync(directory);

@@ -2,8 +2,8 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { fileSystemOf, readMountTable } from '../../../agent/paths/mount-table.ts';
 import { readDiskSpaceSync } from '../../platform/fs/disk-space.ts';
+import { fileSystemOf, readMountTable } from '../../platform/fs/mount-table.ts';
 import { formatBytes } from '../../views/text.ts';
 
 const sizeBytesMin = 5 * 1024 ** 3;

@@ -1,11 +1,11 @@
 // The parts of `orion doctor` and `orion uninstall` that concern synchronous volumes.
 
 import { existsSync, realpathSync } from 'node:fs';
-import { readMountTable } from '../../../agent/paths/mount-table.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Node, Volume } from '../../model/objects.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { namesIn } from '../../platform/fs/directories.ts';
+import { readMountTable } from '../../platform/fs/mount-table.ts';
 import { readOr } from '../../platform/process/proc-files.ts';
 import { good, type Result, warning, wrong } from './finding.ts';
 import { volumeRoots } from './machine.ts';

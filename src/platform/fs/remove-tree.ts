@@ -1,6 +1,7 @@
 // The only recursive removal in orion (test/tidy.test.ts). Users mount shares and disks inside the directories that orion removes.
 //
 // R1. It enters no mount, also not at the top, or a bind mount of the same file system. The mount point stays, with its parents.
+//     On a pool, that includes a mount inside a branch.
 // R2. It follows no link, even one that a service puts in the place of a directory meanwhile: each name is resolved in an open parent.
 //
 // Why not rm(1): `--one-file-system` enters bind mounts, and stops at btrfs subvolumes.
@@ -11,6 +12,8 @@ import { present } from '../../lib/assert.ts';
 import { isErrno } from '../../lib/errors.ts';
 import { helperPath } from '../helper-programs.ts';
 import { bulkTool, tryRun } from '../process/run.ts';
+import { readMountTable } from './mount-table.ts';
+import { mountsInBranches, poolType } from './pool-mounts.ts';
 
 const { O_NOFOLLOW, O_RDONLY } = fs.constants;
 
@@ -76,6 +79,7 @@ class Walk {
   failure: Error | undefined;
   readonly #parents: (Level & { readonly way: Way })[] = [];
   readonly #mount: string;
+  #isOnPool: boolean | undefined;
   #level: Level;
   #handle: number;
 
@@ -116,7 +120,7 @@ class Walk {
     const handle = fs.openSync(this.#at(name), pathOnly | O_NOFOLLOW);
     let unused: number | undefined = handle;
     try {
-      if (mountOf(handle) !== this.#mount) return 'mount'; // R1
+      if (this.#leadsToMount(handle)) return 'mount'; // R1
       const stats = fs.fstatSync(handle, { bigint: true });
       if (!stats.isDirectory()) {
         fs.unlinkSync(this.#at(name)); // R2
@@ -167,10 +171,18 @@ class Walk {
   #isMount(name: string): boolean {
     const handle = fs.openSync(this.#at(name), pathOnly | O_NOFOLLOW);
     try {
-      return mountOf(handle) !== this.#mount;
+      return this.#leadsToMount(handle);
     } finally {
       fs.closeSync(handle);
     }
+  }
+
+  #leadsToMount(handle: number): boolean {
+    if (mountOf(handle) !== this.#mount) return true;
+    this.#isOnPool ??= readMountTable().some(({ id, type }) => id === this.#mount && type === poolType);
+    if (!this.#isOnPool) return false;
+    const path = fs.readlinkSync(`/proc/self/fd/${handle}`);
+    return mountsInBranches(path).includes(path);
   }
 
   #attempt<Result>(name: string, action: () => Result): Result | undefined {
@@ -211,7 +223,7 @@ function namesUnlessDenied(directory: string): string[] {
 
 function mountOf(handle: number): string {
   const details = hasHandles ? fs.readFileSync(`/proc/self/fdinfo/${handle}`, 'latin1') : '';
-  return /^mnt_id:.*/m.exec(details)?.[0] ?? String(fs.fstatSync(handle).dev);
+  return /^mnt_id:\s*(\d+)/m.exec(details)?.[1] ?? String(fs.fstatSync(handle).dev);
 }
 
 function unlessGone<Result>(action: () => Result): Result | undefined {

@@ -1,6 +1,6 @@
 // The file systems that are mounted on this machine. Reading the table touches none of them, so one that hangs cannot block it.
 
-import { readOr } from '../../src/platform/process/proc-files.ts';
+import { readOr } from '../process/proc-files.ts';
 
 export interface FileSystem {
   /** The kernel's number of the mount. */
