@@ -1,4 +1,4 @@
-// Ten power cuts of a synchronous volume whose images are on one kind of file system (cuts.ts):
+// Eleven power cuts of a synchronous volume whose images are on one kind of file system (cuts.ts):
 //   node dist/test/sync/cuts-main.js ext4|xfs|btrfs [--upgrade] [--no-cuts] [--outages]
 // `--upgrade` starts with the previous release. It needs root, and `.ci/install drbd file-systems uml`.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.

@@ -33,7 +33,6 @@ const overwriting: Database = {
 
 export class Cuts {
   readonly writer: Client;
-  #hasLostWrites = false;
   readonly #pair: Pair;
 
   constructor(pair: Pair) {
@@ -61,7 +60,7 @@ export class Cuts {
     assert.equal(byFormerOwners(this.writer.acknowledged).length, 0, 'a former owner has acknowledged rows');
   }
 
-  /** Ten: every other one leaves a random half of the cached blocks. */
+  /** Eleven: every other one leaves a random half of the cached blocks. */
   powerCuts(): readonly Step[] {
     const kinds: Readonly<Record<string, readonly [cut: readonly Role[], first: readonly Role[]]>> = {
       'both, and the mirror returns first': [['owner', 'mirror'], ['mirror']],
@@ -86,7 +85,20 @@ export class Cuts {
           await this.#heal();
         },
       ]);
-    return [...cuts, ['the drives have lost writes', async () => assert.ok(this.#hasLostWrites)]];
+    return [...cuts, ['power cut of both, in a flush of the mirror', () => this.#cutInFlush()]];
+  }
+
+  /** Right after a commit, the caches of write-through images are often empty. This cut is certain to lose cached writes. */
+  async #cutInFlush(): Promise<void> {
+    const { owner, mirror } = await this.#pair.untilMirrored();
+    const { drive } = mirror;
+    drive.delayFlushes(2_000);
+    await until('the mirror flushes', () => drive.isFlushing && drive.hasCachedWrites);
+    await this.#pullPlugs([owner, mirror]);
+    assert.ok(drive.hasCachedWrites, 'the cut has lost no writes');
+    drive.seed = 0;
+    drive.delayFlushes(0);
+    await this.#heal();
   }
 
   /** The pair runs the previous release. */
@@ -222,7 +234,6 @@ export class Cuts {
   async #pullPlugs(guests: readonly Guest[]): Promise<void> {
     await Promise.all(guests.map((guest) => guest.pullPlug()));
     for (const guest of guests) this.writer.hangUp(guest);
-    this.#hasLostWrites ||= guests.some(({ drive }) => drive.hasCachedWrites);
     this.#pair.peer.start();
   }
 
