@@ -302,6 +302,19 @@ describe('after a power cut of both nodes', () => {
     },
   );
 
+  test.each([true, false])(
+    'the mirror keeps its image if the owner continues after a crash: %s',
+    async (isSuspect) => {
+      const world = await start({ level: 5, volumes: [{ ...synchronous, failover: 'manual' }] });
+      const { id, link } = world.row().status.device!;
+      world.says['n3'] = { isWriteThrough: true };
+      world.says['n1'] = { phase: 'closed', link, isSuspect };
+      await world.pass(2);
+      expect(world.row().status.device?.link).toBeGreaterThan(link);
+      expect(world.row().status.device?.former?.id).toBe(isSuspect ? id : undefined);
+    },
+  );
+
   test('the status does not promise that a crashed mirror loses nothing', async () => {
     const world = await start({ level: 5, volumes: [{ ...synchronous, failover: 'manual' }] });
     world.kill('n1');

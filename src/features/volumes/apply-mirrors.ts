@@ -56,7 +56,7 @@ function changeMirror(
     const keeping = { ...renewed.device, keepsBefore: status.epoch + 1, former };
     const missing = { node, state: 'missing', since: overlay.time } as const;
     overlay.put('volume', { ...volume, status: { ...status, device: keeping, mirror: missing } });
-    const message = `it continues on ${status.node}, because a power cut may have cost its mirror the last writes; ${node} keeps that data`;
+    const message = `it continues on ${status.node} after a crash; its mirror on ${node} may differ in the last writes, and keeps its data`;
     report(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
     return { kind: 'done' };
   }

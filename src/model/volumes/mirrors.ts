@@ -17,7 +17,8 @@
 //     other mirror counts as stale once its machine has restarted. If the owner then continues, the mirror's image is set aside,
 //     after a fresh copy. Until then, a user can fail over to it.
 // M8. A crash can wipe out both records of M2, and nothing then shows that the mirror lacks writes. So one that has crashed is promoted
-//     with a new device, which makes the former owner set its image aside.
+//     with a new device, which makes the former owner set its image aside. Likewise, a crash can hide the error of M6, so a current
+//     mirror sets its image aside if an owner that has crashed continues.
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';

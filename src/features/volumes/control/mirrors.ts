@@ -70,7 +70,8 @@ function changeOf(
       isSilent || other === 'failed'
         ? row !== undefined && (volume.spec.disk !== undefined || !canWriteThrough(row, view.level))
         : mayLackWrites(volume, facts);
-    return { kind: view.level >= 5 && isUnsure ? 'renew' : 'release' }; // M7
+    const hasCrashed = row !== undefined && deviceOn(group.node, volume, facts)?.isSuspect === true;
+    return { kind: view.level >= 5 && (isUnsure || hasCrashed) ? 'renew' : 'release' }; // M7, M8
   }
   if (owner === 'broken') return { kind: 'release' };
   if (chosen !== undefined && chosen !== mirror.node) return { kind: 'pair', node: chosen };
