@@ -17,6 +17,7 @@ import { Network, type NetworkOptions } from './network/network.ts';
 import { Redirects } from './network/redirects/redirects.ts';
 import { Otel } from './otel/otel.ts';
 import { pathModule } from './paths/module.ts';
+import { IsolationReports } from './replicas/isolation-reports.ts';
 import { maskedLogModule } from './secrets/module.ts';
 import { Sources } from './sources/sources.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
@@ -76,6 +77,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   });
   const maskedLogs = maskedLogModule(host);
   const git = gitModule(host);
+  const isolations = new IsolationReports(host);
   conversionModule(host, { reconciler });
   checksModule(host);
   imageModule(host);
@@ -91,6 +93,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     network.address,
     new Redirects(host),
     new DataPaths(host),
+    isolations,
     tunnels,
     hooks,
     sources,
@@ -106,5 +109,5 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     reconciler,
   ];
   const forSteps = { pausing, hooks, sources, builds, files, volumes, keeper };
-  return { lifecycles, ...forSteps, reconciler, network, otel, maskedLogs, git };
+  return { lifecycles, ...forSteps, reconciler, network, otel, maskedLogs, git, isolations };
 }

@@ -124,7 +124,6 @@ export function createSharedParts(
     clusterId,
     isSecure,
     onReport: callbacks.onRuntimeReport,
-    leaseFile: lease.file,
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
   });

@@ -111,7 +111,6 @@ async function begin(count: number, check: Check, port: number): Promise<() => v
     directory: '/nowhere',
     archives: new ArchiveClient(nodeHttp, () => []),
     onReport: () => {},
-    leaseFile: '/dev/null',
     eventLoops: new EventLoops('bench', '/nowhere'),
     cgroups: new Cgroups('bench'),
     secrets: new SecretOpening('bench', '/nowhere'),

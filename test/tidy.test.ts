@@ -193,7 +193,7 @@ const spawners = new Set([
   // These start guards, or processes that watch a pipe or channel in order to end with their parent.
   'agent/builds/build-process.ts',
   'agent/git/sandbox.ts',
-  'agent/runtimes/process/lease-guard.ts',
+  'agent/replicas/lease-guard.ts',
   'agent/runtimes/process/sandbox.ts',
   'agent/volume-backups/restic-main.ts',
   'agent/volume-backups/restic.ts',

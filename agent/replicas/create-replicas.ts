@@ -37,6 +37,7 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     pausing,
     nextSequence,
     onStatus,
+    onIsolated: (service) => modules.isolations.add(service),
     urlOf: (service) => network.urlOf(service),
     isWaking: (service) => network.isWaking(service),
     modelNamesOf: (service) => network.modelNamesOf(service),

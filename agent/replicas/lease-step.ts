@@ -1,4 +1,4 @@
-// Starts the guard that kills a replica with `onIsolation: stop` when the node's lease expires (lease.ts).
+// Has the guard watch a replica with `onIsolation: stop` before its process exists (G3 of lease-guard.ts). The supervisor does the rest.
 
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { Lease } from './lease.ts';
@@ -9,11 +9,6 @@ export const leaseStep = (lease: Lease, runtimes: Runtimes): ReplicaStep => ({
   run({ latest }) {
     const assigned = latest();
     if (assigned.onIsolation !== 'stop') return;
-    lease.publish();
-    runtimes[assigned.workload.runtime].guard(assigned, undefined);
-  },
-  teardown(assigned, cause) {
-    if (cause === 'startFailed' && assigned.onIsolation === 'stop')
-      runtimes[assigned.workload.runtime].endGuard(assigned, undefined);
+    lease.enforce(assigned, runtimes[assigned.workload.runtime].guardTarget(assigned, undefined));
   },
 });

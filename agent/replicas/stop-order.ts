@@ -3,7 +3,8 @@
 // O1. Only dependents that are being stopped count. Until they have ended, the replica runs and is ready as before, so its name and
 //     its ports keep working.
 // O2. The wait is bounded: a dependent is killed after its grace period, and one that survives even that is given up.
-// O3. A replica does not wait if another node may start its successor meanwhile.
+// O3. A replica does not wait if another node may start its successor meanwhile. At the end of a long lease, it waits for a part of
+//     the time that is left (lease-stages.ts).
 
 import { stopOrderLimits } from '../../src/model/services/stop-order.ts';
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
@@ -14,6 +15,8 @@ import { processOf } from './replica.ts';
 interface Ordered {
   readonly replica: Replica;
   readonly desired: Assigned['desired'];
+  /** Its lease has expired, so it stops whatever the leader desires. */
+  readonly isIsolated?: boolean;
   /** It has left the set. */
   readonly forgotten: boolean;
 }
@@ -35,16 +38,16 @@ export class StopOrder {
       // Replicas of different revisions may depend on each other.
       (other) => dependsOn(other, unit) && !dependsOn(unit, other) && this.isEnding(other),
     );
-    if (!hasDependents) return false;
+    if (!hasDependents || unit.isIsolated === true) return hasDependents;
     const sinceMs = this.#waitingSinceMs.get(unit) ?? performance.now();
     this.#waitingSinceMs.set(unit, sinceMs);
     return performance.now() - sinceMs < stopOrderLimits.waitMsMax;
   }
 
   /** It is to stop, and has a process that is worth waiting for (O1, O2). */
-  isEnding({ replica, desired }: Ordered): boolean {
+  isEnding({ replica, desired, isIsolated }: Ordered): boolean {
     const process = processOf(replica.phase)?.process;
-    if (desired !== 'stopped' || process === undefined) return false;
+    if ((desired !== 'stopped' && isIsolated !== true) || process === undefined) return false;
     return performance.now() - (this.#killedAtMs.get(process) ?? Infinity) < stopOrderLimits.killedMs;
   }
 

@@ -36,6 +36,7 @@ import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
 import { drainLimitMs } from './draining.ts';
 import { LaunchGate } from './launch-gate.ts';
 import { Launcher } from './launcher.ts';
+import { needsContact } from './lease-stages.ts';
 import { hasOutput, type OutputReport, readOutput } from './output.ts';
 import type { PortBook } from './ports.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
@@ -68,6 +69,8 @@ interface Unit {
   desired: Assigned['desired'];
   /** It has left the set. */
   forgotten: boolean;
+  /** Its lease has expired (V6). */
+  isIsolated: boolean;
   /** An earlier agent started it, so its exit must be polled for. */
   adopted: boolean;
   /** The working directory of its next start, if it was adopted in another one. */
@@ -125,6 +128,8 @@ interface SupervisorOptions extends Pick<
   readonly healthFiles: HealthFiles;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
+  /** A replica of the service is stopped, or was killed, because its lease has expired. */
+  readonly onIsolated: (service: string) => void;
   /** The current URL of a service, if known. */
   readonly urlOf: (service: string) => string | undefined;
   /** Whether no replica of the service serves, so that one counts as running once it is ready (V8). */
@@ -199,6 +204,7 @@ export class Supervisor {
       left.push(this.#restore({ format: 1, replica: newReplica(assigned), ports: {} }, assigned));
     }
     await Promise.all(left);
+    this.#options.lease.guard.takeCharge();
     const every = (delayMs: number, poll: () => void): number =>
       this.#timers.push(setInterval(poll, delayMs));
     every(timing.adoptedPollMs, () => this.#pollLive());
@@ -219,6 +225,7 @@ export class Supervisor {
     for (const assigned of set.toSorted(stoppedFirst)) {
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned), {});
       unit.forgotten = false;
+      this.#options.lease.resumeRenewing(assigned);
       this.#changeHealth(unit, assigned);
       this.#changeIsolation(unit, assigned);
       changeNextStart(unit, assigned);
@@ -338,6 +345,7 @@ export class Supervisor {
       clearTimeout(unit.timeout);
       unit.restarts.clear();
     }
+    this.#options.lease.guard.close();
     this.#checks.close();
     this.#waits.close();
   }
@@ -350,6 +358,7 @@ export class Supervisor {
     const unit = this.#add({ ...replica, assigned: assigned ?? replica.assigned, wanted }, ports);
     unit.forgotten = assigned === undefined;
     unit.adopted = true;
+    if (unit.forgotten) this.#options.lease.stopRenewing(replica.assigned, { isInherited: true });
     this.#options.ports.adopt(assignmentId, ports);
     const recorded = processOf(phase);
     const isOver = phase.kind === 'waiting' || phase.kind === 'ended';
@@ -369,8 +378,9 @@ export class Supervisor {
     const startedAt = recorded?.startedAt ?? new Date().toISOString();
     if (process !== undefined && wanted === 'stopped' && this.#order.delays(unit))
       unit.replica = { ...unit.replica, wanted: 'running' }; // V10
+    if (process === undefined && this.#options.lease.stageOf(unit.replica.assigned) === 'ended')
+      this.#recordIsolation(unit);
     this.#input(unit, { kind: 'restored', process, startedAt, exit });
-    if (process !== undefined) this.#guard(unit, process);
     this.#want(unit);
   }
 
@@ -383,6 +393,7 @@ export class Supervisor {
       status,
       desired: replica.wanted,
       forgotten: false,
+      isIsolated: false,
       adopted: false,
       ending: false,
       isCleared: false,
@@ -405,6 +416,7 @@ export class Supervisor {
   }
 
   #forget(unit: Unit): void {
+    this.#options.lease.stopRenewing(unit.replica.assigned, { isInherited: false });
     unit.forgotten = true;
     unit.desired = 'stopped';
     this.#want(unit);
@@ -416,6 +428,7 @@ export class Supervisor {
     const before = unit.replica;
     const { replica: stepped, effects } = step(before, input, this.#options.timing);
     unit.replica = stepped;
+    if (stepped.phase.kind !== before.phase.kind || input.kind === 'restored') this.#guard(unit);
     unit.restarts.onStep(before, stepped);
     if (isAttempt(before.assigned)) this.#followAttempt(unit, before, input);
     const { replica } = unit;
@@ -459,7 +472,7 @@ export class Supervisor {
     const end = withResult(phase.end, {
       finishedMs: this.#options.records.lastRecordedMs(assigned.assignmentId) ?? Date.now(),
       lastLines: this.#lastLines(unit),
-      isCutOff: assigned.onIsolation === 'stop' && this.#options.lease.isOver,
+      isCutOff: this.#options.lease.stageOf(assigned) !== 'valid',
     });
     unit.replica = { ...unit.replica, phase: { kind: 'ended', end } };
   }
@@ -497,7 +510,7 @@ export class Supervisor {
       const limitMs = drainLimitMs(unit.replica, {
         drainSeconds: drainSecondsOf(assigned),
         isShuttingDown: this.#phase === 'draining',
-        isLeaseOver: lease.isOver,
+        isLeaseOver: lease.stageOf(assigned) !== 'valid',
       });
       if (performance.now() - sinceMs < limitMs) {
         clearTimeout(unit.wake);
@@ -549,7 +562,6 @@ export class Supervisor {
     unit.data = dataOf(launch.replica.assigned, this.#runtimeOf(unit));
     const { process, startedAt } = launched;
     this.#options.log({ assignment: assignmentId, pid: process.pid }, 'replica started');
-    this.#guard(unit, process);
     this.#input(unit, { kind: 'launched', process, startedAt });
   }
 
@@ -564,12 +576,13 @@ export class Supervisor {
     this.#waits.end(assignmentId);
   }
 
-  /** Ties a replica with `onIsolation: stop` to the node's lease (V6). */
-  #guard(unit: Unit, process: Handle): void {
-    const { assigned } = unit.replica;
-    if (assigned.onIsolation !== 'stop') return;
-    this.#options.lease.publish();
-    this.#runtimeOf(unit).guard(assigned, process);
+  /** Has the guard watch the process of a replica with `onIsolation: stop`, for as long as there is one (V6). */
+  #guard(unit: Unit): void {
+    const { lease } = this.#options;
+    const { assigned, phase } = unit.replica;
+    const live = processOf(phase);
+    if (live === undefined || assigned.onIsolation !== 'stop') lease.guard.release(assigned.assignmentId);
+    else lease.enforce(assigned, this.#runtimeOf(unit).guardTarget(assigned, live.process));
   }
 
   #wakeAfter(unit: Unit, delayMs: number): void {
@@ -605,16 +618,20 @@ export class Supervisor {
     this.#checks.change(unit.replica.assigned);
   }
 
-  /** Applies a changed `onIsolation` without a restart (V6). */
-  #changeIsolation(unit: Unit, { onIsolation }: Assigned): void {
+  /** Applies a changed `onIsolation` or lease without a restart (V6). */
+  #changeIsolation(unit: Unit, { onIsolation, leaseSeconds }: Assigned): void {
     const before = unit.replica;
-    if (before.assigned.onIsolation === onIsolation) return;
-    const { onIsolation: _onIsolation, ...rest } = before.assigned;
-    unit.replica = { ...before, assigned: { ...rest, ...(onIsolation !== undefined && { onIsolation }) } };
+    const { onIsolation: formerIsolation, leaseSeconds: formerSeconds, ...rest } = before.assigned;
+    if (formerIsolation === onIsolation && formerSeconds === leaseSeconds) return;
+    const assigned = {
+      ...rest,
+      ...(onIsolation && { onIsolation }),
+      ...(leaseSeconds !== undefined && { leaseSeconds }),
+    };
+    unit.replica = { ...before, assigned };
+    if (before.phase.kind === 'launching') this.#options.lease.enforce(assigned);
+    else this.#guard(unit);
     this.#saveOrLog(unit, before);
-    const live = processOf(unit.replica.phase);
-    if (onIsolation === undefined) this.#runtimeOf(unit).endGuard(unit.replica.assigned, live?.process);
-    else if (live !== undefined) this.#guard(unit, live.process);
   }
 
   #onHealth(assignmentId: string): void {
@@ -688,6 +705,8 @@ export class Supervisor {
 
   /** The main process has exited: kills its leftovers, then waits for its last output to reach the log. */
   async #onEnded(unit: Unit, process: Handle): Promise<void> {
+    // The guard may have killed it while this agent was stalled. That is no crash.
+    if (this.#options.lease.stageOf(unit.replica.assigned) === 'ended') this.#want(unit);
     const live = processOf(unit.replica.phase);
     if (unit.ending || live === undefined || !isSameHandle(live.process, process)) return;
     let leftOthers = false;
@@ -735,10 +754,14 @@ export class Supervisor {
 
   /** V6. `isServing`: S7 of replica.ts. */
   #want(unit: Unit, isServing = false): void {
-    const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && this.#options.lease.isOver;
+    const { lease } = this.#options;
+    const stage = lease.stageOf(unit.replica.assigned);
+    const isHeldBack = stage !== 'valid' || (needsContact(unit.replica) && !lease.isInContact);
     const wanted = isHeldBack ? 'stopped' : unit.desired;
+    if (stage === 'ordered' && !unit.isIsolated) this.#markIsolated(); // V10: all, before the first one stops
+    unit.isIsolated = stage !== 'valid';
     clearTimeout(unit.delayedStop);
-    if (wanted === 'stopped' && !isHeldBack && this.#order.delays(unit)) {
+    if (wanted === 'stopped' && (stage === 'valid' || stage === 'ordered') && this.#order.delays(unit)) {
       unit.delayedStop = setTimeout(() => this.#want(unit, isServing), this.#options.timing.stoppingPollMs); // V10
       return;
     }
@@ -749,12 +772,37 @@ export class Supervisor {
     }
     if (unit.desired === 'stopped' && unit.status.reason === 'ISOLATED') this.#report(unit); // The leader waits for STOPPED.
     if (wanted === 'stopped') unit.endHold?.();
+    if (unit.isIsolated) this.#recordIsolation(unit);
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
+    const live = processOf(unit.replica.phase);
+    if (stage === 'ended' && live !== undefined) this.#signal(unit, live.process, 'SIGKILL'); // The guard may be dead.
+  }
+
+  #markIsolated(): void {
+    for (const unit of this.#units.values())
+      unit.isIsolated = this.#options.lease.stageOf(unit.replica.assigned) !== 'valid';
+  }
+
+  /** Does nothing for a replica that does not run, is to stop anyway, or has ended with a reboot. */
+  #recordIsolation({ replica: { assigned, phase }, desired }: Unit): void {
+    const { lease, logs, onIsolated } = this.#options;
+    if ((phase.kind !== 'starting' && phase.kind !== 'running') || desired !== 'running' || !lease.wasGranted)
+      return;
+    logs.note(
+      assigned.assignmentId,
+      'this replica is stopped: its node had no contact with the leader until its lease expired',
+    );
+    onIsolated(assigned.service);
   }
 
   #pollLease(): void {
+    const { lease } = this.#options;
+    const { isOver } = lease;
+    lease.guard.ensure();
     for (const unit of this.#units.values()) {
-      if (unit.replica.assigned.onIsolation === 'stop') this.#want(unit);
+      const { assigned, phase } = unit.replica;
+      const isSteady = !isOver && !unit.isIsolated && phase.kind === 'running';
+      if (assigned.onIsolation === 'stop' && !isSteady) this.#want(unit);
     }
   }
 
@@ -826,6 +874,7 @@ export class Supervisor {
     const { assignmentId } = assigned;
     if (this.#units.get(assignmentId) !== unit) return;
     this.#units.delete(assignmentId);
+    this.#options.lease.resumeRenewing(assigned);
     this.#launcher.teardown(assigned, 'removed');
   }
 }

@@ -50,8 +50,6 @@ export interface RuntimeOptions {
   readonly directory: string;
   /** `imageOf`, `imageVolumesOf`, `endpointOf` or `warningsOf` has changed for a replica that runs. */
   readonly onReport: (assignmentId: string) => void;
-  /** See lease.ts. */
-  readonly leaseFile: string;
   /** U4: where the agent reads the output of an assignment. */
   readonly logFileOf: (assignmentId: string) => string;
   /** The runtime's own file for an assignment, in a form of its choice. */
@@ -259,13 +257,8 @@ export interface Runtime {
   measure(assigned: Assigned, handle: Handle): Measured | undefined;
   /** A message if `memory` bytes exceed the start's limit. */
   outOfMemory(assigned: Assigned, memory: number): string | undefined;
-  /**
-   * Kills the start when the node's lease expires (lease.ts), even while no agent runs. Called before the start without a
-   * handle, after it with one, and again by each agent.
-   */
-  guard(assigned: Assigned, handle: Handle | undefined): void;
-  /** Ends the guards of the start, which then needs no lease. `handle`: undefined if it has no process. */
-  endGuard(assigned: Assigned, handle: Handle | undefined): void;
+  /** How the guard finds and kills the start (lease-guard.ts). `handle` is undefined before the start. */
+  guardTarget(assigned: Assigned, handle: Handle | undefined): GuardTarget;
   /** True when no process of the start is left, and `endOf` is final. */
   isGone(assigned: Assigned, handle: Handle): boolean;
   /** How the last start ended; undefined if nothing recorded it. */
@@ -305,4 +298,12 @@ export interface Runtime {
   release(assigned: Assigned): void;
   /** Removes everything that the runtime keeps for a removed replica, except its logs. May throw. */
   remove(assigned: Assigned): void;
+}
+
+export interface GuardTarget {
+  readonly handle: Handle | undefined;
+  /** The mark of all the replica's processes. */
+  readonly mark: number;
+  /** A command that kills the replica if it runs as another user. */
+  readonly killer?: readonly string[];
 }

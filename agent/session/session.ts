@@ -6,7 +6,7 @@
 //     was paused.
 // E4. Nothing is queued here. Senders repeat unsent messages on the next connection.
 // E5. A repeated failure is logged only occasionally, so an agent that is refused for days does not fill its disk.
-// E6. The hello renews the lease only with the complete set that answers it. Until then, the replicas may have successors elsewhere.
+// E6. A session renews the lease only from the complete set that answers its hello. Until then, the replicas may have successors elsewhere.
 
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
@@ -100,6 +100,7 @@ export class Session {
   #receivedMs = 0;
   #beatMs = 0;
   #greetedSeconds = 0;
+  #hasCompleteSet = false;
   /** The last logged end of a session, by URL. */
   readonly #logged = new Map<string, { readonly reason: string; readonly atMs: number }>();
 
@@ -212,7 +213,7 @@ export class Session {
     socket.on('open', () => isCurrent() && this.#greet(socket, url));
     socket.on('pong', (data) => {
       this.#receivedMs = performance.now();
-      if (isCurrent() && this.#state.kind === 'live') this.#options.onAcknowledged(Number(data));
+      if (isCurrent() && this.#hasCompleteSet) this.#options.onAcknowledged(Number(data));
     });
     socket.on('message', (data) => isCurrent() && this.#onData(data));
     socket.on('close', () => {
@@ -227,6 +228,7 @@ export class Session {
     );
     this.#enter({ kind: 'greeting', socket, url, timer });
     this.#greetedSeconds = bootSeconds();
+    this.#hasCompleteSet = false;
     socket.send(JSON.stringify(this.#options.hello(this.#ownEnd.address)));
   }
 
@@ -247,8 +249,10 @@ export class Session {
     if (message.type === 'peers') return this.#onPeers(message, this.#state);
     const reason = this.handlers.dispatch(message);
     // E6
-    if (reason === undefined && message.type === 'assignments' && message.complete)
+    if (reason === undefined && message.type === 'assignments' && message.complete) {
+      this.#hasCompleteSet = true;
       this.#options.onAcknowledged(this.#greetedSeconds);
+    }
     return reason;
   }
 

@@ -425,6 +425,12 @@ export type CommandBody =
     })
   /** Makes a node `unknown`, and its stateless replicas lost. Refused when its resourceVersion has moved. */
   | (Fenced & { readonly kind: 'node.unreachable'; readonly node: string; readonly resourceVersion: string })
+  /** Removes open leases of a node, which have ended. */
+  | (Fenced & {
+      readonly kind: 'node.endLeases';
+      readonly node: string;
+      readonly leases: readonly { readonly replica: string; readonly since: number }[];
+    })
   /** Records the progress of a joining peer. */
   | (Fenced & {
       readonly kind: 'machine.progress';
@@ -571,6 +577,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'rollout.fallback': 4,
   'node.state': 1,
   'node.unreachable': 3,
+  'node.endLeases': 5,
   'event.record': 1,
   'level.raise': 1,
   'node.register': 1,

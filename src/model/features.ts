@@ -13,6 +13,7 @@ export { federationModel } from '../features/federation/schema.ts';
 export { generatedSecretModel } from '../features/generated-secrets/schema.ts';
 export { gitModel } from '../features/git/schema.ts';
 export { imageModel } from '../features/images/schema.ts';
+export { isolationStopModel } from '../features/isolation-stops/schema.ts';
 export { llmModel } from '../features/llm/schema.ts';
 export { pathModel } from '../features/paths/schema.ts';
 export { placeModel } from '../features/places/schema.ts';

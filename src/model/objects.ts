@@ -47,6 +47,7 @@ import { fallbackSchema } from './services/fallback-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
 import { leftUpdatesSchema, replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
+import { leaseShape, nodeLeaseShape } from './services/lease-schema.ts';
 import { metricsSchema } from './services/metrics-schema.ts';
 import { modelSchema } from './services/model-schema.ts';
 import { mountedFilesSchema } from './services/mounted-files-schema.ts';
@@ -459,6 +460,7 @@ const nodeSchema = z.strictObject({
         .optional()
         .describe('It was removed by force, and is deleted once its replicas may be replaced.'),
       returnedAt: timestampSchema.optional().describe('When it last came back after being down.'),
+      ...nodeLeaseShape,
       leftData: leftDataSchema,
       leftUpdates: leftUpdatesSchema,
       deletedVolumes: deletedVolumesSchema,
@@ -572,6 +574,7 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Evicted from its node: its agent stops it, and it does not run again.'),
       onIsolation: z.literal('stop').optional().describe('As in its service.'),
+      ...leaseShape,
       hooks: hooksSchema.optional().describe('Hooks that its agent runs before it starts.'),
       held: z
         .literal(true)

@@ -16,6 +16,7 @@ export { dnsRecordFeature } from '../features/dns-records/feature.ts';
 export { federationFeature } from '../features/federation/feature.ts';
 export { gitFeature } from '../features/git/feature.ts';
 export { imageFeature } from '../features/images/feature.ts';
+export { isolationStopFeature } from '../features/isolation-stops/feature.ts';
 export { llmFeature } from '../features/llm/feature.ts';
 export { metricsFeature } from '../features/metrics/feature.ts';
 export { otelFeature } from '../features/otel/feature.ts';

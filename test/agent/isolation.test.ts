@@ -1,20 +1,23 @@
 // Services that must not run twice, on a node that lost contact: `onIsolation: stop`.
 
 import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bootSeconds, Lease } from '../../agent/replicas/lease.ts';
-import { endGuard, type Guarded, guardFileOf, startGuard } from '../../agent/runtimes/process/lease-guard.ts';
 import { identify, markOf } from '../../agent/runtimes/process/process-table.ts';
 import { present } from '../../src/lib/assert.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
+import type { FakeGateway } from './fake-gateway.ts';
 import {
   agentFor,
+  agentProcess,
   assigned,
   forever,
   gateway,
+  guardsOf,
   isPidAlive,
   leaseFileOf,
   quick,
@@ -79,11 +82,11 @@ test('a changed `onIsolation` applies to the process that runs', async () => {
   const { pid: former = 0 } = await leader.status('former', { state: 'running' });
   const { pid: later = 0 } = await leader.status('later', { state: 'running' });
   const [leaseFile = ''] = [...leader.agentIds].map(leaseFileOf);
-  const isGuarded = (assignmentId: string, pid: number): boolean =>
-    existsSync(guardFileOf({ leaseFile, assignmentId, process: present(identify(pid), 'it runs') }));
-  await until('the guard runs', () => isGuarded('former', former));
+  const isGuarded = (pid: number): boolean =>
+    guardsOf(leaseFile).some((guard) => readOr(`/proc/${guard}/cmdline`).includes(` '${pid}' `));
+  await until('the guard runs', () => isGuarded(former));
   leader.desire(free, { ...assigned('later', script(forever), 1), onIsolation: 'stop' });
-  await until('another one is guarded', () => isGuarded('later', later) && !isGuarded('former', former));
+  await until('another one is guarded', () => isGuarded(later) && !isGuarded(former));
   leader.greet = (socket) => socket.close();
   leader.drop();
   await until('it is stopped', () => !isPidAlive(later));
@@ -109,73 +112,140 @@ test('it runs on while an agent is restarted, and its replacement knows its fenc
   expect(leader.statuses.at(-1)).toMatchObject({ assignmentId: 'single', state: 'running', pid });
 });
 
-/** Guards without an agent, with a lease that lasts until `endLease`. */
-function guardRig() {
-  const leaseFile = join(temporaryDirectory(), 'lease');
-  const end = (inSeconds: number): void =>
-    writeFileSync(leaseFile, `${Math.round((bootSeconds() + inSeconds) * 100)}\n`);
-  end(1_000);
-  const replica = { leaseFile, assignmentId: 'a', mark: markOf(leaseFile, 'a') };
-  const run = () => {
-    const marked = `ulimit -S -w ${replica.mark} || ulimit -S -x ${replica.mark}; exec sleep 1000`;
-    const child = spawn('/bin/sh', ['-c', marked], { stdio: 'ignore' });
-    onTestFinished(() => void child.kill('SIGKILL'));
-    const ended = new Promise((resolve) => child.once('exit', (_code, signal) => resolve(signal)));
-    return { child, ended, guarded: { ...replica, process: present(identify(child.pid ?? 0), 'it runs') } };
-  };
-  return { starting: { ...replica, process: undefined }, run, endLease: () => end(-1) };
+function cutOff(leader: FakeGateway): () => void {
+  leader.greet = (socket) => socket.close();
+  leader.drop();
+  return () => void (leader.greet = (socket) => leader.welcome(socket));
 }
 
-/** The pid of the guard of a process, once that runs. */
-const guardOf = (guarded: Guarded): Promise<number> =>
-  until('the guard runs', () => Number(readFileSync(guardFileOf(guarded), 'utf8')) || false);
+const isolationReports = (leader: FakeGateway) =>
+  leader.messages.filter((message) => message.type === 'isolation');
 
-test('without any agent, the guard kills the replica when the lease is over, and ends with it', async () => {
-  const { run, endLease } = guardRig();
-  const { ended, guarded } = run();
-  startGuard(guarded);
-  const guard = await guardOf(guarded);
-  startGuard(guarded);
-  await until('another guard took its place', () => !isPidAlive(guard));
-  expect(isPidAlive(guarded.process.pid)).toBe(true);
-  endLease();
-  expect(await ended).toBe('SIGKILL');
-  await until('the guard has ended', () => !existsSync(guardFileOf(guarded)));
+test('a long lease outlasts the short one, and the stop is reported until the leader has recorded it', async () => {
+  const leader = await gateway();
+  leader.release = 5;
+  leader.desire(once('short'), { ...once('long'), service: 'db', leaseSeconds: 300 });
+  await agentFor(leader, { timing: { ...quick, lease: { overMs: 2_000, killMs: 2_500 } } });
+  const { pid: short = 0 } = await leader.status('short', { state: 'running' });
+  const { pid: long = 0 } = await leader.status('long', { state: 'running' });
+  const reconnect = cutOff(leader);
+  await until('the short lease has ended', () => !isPidAlive(short));
+  reconnect();
+  await until('the report is repeated', () => isolationReports(leader).length >= 2);
+  const [first, second] = isolationReports(leader);
+  expect([first?.services, second, isPidAlive(long)]).toEqual([['web'], first, true]);
 });
 
-test('the guard of a crashed process may end after the next one started, which stays guarded', async () => {
-  const { run, endLease } = guardRig();
-  const crashed = run();
-  startGuard(crashed.guarded);
-  const slow = await guardOf(crashed.guarded);
-  process.kill(slow, 'SIGSTOP');
-  crashed.child.kill('SIGKILL');
-  await crashed.ended;
-  const { ended, guarded } = run();
-  startGuard(guarded);
-  await until('it has a guard of its own', async () => (await guardOf(guarded)) !== slow);
-  process.kill(slow, 'SIGCONT');
-  await until('the first guard has ended', () => !isPidAlive(slow));
-  expect(existsSync(guardFileOf(guarded))).toBe(true);
-  endLease();
-  expect(await ended).toBe('SIGKILL');
+test('at the end of a long lease, a database is asked to stop after its client, even if that ignores the signal', async () => {
+  const leader = await gateway();
+  const file = join(temporaryDirectory(), 'signals');
+  const member = (service: string, delayMs: number): Assigned => {
+    const note = (text: string): string => `require('fs').appendFileSync('${file}', '${text}')`;
+    const program = script(
+      `process.on('SIGTERM', () => setTimeout(() => ${note(`${service} `)}, ${delayMs})); ${note('.')}; ${forever}`,
+    );
+    const workload = { ...program, app: 'shop', stop: { signal: 'SIGTERM', graceSeconds: 600 } } as const;
+    return { ...once(service), service, workload, leaseSeconds: 18 };
+  };
+  leader.desire(member('db', 0), { ...member('web', 100), dependencies: ['db'] });
+  await agentFor(leader, { timing: { ...quick, lease: { overMs: 1_000, killMs: 2_000 } } });
+  const { pid = 0 } = await leader.status('db', { state: 'running' });
+  await until('both handle the signal', () => readOr(file) === '..');
+  cutOff(leader);
+  await until('it is killed', () => !isPidAlive(pid));
+  expect(readOr(file)).toBe('..web db ');
 });
 
-test('the guard of a start kills a process that no agent has learned of', async () => {
-  const { starting, run, endLease } = guardRig();
-  startGuard(starting);
-  onTestFinished(() => endGuard(starting));
-  const { ended } = run();
-  endLease();
-  expect(await ended).toBe('SIGKILL');
+test('a replica that was killed while no agent ran is reported by the next one', async () => {
+  const leader = await gateway();
+  leader.release = 5;
+  leader.desire(once('single'));
+  const dataDir = temporaryDirectory();
+  const first = agentProcess(leader, dataDir);
+  const { pid = 0 } = await leader.status('single', { state: 'running' });
+  await first.kill();
+  await until('the guard has killed it', () => !isPidAlive(pid));
+  await agentFor(leader, { dataDir });
+  expect(await until('it is reported', () => isolationReports(leader)[0])).toMatchObject({
+    services: ['web'],
+  });
 });
 
-test('the guard of a process replaces that of its start', () => {
-  const { starting, run } = guardRig();
-  startGuard(starting);
-  expect(existsSync(guardFileOf(starting))).toBe(true);
-  startGuard(run().guarded);
-  expect(existsSync(guardFileOf(starting))).toBe(false);
+/** A lease without an agent, which is renewed until `endLease`. */
+function guardRig() {
+  const one = new Lease('agent', { overMs: 1_000, killMs: 2_000 }, () => {}, temporaryDirectory());
+  one.renew(bootSeconds());
+  const renewals = setInterval(() => one.renew(bootSeconds()), 50);
+  onTestFinished(() => clearInterval(renewals));
+  one.guard.takeCharge();
+  const run = (replica: Assigned, { isKnown = true } = {}) => {
+    const mark = markOf(one.file, replica.assignmentId);
+    const child = spawn('/bin/sh', ['-c', `ulimit -S -w ${mark} || ulimit -S -x ${mark}; exec sleep 1000`], {
+      stdio: 'ignore',
+    });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const handle = present(identify(child.pid ?? 0), 'it runs');
+    one.enforce(replica, { mark, handle: isKnown ? handle : undefined });
+    return {
+      pid: handle.pid,
+      ended: new Promise((resolve) => child.once('exit', (_code, signal) => resolve(signal))),
+    };
+  };
+  const guards = (): Promise<number[]> =>
+    until('one guard runs', () => {
+      const pids = guardsOf(one.file);
+      return pids.length === 2 && pids;
+    });
+  return { lease: one, run, guards, endLease: () => clearInterval(renewals) };
+}
+
+test('one guard kills each replica at the end of its lease, also one that no agent has learned of', async () => {
+  const { run, guards, endLease } = guardRig();
+  const [known, unknown] = [run(once('a')), run(once('b'), { isKnown: false })];
+  const long = run({ ...once('c'), leaseSeconds: 300 });
+  await guards();
+  endLease();
+  expect([await known.ended, await unknown.ended, isPidAlive(long.pid)]).toEqual([
+    'SIGKILL',
+    'SIGKILL',
+    true,
+  ]);
+});
+
+test.each([0, 1])(
+  'the guard outlives the death of its process %i, and ends with its last replica',
+  async (at) => {
+    const { lease: one, run, guards, endLease } = guardRig();
+    const { ended } = run(once('a'));
+    process.kill((await guards())[at]!, 'SIGKILL');
+    endLease();
+    expect(await ended).toBe('SIGKILL');
+    await until('the guard has ended', () => guardsOf(one.file).length === 0);
+  },
+);
+
+test('an agent replaces a guard that was killed as a whole', async () => {
+  const leader = await gateway();
+  leader.desire(once('single'));
+  await agentFor(leader);
+  await leader.status('single', { state: 'running' });
+  const [file = ''] = [...leader.agentIds].map(leaseFileOf);
+  await until('the guard runs', () => guardsOf(file).length === 2);
+  const killed = guardsOf(file);
+  for (const pid of killed) process.kill(pid, 'SIGKILL');
+  await until('another guard runs', () => guardsOf(file).filter((pid) => !killed.includes(pid)).length === 2);
+});
+
+test('renewals do not count for a replica that has left the set', async () => {
+  const { lease: one, run } = guardRig();
+  const [left, staying] = [run(once('a')), run(once('b'))];
+  one.stopRenewing(once('a'), { isInherited: false });
+  expect([await left.ended, isPidAlive(staying.pid)]).toEqual(['SIGKILL', true]);
+});
+
+test('a machine that has just booted has no lease, however long that is', () => {
+  const one = new Lease('agent', lease, () => {}, temporaryDirectory());
+  expect(one.stageOf({ ...once('a'), leaseSeconds: 2 ** 31 })).toBe('ended');
 });
 
 test('a lease that cannot be written is over until it can', () => {

@@ -13,6 +13,7 @@ import { findStarted, identify, isAlive } from '../../agent/runtimes/process/pro
 import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { type AgentTiming, defaultTiming } from '../../agent/timing.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { killHard, killServicesBelow, removeTestDirectory } from '../e2e/leftovers.ts';
 import { builtFile } from '../lib/built.ts';
@@ -111,6 +112,12 @@ export function killServices(fake: FakeGateway): void {
 
 export const leaseFileOf = (agentId: string): string =>
   new Lease(agentId, defaultTiming.lease, () => {}).file;
+
+/** The processes of the guards that read this lease. */
+export const guardsOf = (leaseFile: string): number[] =>
+  readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => readOr(`/proc/${pid}/cmdline`).includes(`\0orion-guard\0${leaseFile}\0`));
 
 /** False for a zombie, too: nobody may be there to reap what outlived its parent. */
 export function isPidAlive(pid: number): boolean {

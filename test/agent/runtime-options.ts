@@ -21,7 +21,6 @@ export function runtimeOptions(directory: string): RuntimeOptions {
     directory,
     archives: new ArchiveClient(nodeHttp, () => []),
     onReport: () => {},
-    leaseFile: '/nowhere/lease',
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
     eventLoops: new EventLoops('an-agent', directory),

@@ -374,6 +374,22 @@ test('the disks of volumes count as filling, and one that is missing fires', asy
   expect(await it.after(70)).toEqual(['firing disk-filling n2', 'firing disk-unavailable n3']);
 });
 
+test('a node that stops services for their lease has an event each time, and fires the second time', async () => {
+  const it = await AlertWorld.with({ services: { db: {} } });
+  const { lab } = it.world;
+  lab.raiseLevel(5);
+  const report = (id: string): unknown =>
+    it.world.run({ kind: 'node.isolated', fence: lab.fence, node: 'n1', id, services: ['db'] });
+  for (const id of ['a', 'a']) report(id);
+  expect(await it.after(70)).toEqual([]);
+  report('b');
+  expect(await it.after(70)).toEqual(['firing node-isolated n1']);
+  expect([...lab.state.events.values()].find(({ spec }) => spec.reason === 'LeaseExpired')).toMatchObject({
+    spec: { regarding: { name: 'db' } },
+    status: { count: 2 },
+  });
+});
+
 test('a volume that is held back fires, with the ways out', async () => {
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const { world } = it;

@@ -58,6 +58,9 @@ export const coverage: readonly Entry[] = [
     `Node.state=unknown Node.state=down Assignment.state=lost Service.nodes.isDown replica=NODE_DOWN replica=ISOLATED`,
     'node-down',
   ),
+  alerted('Node.isolations', 'node-isolated'),
+  alerted('Node.leases', 'node-down'),
+  alerted('Volume.lagSeconds', 'volume-copy-old'),
   alerted('Node.engineProblem', 'engine-failing'),
   alerted('Node.paths.state=unresponsive', 'path-unresponsive'),
   alerted(

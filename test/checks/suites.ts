@@ -20,6 +20,8 @@ const simWhole = (seeds: number) =>
   search('sim-whole', `sim/whole/main.js --seeds ${seeds} --from $ORION_TEST_SEED`);
 const simVolumes = (seeds: number | string) =>
   search('sim-volumes', `sim/whole/volumes/main.js --seeds ${seeds}`);
+const simLeases = (seeds: number) =>
+  search('sim-leases', `sim/whole/volumes/main.js --leases --seeds ${seeds}`);
 const simMirrors = (seeds: number) => search('sim-mirrors', `sim/whole/mirrors/main.js --seeds ${seeds}`);
 const crash = (size: string) => search('crash', `crash/main.js ${size} --seed $ORION_TEST_SEED`);
 
@@ -55,7 +57,9 @@ export const landingTier: readonly Suite[] = [
   staticCheck('types', 'npm run -s types'),
   staticCheck('dead-code', 'npm run -s dead'),
   staticCheck('format', 'npm run -s format:check'),
-  ...[simVolumes(50), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')].map(brief),
+  ...[simVolumes(50), simLeases(6), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')].map(
+    brief,
+  ),
 ];
 
 const group = (name: string, suites: readonly Suite[]): Group => ({ name, suites });
@@ -141,6 +145,7 @@ export const groups: readonly Group[] = [
       tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
     ),
     withSizes({ SEEDS: [275, 675] }, simVolumes('$SEEDS')),
+    simLeases(120),
     simMirrors(100),
     search('bitflip', 'bitflip/main.js --seed $ORION_TEST_SEED'),
     crash('--scripts 2 --cuts 100'),

@@ -4,10 +4,11 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { until } from '../e2e/until.ts';
 import { dataOf, first, formCluster, onAll, provision, second, third } from '../machines/fleet.ts';
-import { type Machine, share } from '../machines/machine.ts';
+import { control, type Machine, share } from '../machines/machine.ts';
 import type { Steps } from '../machines/steps.ts';
 import { systemRestic } from '../volumes/backup-tools.ts';
 import type { RealApp } from './app.ts';
@@ -88,6 +89,18 @@ export function journey(): Steps {
       await forAllApps(({ name }) => first.type(`orion volume move app/${name} ${third.name}`));
       await assertIntact();
       for (const app of apps) await untilSurvives(app, [third]);
+    },
+
+    'a switch that is off for 30 s restarts nothing': async () => {
+      const starts = (): Promise<string> =>
+        third.root(`docker inspect -f '{{.Name}} {{.State.StartedAt}}' $(docker ps -q) | sort`);
+      const before = await starts();
+      await control('lan', 'ip', 'link', 'set', 'br0', 'down');
+      await sleep(30_000);
+      await control('lan', 'ip', 'link', 'set', 'br0', 'up');
+      for (const app of apps) await untilSurvives(app, [third]);
+      await assertIntact();
+      assert.equal(await starts(), before);
     },
 
     'after a pulled plug, they continue from their copies without a command': async () => {

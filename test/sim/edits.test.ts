@@ -11,15 +11,19 @@ import { applyEdits } from './mutations/mutation.ts';
 import { appMutations } from './whole/apps/mutations.ts';
 import { mirrorMutations } from './whole/mirrors/mutations.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
-import { volumeMutations } from './whole/volumes/mutations.ts';
+import { leaseMutations, volumeMutations } from './whole/volumes/mutations.ts';
 
-test.each([...mutations, ...wholeMutations, ...appMutations, ...volumeMutations, ...mirrorMutations])(
-  'the mutation applies to $file: $name',
-  (mutation) => {
-    const source = readFileSync(join(projectRoot, mutation.file), 'utf8');
-    expect(applyEdits(source, mutation)).not.toBe(source);
-  },
-);
+test.each([
+  ...mutations,
+  ...wholeMutations,
+  ...appMutations,
+  ...volumeMutations,
+  ...leaseMutations,
+  ...mirrorMutations,
+])('the mutation applies to $file: $name', (mutation) => {
+  const source = readFileSync(join(projectRoot, mutation.file), 'utf8');
+  expect(applyEdits(source, mutation)).not.toBe(source);
+});
 
 test.each(Object.entries(bugs))('the broken build for the check %s applies', (_check, bug) => {
   expect(brokenText(bug)).toContain(bug.replace[1]);

@@ -59,10 +59,13 @@ export async function simulateWhole(mutation: Mutation): Promise<(seed: number) 
 }
 
 /** The same for the simulator of volumes. */
-export async function simulateVolumes(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
+export async function simulateVolumes(
+  mutation: Mutation,
+  story: 'runVolumes' | 'runLeases' = 'runVolumes',
+): Promise<(seed: number) => Promise<Outcome>> {
   const built = await rebuildWith(mutation, 'test/sim/whole/volumes/run.ts');
-  const { runVolumes } = built as { readonly runVolumes: (seed: number) => Promise<Outcome> };
-  return (seed) => runVolumes(seed);
+  const stories = built as Record<typeof story, (seed: number) => Promise<Outcome>>;
+  return (seed) => stories[story](seed);
 }
 
 /** The same for synchronous volumes. */

@@ -21,7 +21,7 @@ import { mirrorMutations } from './whole/mirrors/mutations.ts';
 import { wholeMutants } from './whole/mutants.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
 import { runWhole } from './whole/run.ts';
-import { volumeMutations } from './whole/volumes/mutations.ts';
+import { leaseMutations, volumeMutations } from './whole/volumes/mutations.ts';
 
 export interface Suspect {
   readonly name: string;
@@ -89,6 +89,11 @@ export const suspects: readonly Suspect[] = [
     name: `whole: volumes: ${mutation.name}`,
     source: mutation.source,
     hunt: async (options: HuntOptions) => huntWhole(await simulateVolumes(mutation), options),
+  })),
+  ...leaseMutations.map((mutation) => ({
+    name: `whole: leases: ${mutation.name}`,
+    source: mutation.source,
+    hunt: async (options: HuntOptions) => huntWhole(await simulateVolumes(mutation, 'runLeases'), options),
   })),
   ...mirrorMutations.map((mutation) => ({
     name: `whole: mirrors: ${mutation.name}`,

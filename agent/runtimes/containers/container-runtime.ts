@@ -24,10 +24,10 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { createDirectory } from '../../mounts/directories.ts';
 import { withVolumePaths } from '../../volumes/paths.ts';
-import { endGuard, startGuard } from '../process/lease-guard.ts';
 import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
 import { usageOf } from '../process/process-usage.ts';
 import {
+  type GuardTarget,
   type Attached,
   type AttachOptions,
   type BesideEnd,
@@ -282,17 +282,14 @@ export class ContainerRuntime implements Runtime {
   /** The kernel keeps containers within their limits. */
   outOfMemory(): undefined {}
 
-  guard(assigned: Assigned, handle: Handle | undefined): void {
-    const { assignmentId } = assigned;
-    const { agentId, leaseFile } = this.#options;
+  guardTarget(assigned: Assigned, handle: Handle | undefined): GuardTarget {
     const container = this.#containerOf(assigned);
     const { socket } = this.#choice; // The container runs on without its engine.
-    const killer = container === undefined || socket === undefined ? [] : killCommand(socket, container);
-    startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId, killer });
-  }
-
-  endGuard({ assignmentId }: Assigned, handle: Handle | undefined): void {
-    endGuard({ process: handle, leaseFile: this.#options.leaseFile, assignmentId });
+    const killer =
+      container === undefined || socket === undefined || process.getuid?.() === 0
+        ? []
+        : killCommand(socket, container);
+    return { handle, mark: markOf(this.#options.agentId, assigned.assignmentId), killer };
   }
 
   isGone(assigned: Assigned, handle: Handle): boolean {

@@ -25,6 +25,7 @@ import { type Entries, programs } from '../entries.ts';
 import { wasKilledByMachine } from '../oom-log.ts';
 import { expand } from '../placeholders.ts';
 import type {
+  GuardTarget,
   AttachOptions,
   Attached,
   BesideEnd,
@@ -41,7 +42,6 @@ import type {
   Started,
 } from '../runtime.ts';
 import { controllers, memoryKillsIn } from './cgroups.ts';
-import { endGuard, startGuard } from './lease-guard.ts';
 import {
   bootId,
   type Family,
@@ -187,13 +187,8 @@ export class ProcessRuntime implements Runtime {
     return `it used ${mebibytes(exact)} of memory, and its limit is ${mebibytes(limit)}`;
   }
 
-  guard({ assignmentId }: Assigned, handle: Handle | undefined): void {
-    const { agentId, leaseFile } = this.#options;
-    startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId });
-  }
-
-  endGuard({ assignmentId }: Assigned, handle: Handle | undefined): void {
-    endGuard({ process: handle, leaseFile: this.#options.leaseFile, assignmentId });
+  guardTarget({ assignmentId }: Assigned, handle: Handle | undefined): GuardTarget {
+    return { handle, mark: markOf(this.#options.agentId, assignmentId) };
   }
 
   isGone({ assignmentId }: Assigned, handle: Handle): boolean {

@@ -8,6 +8,7 @@ import { withoutConsequences } from './causes.ts';
 import { findClocks } from './find-clocks.ts';
 import { findInCluster } from './find-cluster.ts';
 import { findDamage } from './find-damage.ts';
+import { findIsolations } from './find-isolations.ts';
 import { findFailedRuns } from './find-jobs.ts';
 import { findMachines } from './find-machines.ts';
 import { findMembers } from './find-members.ts';
@@ -46,6 +47,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findFailedRuns,
   findVolumes,
   findPlaces,
+  findIsolations,
   findDamage,
   findStateBackup,
   findTargets,

@@ -33,8 +33,9 @@ export function commitEpoch(
   const latest = Math.max(epoch, origin.kind === 'copy' ? origin.generation.epoch : 0);
   const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
   const next = latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1);
+  const { lagSeconds: _lagSeconds, ...idle } = withoutWork(overlay, volume.status, error);
   const status: Volume['status'] = {
-    ...withField(withoutWork(overlay, volume.status, error), 'holders', swapped),
+    ...withField(idle, 'holders', swapped),
     ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
     phase: 'ready',
     node,

@@ -34,6 +34,7 @@ import { withNewDevice } from './state/devices.ts';
 
 export const failoverAppliers = {
   'volume.holders': setHolders,
+  'volume.lag': setLag,
   'volume.failover': failOverManually,
   'volume.autoFailover': failOverAutomatically,
   'volume.recover': recover,
@@ -56,6 +57,16 @@ function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.ho
   return { kind: 'done' };
 }
 
+function setLag(overlay: Overlay, { volumes, seconds }: CommandOf<'volume.lag'>): ApplyResult {
+  const lag = Object.keys(seconds).length === 0 ? undefined : { ...seconds };
+  for (const one of volumes) {
+    const volume = planned(overlay, one);
+    if (volume?.status.fence?.acknowledged !== true) return stale(`volume "${one.name}" has changed`);
+    overlay.put('volume', { ...volume, status: withField(volume.status, 'lagSeconds', lag) });
+  }
+  return { kind: 'done' };
+}
+
 function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'>): ApplyResult {
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'on request' });
   return obstacle === undefined ? { kind: 'done' } : refused('CONFLICT', ['failover-blocked', obstacle]);
@@ -74,7 +85,7 @@ function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.auto
   if (givesUpSynced) return stale('only a user gives up synced writes'); // M3 of mirrors.ts
   if (!(isFenced || isLossless(command)) || (command.isOwnerOutdated && overlay.level < 4))
     return stale('the owner may still run the services');
-  const extent = `, about ${secondsText(command.lostSeconds)} of them`;
+  const extent = `, ${overlay.level < 5 ? 'about' : 'up to about'} ${secondsText(command.lostSeconds)} of them`;
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'automatically', extent });
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }

@@ -4,17 +4,28 @@
 // F2. A replica that had it from its creation never ran without it. If an existing one gets it, the owner must acknowledge a new fence.
 // F3. So a new owner, which gets only new replicas, inherits the acknowledgement: it may fail before it has said anything.
 // F4. A group with current mirrors has no fence, so it needs no quorum. Without them it has one, since a user may fail it over.
+// F5. These replicas have the group's long lease, unless their own service or job says `onIsolation: stop`. The owner may not hear that a
+//     lease was shortened, so the former length counts until it has acknowledged a new id of the fence. The fence holds meanwhile.
 
 import type { ApplyResult } from '../../model/command.ts';
+import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Service } from '../../model/objects.ts';
+import { awaitsAcknowledgement, type Fence } from '../../model/services/leases.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { groupsOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
-import { automaticFailoverOf, failsOverByItself, isExpendable } from '../../model/volumes/policy.ts';
+import {
+  automaticFailoverOf,
+  failsOverByItself,
+  isExpendable,
+  leaseSecondsOf,
+} from '../../model/volumes/policy.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { withField } from '../../server/state/with-field.ts';
+
+type Isolation = Pick<Assignment['spec'], 'onIsolation' | 'leaseSeconds' | 'formerLeaseSeconds'>;
 
 export function fenceGroups(overlay: Overlay): void {
   if (!concernsFences(overlay)) return;
@@ -25,18 +36,21 @@ export function fenceGroups(overlay: Overlay): void {
       losslessTargetOf(group.volumes) === undefined; // F4
     const replicas = isAutomatic ? replicasOf(overlay, group) : [];
     for (const { metadata } of replicas) fenced.add(metadata.name);
-    const fence = isAutomatic ? fenceOf(overlay, group, replicas) : undefined;
-    for (const replica of replicas) setIsolation(overlay, replica, 'stop'); // F1
+    const fence = isAutomatic ? fenceReplicas(overlay, group, replicas) : undefined;
     for (const volume of group.volumes) {
-      if (!same(volume.status.fence, fence))
-        overlay.put('volume', { ...volume, status: withField(volume.status, 'fence', fence) });
+      if (same(volume.status.fence, fence)) continue;
+      // Without the fence, the services may write while no leader counts the time.
+      const status =
+        fence?.acknowledged === true ? volume.status : withField(volume.status, 'lagSeconds', undefined);
+      overlay.put('volume', { ...volume, status: withField(status, 'fence', fence) });
     }
   }
   // Attempts of jobs and replicas of earlier revisions keep it until they end.
   for (const { metadata, spec, status } of overlay.services().filter((one) => tiesOf(one) !== undefined)) {
     for (const replica of overlay.assignmentsOfService(metadata.name)) {
       const isCurrent = replica.spec.serviceUid === metadata.uid && replica.spec.revision === status.revision;
-      if (isCurrent && !fenced.has(replica.metadata.name)) setIsolation(overlay, replica, spec.onIsolation);
+      if (isCurrent && !fenced.has(replica.metadata.name))
+        setIsolation(overlay, replica, spec.onIsolation === 'stop' ? leased(replica, undefined) : {});
     }
   }
 }
@@ -46,12 +60,13 @@ const tiesOf = ({ spec }: Service | Job): unknown =>
 
 function concernsFences(overlay: Overlay): boolean {
   const isChanged =
-    (overlay.level < 4 && overlay.levelAfter >= 4) ||
+    (overlay.level < overlay.levelAfter && overlay.levelAfter >= 4) ||
     overlay.changes('volume', ({ spec, status }) => [
       spec.failover,
       spec.sync,
       status.mirror,
       overlay.level >= 4 && isExpendable({ spec }),
+      overlay.level >= 5 && [spec.everySeconds, spec.copies],
       status.fromImage,
       status.phase,
       status.node,
@@ -75,25 +90,64 @@ function replicasOf(overlay: Overlay, { node, volumes, users }: VolumeGroup): re
   return [...users.flatMap(({ metadata }) => overlay.assignmentsOfService(metadata.name)), ...mounting];
 }
 
-/** Keeps the fence of a group, or creates a new one if a replica has run without it (F2). */
-function fenceOf(
+/** Gives the replicas their leases, and returns the fence of their group (F1, F5). */
+function fenceReplicas(overlay: Overlay, group: VolumeGroup, replicas: readonly Assignment[]): Fence {
+  const ofGroup = leaseSecondsOf(group.volumes, overlay.levelAfter);
+  const secondsOf = (user: string): number | undefined => {
+    const row = overlay.get('service', user) ?? overlay.get('job', jobNameOf(user) ?? '');
+    return row?.spec.onIsolation === 'stop' ? undefined : ofGroup;
+  };
+  const isLong = group.users.some(({ metadata }) => secondsOf(metadata.name) !== undefined);
+  const newId = `${overlay.clusterId.slice(0, 16)}-${overlay.index.toString(36)}`;
+  const held = heldFence(overlay, group, replicas) ?? { id: newId, acknowledged: false };
+  const shortened = replicas.flatMap(({ spec: { service, leaseSeconds = 0 } }) =>
+    leaseSeconds > (secondsOf(service) ?? 0) ? leaseSeconds : [],
+  );
+  const fence: Fence = {
+    ...withField(held, 'leaseSeconds', isLong ? ofGroup : undefined),
+    ...(shortened.length > 0 && {
+      id: newId,
+      formerLeaseSeconds: Math.max(held.formerLeaseSeconds ?? 0, ...shortened),
+    }),
+  };
+  for (const replica of replicas) {
+    const isAgreed = !awaitsAcknowledgement(fence) && replica.spec.node === group.node;
+    const isolation = leased(replica, secondsOf(replica.spec.service));
+    setIsolation(overlay, replica, isAgreed ? { ...isolation, formerLeaseSeconds: undefined } : isolation);
+  }
+  return fence;
+}
+
+/** The present fence of a group, unless a replica has run without it (F2). */
+function heldFence(
   overlay: Overlay,
   { volumes }: VolumeGroup,
   replicas: readonly Assignment[],
-): { id: string; acknowledged: boolean } {
+): Fence | undefined {
   const fence = volumes[0]?.status.fence;
   const wasUnfenced = ({ metadata }: Assignment): boolean => {
     const before = overlay.before('assignment', metadata.name);
     return before !== undefined && before.spec.onIsolation !== 'stop';
   };
   const holds = volumes.every(({ status }) => same(status.fence, fence)) && !replicas.some(wasUnfenced);
-  if (fence !== undefined && holds) return fence;
-  return { id: `${overlay.clusterId.slice(0, 16)}-${overlay.index.toString(36)}`, acknowledged: false };
+  return holds ? fence : undefined;
 }
 
-function setIsolation(overlay: Overlay, replica: Assignment, onIsolation: 'stop' | undefined): void {
-  if (replica.spec.onIsolation !== onIsolation)
-    overlay.put('assignment', { ...replica, spec: withField(replica.spec, 'onIsolation', onIsolation) });
+/** Remembers a longer lease that the replica has had (F5). */
+function leased({ spec }: Assignment, leaseSeconds: number | undefined): Isolation {
+  const longest = Math.max(spec.leaseSeconds ?? 0, spec.formerLeaseSeconds ?? 0);
+  return {
+    onIsolation: 'stop',
+    leaseSeconds,
+    formerLeaseSeconds: longest > (leaseSeconds ?? 0) ? longest : undefined,
+  };
+}
+
+function setIsolation(overlay: Overlay, replica: Assignment, isolation: Isolation): void {
+  let { spec } = replica;
+  for (const field of ['onIsolation', 'leaseSeconds', 'formerLeaseSeconds'] as const)
+    if (spec[field] !== isolation[field]) spec = withField(spec, field, isolation[field]);
+  if (spec !== replica.spec) overlay.put('assignment', { ...replica, spec });
 }
 
 /** Ignores volumes that have another node or fence by now. */
@@ -103,8 +157,9 @@ export function acknowledgeFence(
 ): ApplyResult {
   for (const volume of overlay.volumes()) {
     const { status } = volume;
-    if (status.node === node && status.fence?.id === id)
-      overlay.put('volume', { ...volume, status: { ...status, fence: { id, acknowledged: true } } });
+    if (status.node !== node || status.fence?.id !== id) continue;
+    const { formerLeaseSeconds: _formerLeaseSeconds, ...fence } = status.fence;
+    overlay.put('volume', { ...volume, status: { ...status, fence: { ...fence, acknowledged: true } } });
   }
   return { kind: 'done' };
 }

@@ -40,6 +40,7 @@ export const builtInNames = [
   'disk-unavailable',
   'volume-held-back',
   'clock-skew',
+  'node-isolated',
   'volume-no-holder',
   'volume-no-mirror',
   'volume-filling',

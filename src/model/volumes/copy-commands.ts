@@ -109,6 +109,12 @@ export type CopyCommand =
       readonly volumes: readonly VolumeEpoch[];
       readonly holders: readonly string[];
     })
+  /** Sets `lagSeconds`. */
+  | (Fenced & {
+      readonly kind: 'volume.lag';
+      readonly volumes: readonly VolumeEpoch[];
+      readonly seconds: Readonly<Record<string, number>>;
+    })
   | (Fenced & { readonly kind: 'volume.acknowledge'; readonly node: string; readonly id: string })
   /** Gives a volume its device or takes that away, as its spec asks. The owner has copied most of the files. */
   | (Fenced & { readonly kind: 'volume.switch'; readonly volume: VolumeEpoch; readonly isSync: boolean })
@@ -120,7 +126,7 @@ export type CopyCommand =
       readonly change: MirrorChange;
     })
   | ({ readonly kind: 'volume.failover' } & Failover)
-  /** `lostSeconds`: from the time of the copy to the owner's last sign of life. */
+  /** `lostSeconds`: for how long the owner can have written since the copy. */
   | (Fenced & { readonly kind: 'volume.autoFailover'; readonly lostSeconds: number } & Failover)
   /** The others follow a restore of the cluster. This one continues from a copy, because no directory has survived. */
   | (Fenced & { readonly kind: 'volume.recover' } & Failover)
@@ -141,6 +147,7 @@ export const copyCommandLevels = {
   'volume.announce': 4,
   'volume.endTask': 3,
   'volume.holders': 3,
+  'volume.lag': 5,
   'volume.acknowledge': 3,
   'volume.switch': 4,
   'volume.mirror': 4,

@@ -1,5 +1,6 @@
 // The defaults of a volume's spec. Loads without zod.
 
+import { limits } from '../../lib/limits.ts';
 import type { VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
@@ -73,4 +74,24 @@ export function automaticFailoverOf(
     afterSeconds: Math.max(...policies.map(({ afterSeconds }) => afterSeconds)),
     maxAgeSeconds: Math.min(...policies.map(({ maxAgeSeconds }) => maxAgeSeconds)),
   };
+}
+
+/** A failover by hand waits for the lease, too, so a very long `afterSeconds` does not apply in full. */
+export const leaseSecondsMax = 300;
+
+/** Whether a failover continues from a copy of the volume. */
+export const reliesOnCopy = ({ spec }: GroupVolume): boolean =>
+  spec.sync !== true && policyOf(spec).copies > 0;
+
+/**
+ * The lease of a group with automatic failover, if it is longer than that of `onIsolation: stop`. The writes of that time count as
+ * lost, so it takes at most half of what `maxAgeSeconds` leaves after one interval between copies.
+ */
+export function leaseSecondsOf(group: readonly GroupVolume[], level: number): number | undefined {
+  const failover = automaticFailoverOf(group, level);
+  const intervals = group.filter(reliesOnCopy).map(({ spec }) => policyOf(spec).everySeconds);
+  if (level < 5 || failover === undefined || intervals.length === 0) return undefined;
+  const spareSeconds = Math.floor((failover.maxAgeSeconds - Math.min(...intervals)) / 2);
+  const seconds = Math.min(failover.afterSeconds, spareSeconds, leaseSecondsMax);
+  return seconds * 1_000 > limits.nodeDownMs ? seconds : undefined;
 }

@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import { leftUpdatesSchema } from '../services/image-pin.ts';
+import { leaseShape } from '../services/lease-schema.ts';
 
 const time = z.iso.datetime();
 
@@ -299,9 +300,16 @@ export const storedStatusShape = {
     .strictObject({
       id: z.string().describe('Changes whenever the node must acknowledge again.'),
       acknowledged: z.boolean().describe('The node stops its services when it is cut off.'),
+      ...leaseShape,
     })
     .optional()
     .describe('Only with automatic failover, which needs the acknowledgement.'),
+  lagSeconds: z
+    .record(z.string(), z.int())
+    .optional()
+    .describe(
+      'By holder: its node has been in contact with a leader for at most this long since that copy was made.',
+    ),
   confirmedIn: z
     .string()
     .optional()

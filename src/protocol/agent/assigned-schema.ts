@@ -36,6 +36,8 @@ export const assignedSchema = z.strictObject({
   health: healthSchema.optional(),
   /** Only to agents with `level2`. */
   onIsolation: z.literal('stop').optional(),
+  /** It may change while the replica runs. Agents without `level5` ignore it, and so stop the replica sooner. */
+  leaseSeconds: z.int().optional(),
   fence: z.int().optional(),
   /** Only to agents with `level2`. */
   hooks: hooksSchema.optional(),

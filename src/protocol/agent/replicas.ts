@@ -13,6 +13,9 @@ export const outputCharsMax = 4 * Math.ceil((jobLimits.outputBytesMax + 1) / 3);
 /** The number of images in one `images.ask`. */
 export const askedImagesMax = 128;
 
+/** The number of services in one `isolation`. */
+export const isolatedServicesMax = 128;
+
 /** An image on a node, with its tags and digests (`fullImageName`). */
 const namedImageSchema = z.strictObject({ id: z.string(), names: z.array(z.string()) });
 
@@ -40,6 +43,12 @@ export const replicaReports = [
       run: z.string().optional(),
       end: hookEndSchema,
     },
+  }),
+  /** Replicas of these services were stopped because their lease had expired. It is repeated until `isolation.recorded`. */
+  agentMessage({
+    type: 'isolation',
+    capability: 'level5',
+    body: { id: z.string().max(64), services: z.array(z.string().max(128)).max(isolatedServicesMax) },
   }),
   /** The agent has pulled these images, and would remove them. */
   agentMessage({
@@ -82,6 +91,7 @@ export const replicaOrders = [
       run: hookRunSchema.omit({ node: true, assignment: true }),
     },
   }),
+  agentMessage({ type: 'isolation.recorded', capability: 'level5', body: { id: z.string() } }),
   /** Response to `images.ask`, unless the cluster needs them all. */
   agentMessage({ type: 'images.unused', body: { ids: z.array(z.string()) } }),
 ] as const;

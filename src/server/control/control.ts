@@ -36,6 +36,7 @@ import { appOfKey, keyOfApp, reconcileApp } from './app-reconciler.ts';
 import { type Evacuation, stepOfDrain } from './drains.ts';
 import { JobReconciler } from './jobs/job-reconciler.ts';
 import type { Propose } from './leader-loop.ts';
+import { LeaseExpiry } from './lease-expiry.ts';
 import { controlLimits } from './limits.ts';
 import { Liveness } from './liveness.ts';
 import { batched, type ControlCommand } from './plan.ts';
@@ -141,10 +142,12 @@ const withJobs = (view: View): SchedulingView => ({
 
 export class Control {
   readonly #options: ControlOptions;
+  readonly #leases: LeaseExpiry;
   #run: Run | undefined;
 
   constructor(options: ControlOptions) {
     this.#options = options;
+    this.#leases = new LeaseExpiry(options.view, options.nowMs);
   }
 
   /** Takes control of the cluster in `term`. Every node has a full grace period, and no session yet. */
@@ -191,6 +194,7 @@ export class Control {
   }
 
   onChanges(changes: readonly RowChange[]): void {
+    this.#leases.onChanges(changes, (node) => this.#run?.liveness.silentSinceMs(node));
     const run = this.#run;
     if (run === undefined) return;
     this.#options.scores?.onChanges(changes);
@@ -227,7 +231,8 @@ export class Control {
       // A node is unusable until its session is open, which is reported separately.
       const isUsable = row?.kind === 'Node' && run.liveness.sessions.has(row.metadata.name);
       if (after?.kind === 'Node' && after.status.state !== 'ready') run.hasLostNode = true;
-      if (isUsable || releasesCapacity({ before, after })) this.#onNewCapacity(run);
+      const hadLeases = before?.kind === 'Node' && before.status.leases !== undefined;
+      if (isUsable || hadLeases || releasesCapacity({ before, after })) this.#onNewCapacity(run);
     }
   }
 
@@ -259,7 +264,7 @@ export class Control {
     for (const command of run.liveness.tick(nowMs, this.#options.view.nodes.values())) {
       if (!run.nodesInFlight.has(command.node)) void this.#changeNode(run, command.node, command);
     }
-    this.#continueDrains(run);
+    this.#stepNodes(run);
     for (const [name, { attempt, dueMs }] of run.retries) {
       if (dueMs === undefined || dueMs > nowMs) continue;
       run.retries.set(name, { attempt, dueMs: undefined });
@@ -283,7 +288,8 @@ export class Control {
     }
   }
 
-  #continueDrains(run: Run): void {
+  /** Ends leases, and continues drains. */
+  #stepNodes(run: Run): void {
     const { view, wallMs, volumes } = this.#options;
     let pass: SchedulingPass | undefined;
     const draining = {
@@ -294,7 +300,9 @@ export class Control {
     };
     for (const node of view.nodes.values()) {
       const { name } = node.metadata;
-      const command = run.nodesInFlight.has(name) ? undefined : stepOfDrain(node, draining);
+      const command = run.nodesInFlight.has(name)
+        ? undefined
+        : (this.#leases.stepOf(node) ?? stepOfDrain(node, draining));
       if (command !== undefined) void this.#changeNode(run, name, command);
     }
   }

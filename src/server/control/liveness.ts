@@ -78,6 +78,11 @@ export class Liveness {
     return silence?.isContact === true ? silence.sinceMs : undefined;
   }
 
+  /** No leader has had a heartbeat of the node since this time. */
+  silentSinceMs(node: string): number {
+    return Math.max(this.#startMs, this.#silences.get(node)?.sinceMs ?? -Infinity);
+  }
+
   /** The state changes by `nowMs`: at most one command per node. `nodes` must be all nodes. */
   tick(nowMs: number, nodes: Iterable<Node>): NodeStateCommand[] {
     const elapsedMs = nowMs - this.#tickedMs;

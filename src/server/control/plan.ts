@@ -16,6 +16,7 @@ type ReleaseCommand = Of<'assignment.release'>;
 export type PreemptCommand = Of<'assignment.preempt'>;
 export type ConditionsCommand = Of<'service.conditions'>;
 export type NodeStateCommand = Of<'node.state'>;
+export type EndLeasesCommand = Of<'node.endLeases'>;
 export type DrainCommand = Of<'node.evict' | 'node.drained'>;
 
 export type HookCommand = Of<'hook.give' | 'hook.lose'>;
@@ -34,6 +35,7 @@ export type ControlCommand =
   | PreemptCommand
   | ConditionsCommand
   | NodeStateCommand
+  | EndLeasesCommand
   | DrainCommand
   | RolloutCommand
   | HookCommand;

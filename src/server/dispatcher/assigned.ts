@@ -38,7 +38,10 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
   const now = after !== undefined && counts(after) ? after : undefined;
   if (now !== undefined) {
     const isSame = old !== undefined && desiredOf(old) === desiredOf(now) && old.spec.held === now.spec.held;
-    const isChecked = old?.spec.health === now.spec.health && old?.spec.onIsolation === now.spec.onIsolation;
+    const isChecked =
+      old?.spec.health === now.spec.health &&
+      old?.spec.onIsolation === now.spec.onIsolation &&
+      old?.spec.leaseSeconds === now.spec.leaseSeconds;
     const startsAlike =
       old?.spec.pin === now.spec.pin &&
       old?.spec.storedImage === now.spec.storedImage &&
@@ -72,6 +75,7 @@ function assigned(assignment: Assignment): Assigned {
     workload,
     ...(health !== undefined && { health }),
     ...(onIsolation !== undefined && { onIsolation }),
+    ...(spec.leaseSeconds !== undefined && { leaseSeconds: spec.leaseSeconds }),
     ...(fence !== undefined && { fence }),
     ...(hooks !== undefined && { hooks }),
     ...(gpus !== undefined && { gpus }),

@@ -12,6 +12,7 @@ export { federationState } from '../../features/federation/apply.ts';
 export { generatedSecretState } from '../../features/generated-secrets/apply.ts';
 export { gitState } from '../../features/git/apply.ts';
 export { imageState } from '../../features/images/apply.ts';
+export { isolationStopState } from '../../features/isolation-stops/apply.ts';
 export { llmState } from '../../features/llm/apply.ts';
 export { pathState } from '../../features/paths/apply.ts';
 export { placeState } from '../../features/places/apply.ts';

@@ -98,6 +98,7 @@ export function failoverWarning(
   const [first, ...others] = [name, ...groupedWith].filter((one) => !emptied.includes(one));
   const isCurrent = mirror === 'current' || mirror === 'crashed';
   const source = mirror === undefined ? 'copy' : 'stale mirror';
+  const lease = nodeOf(node ?? '')?.status.leases?.find(({ volumes }) => volumes.includes(name));
   const lines = [
     isCurrent &&
       `volume/${first} continues on ${to}, from its mirror, ${mirror === 'crashed' ? crashedMirrorText : 'and loses nothing'}.`,
@@ -110,6 +111,8 @@ export function failoverWarning(
     copy && others.length > 0 && `These volumes fail over with it: ${others.join(', ')}.`,
     ...emptied.map((one) => `volume/${one} has no copy, and starts empty.`),
     obstacle && `Its services cannot run on ${to}, and stay down.`,
+    lease &&
+      `Its services wait for the lease of ${node}, which ends ${lease.seconds} s after that node lost contact.`,
     isAway &&
       !isCurrent &&
       `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,

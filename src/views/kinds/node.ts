@@ -266,7 +266,11 @@ function nodeFacts(node: Node, { nowMs, usage }: KindContext): readonly Fact[] {
   const drain = drainText(node, nowMs);
   return [
     { title: 'State', value: state.text, tone: state.tone },
-    { title: 'Removal', value: status.removing ? 'it is deleted within seconds' : '', tone: 'warn' },
+    {
+      title: 'Removal',
+      value: status.removing ? 'it is deleted once its leases have ended' : '',
+      tone: 'warn',
+    },
     { title: 'Drain', value: [drain?.left, drain?.deadline].filter(Boolean).join('; ') },
     { title: 'Blocked by', value: drain?.obstacles.join('\n') ?? '', tone: 'bad' },
     { title: 'Deadline', value: timeText(spec.drain?.deadline) },

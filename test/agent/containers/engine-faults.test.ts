@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { Lease } from '../../../agent/replicas/lease.ts';
 import { AddressBook } from '../../../agent/runtimes/containers/address-book.ts';
 import { AppNetworks } from '../../../agent/runtimes/containers/app-networks.ts';
 import { runCommandContainer } from '../../../agent/runtimes/containers/command-container.ts';
@@ -17,7 +18,6 @@ import { runInContainer } from '../../../agent/runtimes/containers/exec.ts';
 import { wasInterrupted } from '../../../agent/runtimes/containers/interruption.ts';
 import { LogPositionFile } from '../../../agent/runtimes/containers/log-position.ts';
 import { podmanNamesProblem } from '../../../agent/runtimes/containers/podman-names.ts';
-import { guardFileOf } from '../../../agent/runtimes/process/lease-guard.ts';
 import { bootId, identify, markOf } from '../../../agent/runtimes/process/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { Engine, EngineGone } from '../../../src/platform/engine/engine.ts';
@@ -143,7 +143,7 @@ test('a start is guarded before the engine hears of it, and no longer once it ha
   await agentFor(leader, { timing: { ...quick, lease: { overMs: 600_000, killMs: 600_000 } } });
   const response = await asked;
   const [leaseFile = ''] = [...leader.agentIds].map(leaseFileOf);
-  const file = guardFileOf({ leaseFile, assignmentId: 'a', process: undefined });
+  const file = `${leaseFile}-guard`;
   expect(existsSync(file)).toBe(true);
   response.writeHead(500).end('{"message":"no room"}');
   await leader.status('a', { state: 'failed' });
@@ -240,9 +240,12 @@ test('a container is guarded while there is no engine', async () => {
   const handle = present(identify(child.pid ?? 0), 'it runs');
   const run = { format: 1, boot: bootId, container: 'c', process: handle } as const;
   writeRun(rig.options.runFileOf(rig.assigned.assignmentId), run);
-  const leaseFile = join(rig.directory, 'lease');
-  writeFileSync(leaseFile, '0\n');
-  new ContainerRuntime({ ...rig.options, leaseFile }, () => []).guard(rig.assigned, handle);
+  const lease = new Lease('agent', { overMs: 0, killMs: 0 }, () => {}, rig.directory);
+  lease.guard.takeCharge();
+  lease.enforce(
+    { ...rig.assigned, onIsolation: 'stop' },
+    new ContainerRuntime(rig.options, () => []).guardTarget(rig.assigned, handle),
+  );
   expect(await ended).toEqual([null, 'SIGKILL']);
 });
 

@@ -139,7 +139,6 @@ export class AgentSession {
       case 'welcome':
         this.#isLive = true;
         this.#book.welcomed(message.peers);
-        this.#options.onHeard(this.#greetedMs);
         this.#options.onWelcome();
         return this.#beatLater(message.heartbeatMs);
       case 'redirect':
@@ -150,6 +149,7 @@ export class AgentSession {
         return this.#leave(this.#book.refused());
       case 'assignments':
         if (this.#options.onAssignments(message) !== undefined) this.#leave(this.#book.failed());
+        else if (message.complete) this.#options.onHeard(this.#greetedMs); // E6
         return;
       case 'shutdown':
         return this.#options.onShutdown();

@@ -127,7 +127,7 @@ export class SimAgent {
         wallTime: () => new Date(wallStartMs + Math.floor(time.now)).toISOString(),
       },
       this.#records,
-      this.#desired.unsaved,
+      this.#set,
     );
     const session = new AgentSession({
       time,
@@ -151,7 +151,7 @@ export class SimAgent {
       },
       onAssignments: (message) => {
         const refusal = this.#desired.accept(message);
-        if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#desired.unsaved ?? []);
+        if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#set ?? []);
         return refusal;
       },
       onShutdown: () => (this.#hasHashAt = true),
@@ -220,6 +220,12 @@ export class SimAgent {
     this.#options.volumes?.stop();
     run.supervisor.close();
     run.session.stop(how);
+  }
+
+  /** An agent before 0.5.0 ignores long leases. */
+  get #set(): readonly Assigned[] | undefined {
+    const set = this.#desired.unsaved;
+    return this.release >= 5 ? set : set?.map(({ leaseSeconds: _leaseSeconds, ...known }) => known);
   }
 
   #hello(): AgentUp {

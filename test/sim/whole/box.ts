@@ -5,8 +5,9 @@
 //     start, and `unpullable` has no image. An attempt of a job and a `good` step succeed soon.
 // B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/replicas/lease.ts).
 
-import { agentLimits } from '../../../agent/limits.ts';
+import { type LeaseStage, leaseStageOf } from '../../../agent/replicas/lease-stages.ts';
 import type { Handle } from '../../../agent/runtimes/runtime.ts';
+import { defaultTiming } from '../../../agent/timing.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Workload } from '../../../src/model/objects.ts';
@@ -63,6 +64,10 @@ export class SimBox {
   watch: ProgramWatch | undefined;
   /** The leader has what the agent sent at this moment. */
   heardMs = 0;
+  /** By assignment: `heardMs` when it left the set (I5 of agent/replicas/lease.ts). */
+  readonly lastRenewals = new Map<string, number>();
+  /** Its programs end only by SIGKILL. */
+  ignoresSignals = false;
   /** How wrong its date is. */
   clockAheadMs = 0;
   readonly #time: VirtualTime;
@@ -138,12 +143,17 @@ export class SimBox {
     return program;
   }
 
-  /** A program that runs gets or loses `onIsolation: stop`. */
-  isolate({ assignmentId, onIsolation }: Assigned): void {
+  /** A program that runs gets or loses `onIsolation: stop`, or gets another lease. */
+  isolate({ assignmentId, onIsolation, leaseSeconds }: Assigned): void {
     const program = this.programs.get(assignmentId);
-    if (program === undefined || program.assigned.onIsolation === onIsolation) return;
-    program.assigned = { ...program.assigned, onIsolation };
-    this.#guard(program);
+    if (program === undefined) return;
+    if (program.assigned.onIsolation !== onIsolation) this.#guard(program);
+    program.assigned = { ...program.assigned, onIsolation, leaseSeconds };
+  }
+
+  stageOf(assigned: Assigned): LeaseStage {
+    const silentMs = this.#time.now - (this.lastRenewals.get(assigned.assignmentId) ?? this.heardMs);
+    return leaseStageOf(assigned, silentMs, defaultTiming.lease);
   }
 
   signal({ assignmentId }: Assigned, { pid }: Handle, signal: NodeJS.Signals): void {
@@ -151,6 +161,7 @@ export class SimBox {
     if (program?.handle.pid !== pid) return;
     this.#onSignal(program);
     if (signal === 'SIGKILL') return this.#end(program, 137);
+    if (this.ignoresSignals) return;
     this.#after(program, drawFrom(this.#prng, endMs), () => this.#end(program, 0));
   }
 
@@ -173,13 +184,14 @@ export class SimBox {
     this.programs.clear();
     this.#codes.clear();
     this.#boots += 1;
+    this.heardMs = -Infinity;
   }
 
   /** B2. */
   #guard(program: Program): void {
     this.#after(program, guardMs, () => {
       if (program.assigned.onIsolation !== 'stop') return;
-      if (this.#time.now - this.heardMs <= agentLimits.leaseKillMs) return this.#guard(program);
+      if (this.stageOf(program.assigned) !== 'ended') return this.#guard(program);
       this.#onSignal(program);
       this.#end(program, 137);
     });

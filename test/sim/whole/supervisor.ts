@@ -4,6 +4,7 @@
 import { agentLimits } from '../../../agent/limits.ts';
 import { isAttempt } from '../../../agent/replicas/attempt.ts';
 import { LaunchGate } from '../../../agent/replicas/launch-gate.ts';
+import { needsContact } from '../../../agent/replicas/lease-stages.ts';
 import {
   newReplica,
   processOf,
@@ -32,6 +33,7 @@ interface Unit {
   desired: Assigned['desired'];
   /** Nobody asks for it any more. */
   forgotten: boolean;
+  isIsolated?: boolean;
   /** Rises with each change of phase: what was to come before is void. */
   turn: number;
 }
@@ -53,6 +55,7 @@ export class SimSupervisor {
   /** V3, V4. */
   readonly #gate = new LaunchGate({ units: this.#units, launch: (unit) => this.#launch(unit) });
   readonly #order = new StopOrder(this.#units);
+  readonly #startedMs: number;
   #isClosed = false;
 
   /** `records`: what the agent before knew of its replicas. `desired`: the last set that it accepted. */
@@ -63,6 +66,7 @@ export class SimSupervisor {
   ) {
     this.#options = options;
     const { box, time } = options;
+    this.#startedMs = time.now;
     box.watch = {
       onEnd: (program) => this.#onEnd(program),
       onHealth: ({ assigned }) => {
@@ -98,9 +102,11 @@ export class SimSupervisor {
 
   apply(set: readonly Assigned[]): void {
     if (this.#isClosed) return;
+    const { lastRenewals, heardMs } = this.#options.box;
     const ids = new Set(set.map(({ assignmentId }) => assignmentId));
     for (const [assignmentId, unit] of this.#units) {
       if (ids.has(assignmentId)) continue;
+      if (!unit.forgotten) lastRenewals.set(assignmentId, heardMs);
       unit.forgotten = true;
       unit.desired = 'stopped';
       this.#want(unit); // V4
@@ -112,8 +118,9 @@ export class SimSupervisor {
     for (const assigned of set) {
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned));
       unit.forgotten = false;
-
-      if ((assigned.workload.volumes ?? assigned.workload.image) !== undefined) this.#update(unit, assigned);
+      lastRenewals.delete(assigned.assignmentId);
+      if ((assigned.workload.volumes ?? assigned.workload.image ?? assigned.workload.app) !== undefined)
+        this.#update(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -244,10 +251,12 @@ export class SimSupervisor {
   #want(unit: Unit, isServing = false): void {
     const { box, time } = this.#options;
     if (this.#isClosed) return;
-    const isOver = time.now - box.heardMs >= agentLimits.leaseMs;
-    const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && isOver;
+    const isInContact = box.heardMs >= this.#startedMs && time.now - box.heardMs < agentLimits.leaseMs;
+    const stage = box.stageOf(unit.replica.assigned);
+    const isHeldBack = stage !== 'valid' || (needsContact(unit.replica) && !isInContact);
     const wanted = isHeldBack ? 'stopped' : unit.desired;
-    if (wanted === 'stopped' && !isHeldBack && this.#order.delays(unit))
+    for (const one of this.#units.values()) one.isIsolated = box.stageOf(one.replica.assigned) !== 'valid';
+    if (wanted === 'stopped' && (stage === 'valid' || stage === 'ordered') && this.#order.delays(unit))
       return time.after(defaultTiming.stoppingPollMs, () => this.#want(unit, isServing)); // V10
     const isNewAttempt = isAttempt(unit.replica.assigned) && unit.replica.phase.kind === 'new';
     if (isNewAttempt && wanted !== unit.desired) return; // It waits for the lease.

@@ -4,8 +4,9 @@ import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { pause } from '../../../client/pause.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { Node, Volume } from '../../../model/objects.ts';
+import type { Volume } from '../../../model/objects.ts';
 import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
+import { leaseSecondsMax } from '../../../model/volumes/policy.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -13,7 +14,7 @@ import { findObject } from '../inspect/observe.ts';
 
 const pollMs = 250;
 /** It covers a change of the leader, which starts the wait again. */
-const goneMs = 3 * limits.nodeDownMs;
+const goneMs = 3 * limits.nodeDownMs + leaseSecondsMax * 1_000;
 
 export class NodeRemoveCommand extends OutputCommand {
   static override paths = [['node', 'remove']];
@@ -21,7 +22,7 @@ export class NodeRemoveCommand extends OutputCommand {
     category: 'Cluster',
     description: 'Remove a node, and revoke its credentials.',
     details:
-      'Drain the node first, then stop its agent. --force also removes a node whose agent is connected: it loses its session and connections at once, and its replicas are replaced after 10 s. If that node owns volumes, or has the only copy of one, the command asks for confirmation. No data is deleted. In an insecure cluster, the node comes back when its agent starts again.',
+      'Drain the node first, then stop its agent. --force also removes a node whose agent is connected: it loses its session and connections at once, and its replicas are replaced after 10 s, or when their lease has ended. If that node owns volumes, or has the only copy of one, the command asks for confirmation. No data is deleted. In an insecure cluster, the node comes back when its agent starts again.',
     examples: [
       ['Remove a retired node', '$0 node remove pi-2'],
       ['Throw out a stolen one', '$0 node remove pi-2 --force'],
@@ -41,7 +42,8 @@ export class NodeRemoveCommand extends OutputCommand {
     if (live !== undefined) await this.#confirmLosses(client);
     else if (nodes.some(({ metadata }) => metadata.name === this.name)) await this.#confirmOff(client);
     await client.delete('nodes', this.name, { force: this.force });
-    if (live !== undefined) await this.#followRemoval(client, live);
+    if (live !== undefined) await this.#warnOfReturn(client);
+    await this.#followRemoval(client);
     const name = objectName('node', this.name);
     const response = { kind: 'Node', name: this.name, action: 'deleted' };
     await this.showOutcome(response, [name], 'removed');
@@ -67,7 +69,7 @@ export class NodeRemoveCommand extends OutputCommand {
     if (!this.yes) await confirm(this.context, `this assumes that ${this.name} is turned off`);
   }
 
-  async #followRemoval(client: OrionClient, { metadata, status }: Node): Promise<void> {
+  async #warnOfReturn(client: OrionClient): Promise<void> {
     const { mode, machines } = await client.security();
     if (mode !== 'locked')
       this.say('This cluster is insecure, so the machine can come back: `orion cluster lock` secures it.');
@@ -75,10 +77,17 @@ export class NodeRemoveCommand extends OutputCommand {
       this.say(
         `Its peer still has all keys of the cluster: \`orion cluster remove ${this.name}\` removes it.`,
       );
+  }
+
+  async #followRemoval(client: OrionClient): Promise<void> {
+    const node = await findObject(client, 'nodes', this.name);
+    if (node?.status.removing !== true) return;
+    const { metadata, status } = node;
     const isListed = async (): Promise<boolean> =>
       (await findObject(client, 'nodes', this.name))?.metadata.uid === metadata.uid;
-    if (!(await isListed())) return;
-    this.say(`${status.address} is cut off; waiting until its replicas may be replaced`);
+    this.say(
+      `${status.address} is cut off; waiting until its replicas may be replaced, at the end of their lease`,
+    );
     const endMs = performance.now() + goneMs;
     while (performance.now() < endMs && (await isListed())) await pause(pollMs);
   }

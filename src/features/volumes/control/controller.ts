@@ -2,6 +2,7 @@
 // It does no I/O, and proposes nothing while nothing has to change.
 
 import { OrionError } from '../../../lib/errors.ts';
+import { awaitsAcknowledgement } from '../../../model/services/leases.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { LeaderLoop, type Propose } from '../../../server/control/leader-loop.ts';
 import type { RowChange } from '../../../server/state/view.ts';
@@ -10,6 +11,7 @@ import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
 import { chooseAutomatically, isFailoverDue, lastWriteOf } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
 import { type SpareBytesOf, HolderPass } from './holders.ts';
+import { LagBounds } from './lag.ts';
 import { mirrorSteps } from './mirrors.ts';
 import { noticeSteps } from './notices.ts';
 import { recoverySteps } from './recovery.ts';
@@ -25,23 +27,29 @@ interface VolumeControllerOptions extends VolumeFacts {
 
 export class VolumeController extends LeaderLoop {
   readonly #options: VolumeControllerOptions;
+  readonly #lag: LagBounds;
   #dueMs = -Infinity;
 
   constructor(options: VolumeControllerOptions) {
     super(options.onError);
     this.#options = options;
+    this.#lag = new LagBounds(options, options.nowMs);
     options.states.onChange(() => (this.#dueMs = -Infinity));
   }
 
   onChanges(changes: readonly RowChange[]): void {
-    if (changes.some(({ after }) => after?.kind === 'Volume')) this.#dueMs = -Infinity;
+    if (changes.some(({ after }) => after?.kind === 'Volume' || after?.kind === 'Node'))
+      this.#dueMs = -Infinity;
   }
 
   protected override next(term: number): (() => Promise<unknown>) | undefined {
     const { view, nowMs, propose, spareBytesOf } = this.#options;
     if (view.table('volume').size === 0 || nowMs() < this.#dueMs) return undefined;
     this.#dueMs = nowMs() + copyLimits.passMs;
-    const steps = planVolumes(this.#options, spareBytesOf).slice(0, copyLimits.stepsMax);
+    const steps = [
+      ...planVolumes(this.#options, spareBytesOf),
+      ...groupsIn(view).flatMap((group) => this.#lag.stepsOf(group)),
+    ].slice(0, copyLimits.stepsMax);
     const take = async (step: VolumeStep): Promise<void> => {
       const { result } = await propose(
         term,
@@ -90,7 +98,9 @@ function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeS
 function fenceSteps({ node, volumes }: VolumeGroup, { states }: VolumeFacts): readonly VolumeStep[] {
   const fence = volumes[0]?.status.fence;
   const isNews =
-    fence?.acknowledged === false && states.current.get(node)?.fences.includes(fence.id) === true;
+    fence !== undefined &&
+    awaitsAcknowledgement(fence) &&
+    states.current.get(node)?.fences.includes(fence.id) === true;
   return isNews ? [{ kind: 'volume.acknowledge', node, id: fence.id }] : [];
 }
 

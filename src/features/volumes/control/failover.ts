@@ -25,11 +25,13 @@ import {
   failsOverByItself,
   isAnchored,
   isExpendable,
+  reliesOnCopy,
 } from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { commandOf, isLost, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
+import { lagSecondsOf } from './lag.ts';
 import { isPromotionDue, mayLackWrites } from './mirror-facts.ts';
 import { unreportedNodes } from './survivors.ts';
 
@@ -128,13 +130,9 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
     other !== undefined && newerFirst(other, candidate) < 0 && !keepsSuperseded(other.to, facts);
   if (best.obstacle !== undefined || plan.options.some(wouldBeOverwritten))
     return refusal(`${best.newerOn ?? best.to}, which has the newest copy, cannot run its services`); // A5
-  if (
-    candidate.volumes.some(
-      ({ copy, mirror }) => mirror === undefined && facts.states.times.isAgeUnknown(candidate.to, copy.uid),
-    )
-  )
+  const lostSeconds = lostSecondsOf(group, candidate, lastSignMs, facts);
+  if (lostSeconds === Infinity)
     return refusal(`the copy on ${candidate.to} has a date in the future, so its age is unknown`);
-  const lostSeconds = secondsSince(candidate.time, lastSignMs);
   const { maxAgeSeconds = 0 } = automaticFailoverOf(group.volumes, facts.view.level) ?? {};
   if (lostSeconds <= maxAgeSeconds)
     return {
@@ -146,6 +144,26 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
   return refusal(
     `it would lose ${secondsText(lostSeconds)} of writes, and maxAgeSeconds is ${maxAgeSeconds}`,
   );
+}
+
+/** For how long the users can have written since the copy was made. Infinite if that is unknown. */
+function lostSecondsOf(
+  group: VolumeGroup,
+  { to, volumes, time }: Candidate,
+  lastSignMs: number,
+  facts: VolumeFacts,
+): number {
+  const { view, states } = facts;
+  const { leaseSeconds = 0, formerLeaseSeconds = 0 } = group.volumes[0]?.status.fence ?? {};
+  const hasStopped =
+    view.nodes.get(group.node)?.status.leaving === true || diskFailedMs(group, facts) !== undefined;
+  const unseenSeconds = hasStopped ? 0 : Math.max(leaseSeconds, formerLeaseSeconds);
+  const isAgeUnknown = volumes.some(
+    ({ copy, mirror }) => mirror === undefined && states.times.isAgeUnknown(to, copy.uid),
+  );
+  const byAge = isAgeUnknown ? Infinity : secondsSince(time, lastSignMs + unseenSeconds * 1_000);
+  const copied = group.volumes.filter(reliesOnCopy);
+  return copied.length === 0 ? byAge : Math.min(byAge, lagSecondsOf(copied, to) + unseenSeconds);
 }
 
 /** An agent of 0.3.0 overwrites a copy that the volume does not continue, and may still run at level 4. */
@@ -190,7 +208,7 @@ function lastSignOf(node: string, { view, states }: VolumeFacts): number {
   return states.wallMs() - Math.max(states.silentMs(node), downMs);
 }
 
-/** The latest time at which the users of `group` can have written, if its node is down or its disk has failed. */
+/** When the disk of `group` failed, or its node was last heard. The users may have written for their lease after that. */
 export function lastWriteOf(group: VolumeGroup, facts: VolumeFacts): number {
   const failedMs = diskFailedMs(group, facts);
   return failedMs === undefined ? lastSignOf(group.node, facts) : facts.states.wallMs() - failedMs;
@@ -207,5 +225,9 @@ export function isFailoverDue(group: VolumeGroup, facts: VolumeFacts): boolean {
   const failedMs = view.level < 4 ? undefined : diskFailedMs(group, facts);
   if (failedMs !== undefined) return failedMs >= policy.afterSeconds * 1_000;
   if (!isDown(node, view) || states.silentMs(node) < limits.nodeDownMs) return false;
+  // Successors would wait anyway, and the owner may yet return.
+  const leases = view.nodes.get(node)?.status.leases ?? [];
+  if (leases.some((lease) => volumes.some(({ metadata }) => lease.volumes.includes(metadata.name))))
+    return false;
   return states.wallMs() - lastSignOf(node, facts) >= policy.afterSeconds * 1_000;
 }

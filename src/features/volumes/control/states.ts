@@ -69,6 +69,11 @@ export class VolumeStates {
     return this.#clock.wallMs();
   }
 
+  /** How long the term has lasted. */
+  ledMs(): number {
+    return this.#clock.monotonicMs() - this.#sinceMs;
+  }
+
   /** R3. The node has been silent for at least this long. */
   silentMs(node: string): number {
     return this.#clock.monotonicMs() - (this.#contactMs.get(node) ?? this.#sinceMs);

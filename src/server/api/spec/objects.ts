@@ -257,7 +257,7 @@ export const nodeSpec = {
     query: [
       flagParameter(
         'force',
-        'delete it even if it has volumes or is not down; one that has replicas or volumes stays with `status.removing` until it is down',
+        'delete it even if it has volumes or is not down; one that has replicas or volumes stays with `status.removing` until its leases have ended and it is down',
       ),
     ],
     responses: { 204: nothing('the node was deleted') },

@@ -10,6 +10,7 @@
 //     will do, and a later revision of a step may have failed.
 // W7. A new revision waits for a rollout that will restart a service of its `restartWith`. It would otherwise start twice.
 // W8. A job waits while an update has stopped its app, and until that has ended.
+// W9. A service or job that has left a lost node waits for the lease of that node.
 
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -23,6 +24,7 @@ import {
   isStep,
   restartCausesOf,
 } from '../../../model/services/dependencies.ts';
+import { awaitedLease } from '../../../model/services/leases.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
@@ -46,6 +48,8 @@ export function awaited(service: Service, view: View): Wait | undefined {
     return { subject: `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name}` };
   if (isJobMember(service) && isAppHeld(service.metadata.owner, view.services.values()))
     return { subject: 'the update of its app' }; // W8
+  const lease = waitForLease(service, view);
+  if (lease !== undefined) return lease;
   const { app } = service.spec;
   const waits = dependenciesOf(service.spec).flatMap(({ name }): Wait | [] => {
     const dependency = view.services.get(name);
@@ -59,6 +63,15 @@ export function awaited(service: Service, view: View): Wait | undefined {
     waitForRestart(service, view) ??
     waitForData(service, view)
   );
+}
+
+/** W9. Apply checks the node that is chosen. */
+function waitForLease(service: Service, view: View): Wait | undefined {
+  const { app, mounts, volumes } = service.spec;
+  if ((app ?? mounts ?? volumes) === undefined) return undefined;
+  const home = pinsOf({ members: [service] })[0]?.node ?? service.status.appNode?.name;
+  const subject = awaitedLease(service, home, view.nodes.values());
+  return subject === undefined ? undefined : { subject };
 }
 
 /** W7. */

@@ -19,6 +19,7 @@
 // A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
 // A12. A replica runs the current revision, or from level 4 on the last good one (../last-good.ts).
 // A13. A trial never starts, so it needs no slot, and A8 to A10 do not apply to it (src/model/services/trials.ts).
+// A14. No replica starts while a predecessor on another node may still run on its lease (src/model/services/leases.ts).
 
 import { assert } from '../../../lib/assert.ts';
 import type { ApplyResult, NewReplica } from '../../../model/command.ts';
@@ -37,6 +38,7 @@ import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { assignGpus, gpuCountOf } from '../../../model/scheduling/gpus.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
+import { awaitedLease } from '../../../model/services/leases.ts';
 import {
   formerWriter,
   lacksCapacity,
@@ -199,6 +201,8 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
   }
   if (isBoundElsewhere(service, spec)) return stale('it is bound to another node');
   if (suspendingVolume(service, overlay) !== undefined) return stale('its volume has an operation'); // A11
+  const lease = obstacleFromLease(overlay, service, spec.node);
+  if (lease !== undefined) return stale(lease);
   overlay.put('assignment', {
     ...assignment,
     spec: { ...spec, ...gpusFor(overlay, spec.node, service.spec) },
@@ -289,7 +293,7 @@ function obstacleOnNode(
   return obstacleFromOthers(overlay, service, name);
 }
 
-/** A9 to A11: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
+/** A9 to A11, A14: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
 export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): Reason | undefined {
   const { app, mounts, volumes } = service.spec;
   if (overlay.level < 3 || (app ?? mounts ?? volumes) === undefined) return undefined;
@@ -300,7 +304,13 @@ export function obstacleFromOthers(overlay: Overlay, service: Service, node: str
   );
   if (writer !== undefined) return ['must-end-first', writer.metadata.name];
   const obstacle = app && obstacleInApp(appOf(app, overlay), node);
-  return obstacle === undefined ? undefined : ['detail', obstacle];
+  return obstacle === undefined ? obstacleFromLease(overlay, service, node) : ['detail', obstacle];
+}
+
+/** Refuses a start while a predecessor may still run (A14). */
+function obstacleFromLease(overlay: Overlay, service: Service, node: string): Reason | undefined {
+  const lease = awaitedLease(service, node, overlay.nodes());
+  return lease === undefined ? undefined : ['detail', `it waits for ${lease}`];
 }
 
 interface SlotKey {

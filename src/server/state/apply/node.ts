@@ -14,7 +14,7 @@
 // N8. A lost replica never returns on a node that its app has left.
 // N9. An unreachable node loses only the replicas that may run twice. Like a node that is down, it returns by registering.
 // N10. A node that is removed while it is not down loses its credentials and its session at once. If it has replicas or volumes, its
-//     row stays until it is down, so that nothing replaces them before its lease has ended.
+//     row stays until it is down and has no open leases, so that nothing replaces a replica that may still run.
 
 import { unreachable } from '../../../lib/assert.ts';
 import { agentSupports, listsCapability } from '../../../model/capabilities.ts';
@@ -25,9 +25,11 @@ import type { Assignment, Node, NodeState, Volume } from '../../../model/objects
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
+import { type OpenLease, openLeaseOf } from '../../../model/services/leases.ts';
 import { isEnded, isInterrupted, isTrial, isUnknown } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { withField } from '../with-field.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindAssumed } from './binding.ts';
 import { recordEvent } from './event.ts';
@@ -84,6 +86,8 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       }),
       ...(defaultTrust !== undefined && { defaultTrust }),
       ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
+      ...(existing?.status.leases !== undefined && { leases: existing.status.leases }),
+      ...(existing?.status.isolations !== undefined && { isolations: existing.status.isolations }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
       ...(existing?.status.leftUpdates !== undefined && { leftUpdates: existing.status.leftUpdates }),
       ...(existing?.status.places !== undefined && { places: existing.status.places }),
@@ -149,9 +153,32 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
   }
   if (node.status.removing === true && state === 'ready') return stale(`node "${command.node}" was removed`);
   const conditions = withConditions(node.status.conditions, [readyCondition(state, reason)], overlay.time);
-  overlay.put('node', { ...node, status: { ...node.status, state, conditions } });
+  const leases = state === 'down' ? leasesOnceDown(overlay, node) : (node.status.leases ?? []);
+  overlay.put('node', {
+    ...node,
+    status: { ...withField(node.status, 'leases', leases), state, conditions },
+  });
   if (state === 'down') for (const row of overlay.assignmentsOfNode(command.node)) lose(overlay, row);
-  if (state === 'down' && node.status.removing === true) deleteRow(overlay, node); // N10
+  if (state === 'down' && node.status.removing === true && leases.length === 0) deleteRow(overlay, node); // N10
+  return { kind: 'done' };
+}
+
+function leasesOnceDown(overlay: Overlay, node: Node): OpenLease[] {
+  const opened = overlay
+    .assignmentsOfNode(node.metadata.name)
+    .flatMap((one) => openLeaseOf(one, node, overlay.index) ?? []);
+  return [...(node.status.leases ?? []), ...opened];
+}
+
+export function endLeases(overlay: Overlay, command: CommandOf<'node.endLeases'>): ApplyResult {
+  const node = overlay.get('node', command.node);
+  if (node?.status.leases === undefined) return stale(`node "${command.node}" has no open leases`);
+  const leases = node.status.leases.filter(
+    (one) => !command.leases.some(({ replica, since }) => replica === one.replica && since === one.since),
+  );
+  if (leases.length === 0 && node.status.state === 'down' && node.status.removing === true)
+    deleteRow(overlay, node); // N10
+  else overlay.put('node', { ...node, status: withField(node.status, 'leases', leases) });
   return { kind: 'done' };
 }
 
@@ -202,7 +229,8 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
     return refused('CONFLICT', ['node-has-volumes', command.name, ...namesOf(volumes)]);
   expelMachine(overlay, 'agent', command.name);
   const isIdle = volumes.length + overlay.assignmentsOfNode(command.name).length === 0;
-  if (isDown || isIdle) deleteRow(overlay, node);
+  if ((isDown || isIdle) && node.status.leases === undefined) deleteRow(overlay, node);
+  else if (isDown) overlay.put('node', { ...node, status: { ...node.status, removing: true } }); // N10
   else beginRemoval(overlay, node, volumes);
   return { kind: 'deleted' };
 }

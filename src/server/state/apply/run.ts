@@ -21,7 +21,7 @@ import { deleteJob, tickJob } from './job.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained, trustNode } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
-import { deleteNode, registerNode, setNodeState, setUnreachable } from './node.ts';
+import { deleteNode, endLeases, registerNode, setNodeState, setUnreachable } from './node.ts';
 import { setProxy } from './proxy.ts';
 import { applyFeatureCommand, sectionAppliers } from './registry.ts';
 import { controlRollout, promoteRollout, revertRollout, setFallback } from './rollout.ts';
@@ -126,6 +126,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Ap
       return setNodeState(overlay, command);
     case 'node.unreachable':
       return setUnreachable(overlay, command);
+    case 'node.endLeases':
+      return endLeases(overlay, command);
     case 'node.delete':
       return deleteNode(overlay, command);
     case 'node.schedule':

@@ -1,7 +1,6 @@
 // The only rules by which orion may stop the last ready replica of a service (stops.ts). Each precondition is checked against what the
 // user asked for and what happened on the machines. None calls the code that made the decision.
 
-import { agentLimits } from '../../../../agent/limits.ts';
 import { defaultTiming } from '../../../../agent/timing.ts';
 import type { Assignment, Service, Workload } from '../../../../src/model/objects.ts';
 import type { StopCause } from '../../../../src/model/services/stop-cause.ts';
@@ -83,8 +82,7 @@ const rulesOfNode: readonly Rule<Signal>[] = [
   { name: 'its machine shuts down', applies: ({ isShutDown }) => isShutDown },
   {
     name: 'its lease is over',
-    applies: ({ box, program, nowMs, failsOver }) =>
-      failsOver && program.assigned.onIsolation === 'stop' && nowMs - box.heardMs >= agentLimits.leaseMs,
+    applies: ({ box, program, failsOver }) => failsOver && box.stageOf(program.assigned) !== 'valid',
   },
 ];
 

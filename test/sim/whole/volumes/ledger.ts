@@ -1,6 +1,7 @@
 // What must hold of the data of simulated volumes, whatever the cluster believes.
 //
-// L1. A program writes only in the newest epoch. With automatic failover, anything else is a second writer.
+// L1. A program writes only in the newest epoch. With automatic failover, anything else is a second writer. With a long lease, a
+//     user may begin an epoch while the former owner still runs. Its writes are lost, and must end before the successor starts.
 // L2. After a move, a program starts on every row that was written. So it does after any other restart.
 // L3. After a failover, it starts on a prefix of the rows, with at least the newest generation that a connected node had reported.
 // L4. The volumes of a group show one point in time.
@@ -18,6 +19,8 @@ import { continues, type Copy, type Directory, versionsOn, type VolumeDisk } fro
 
 interface Truth {
   epoch: number;
+  /** The epoch of the last start. */
+  startedEpoch?: number;
   rows: number[];
   /** L3. The rows from before each start. A later failover may return to them. */
   readonly earlier: Pick<Directory, 'rows'>[];
@@ -92,6 +95,7 @@ export class VolumeLedger {
         throw new Violation(`outdated start: ${what}, though a holder has others`); // L7
       if (!this.#hasLostData && !this.#hasUserChosen) assertContinues(directory, truth, what);
       truth.earlier.push({ rows: truth.rows });
+      truth.startedEpoch = epoch;
       truth.rows = [...rows];
       truth.rowsMin = undefined;
     }
@@ -101,10 +105,12 @@ export class VolumeLedger {
   }
 
   /** A program adds one row to all `directories`. Throws a {@link Violation}. */
-  write(node: string, directories: ReadonlyMap<string, Directory>): void {
+  write(node: string, directories: ReadonlyMap<string, Directory>, hasLongLease: boolean): void {
     this.#written += 1;
-    for (const [uid, { rows }] of directories) {
-      this.#current(node, uid, directories).rows.push(this.#written);
+    for (const [uid, { rows, epoch }] of directories) {
+      const truth = this.#truths.get(uid);
+      const isUnreplaced = hasLongLease && this.#hasUserChosen && truth?.startedEpoch === epoch;
+      (isUnreplaced ? truth : this.#current(node, uid, directories)).rows.push(this.#written);
       rows.push(this.#written);
     }
   }

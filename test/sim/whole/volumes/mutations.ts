@@ -61,3 +61,31 @@ export const volumeMutations: readonly Mutation[] = [
     edits: [{ find: 'timeOf(moment.atMs + this.#baseMs)', replace: 'time' }],
   },
 ];
+
+/** Known bugs that the story of leases must find. */
+export const leaseMutations: readonly Mutation[] = [
+  {
+    name: 'a successor does not wait for the lease',
+    source: 'A14 of src/server/state/apply/assignment.ts',
+    file: 'src/model/services/leases.ts',
+    edits: [{ find: 'name === target', replace: 'true' }],
+  },
+  {
+    name: 'a shortened lease counts before its node has acknowledged it',
+    source: 'F5 of src/features/volumes/apply-fence.ts',
+    file: 'src/model/services/leases.ts',
+    edits: [{ find: 'spec.formerLeaseSeconds ?? 0', replace: '0' }],
+  },
+  {
+    name: 'a removed node takes its open leases with it',
+    source: 'N10 of src/server/state/apply/node.ts',
+    file: 'src/server/state/apply/node.ts',
+    edits: [{ find: '=== true && leases.length === 0', replace: '=== true' }],
+  },
+  {
+    name: 'the guard kills after the end of the lease',
+    source: 'I2 of agent/replicas/lease.ts',
+    file: 'agent/replicas/lease-stages.ts',
+    edits: [{ find: 'ended: 0.96', replace: 'ended: 1.2' }],
+  },
+];

@@ -129,7 +129,8 @@ export class NodeVolumes implements AgentVolumes {
     guard(() => ledger.started(box.name, mounted, this.copier.asked ?? []));
     const write = (): void => {
       if (box.programs.get(assignmentId) !== program) return;
-      if (this.place.problem === undefined) guard(() => ledger.write(box.name, mounted));
+      if (this.place.problem === undefined)
+        guard(() => ledger.write(box.name, mounted, program.assigned.leaseSeconds !== undefined));
       time.after(writeMs, write);
     };
     write();

@@ -65,9 +65,9 @@ export class Operator {
       () => ({ kind: 'node.acceptDisk', name: node, disk: defaultPlace }),
       () => ({ kind: 'volume.begin', id: this.#nextId(), operation: 'move', name, to: node }),
       () => applying(this.#prng.chance(0.5) ? 1 : 2),
-      () => this.#failover(volume, facts, node),
+      () => this.failover(volume, facts, node),
       () => this.#accept(volume, facts),
-      () => this.#restore(volume, facts),
+      () => this.restore(volume, facts),
     ];
     return this.#pick(commands)?.();
   }
@@ -86,7 +86,7 @@ export class Operator {
     const volume = volumes.find((one) => isMissing(one, states));
     if (volume === undefined) return this.#unite(volumes);
     const acceptance = this.#prng.chance(0.5) ? this.#accept(volume, facts) : undefined;
-    return acceptance ?? this.#failover(volume, facts, undefined) ?? this.#restore(volume, facts);
+    return acceptance ?? this.failover(volume, facts, undefined) ?? this.restore(volume, facts);
   }
 
   /** A restore while the owner was down may have left the volumes of the service on two nodes. */
@@ -97,7 +97,7 @@ export class Operator {
       : { kind: 'volume.begin', id: this.#nextId(), operation: 'move', name: first.metadata.name, to };
   }
 
-  #failover(volume: Volume, facts: VolumeFacts, to: string | undefined): CommandBody | undefined {
+  failover(volume: Volume, facts: VolumeFacts, to: string | undefined): CommandBody | undefined {
     const wishes = { name: volume.metadata.name, ...(to !== undefined && { to }) };
     const choice = chooseManually(groupIn(facts.view, volume), wishes, facts);
     return choice.kind === 'chosen'
@@ -109,7 +109,7 @@ export class Operator {
     return isHeldBack(volume, facts) ? this.#chosen(planAcceptance(volume, undefined, facts)) : undefined;
   }
 
-  #restore(volume: Volume, facts: VolumeFacts): CommandBody | undefined {
+  restore(volume: Volume, facts: VolumeFacts): CommandBody | undefined {
     const entry = this.#pick(entriesOnNodes(facts.states, volume));
     if (entry === undefined || entry.kind === 'backup') return undefined;
     const { name } = volume.metadata;

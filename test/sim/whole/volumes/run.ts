@@ -2,8 +2,8 @@
 // must then write again, with a copy on another node. The ledger checks the data throughout. From the second round of seeds on,
 // random faults of peers and nodes follow, in half of the runs with random commands of a user.
 
-import '../bounds.ts';
 import type { VolumeFacts } from '../../../../src/features/volumes/control/copies.ts';
+import '../bounds.ts';
 import { present } from '../../../../src/lib/assert.ts';
 import { isOrionError, messageOf, passingCodes } from '../../../../src/lib/errors.ts';
 import { limits } from '../../../../src/lib/limits.ts';
@@ -24,6 +24,7 @@ import { runUntil } from '../run.ts';
 import type { WholePeer } from '../whole-peer.ts';
 import { originOf } from '../workload.ts';
 import type { VolumeDisk } from './disk.ts';
+import { playLeases } from './leases.ts';
 import { VolumeLedger } from './ledger.ts';
 import { NodeVolumes } from './node-volumes.ts';
 import { applying, failoverMs, Operator, volumeNames } from './operator.ts';
@@ -43,11 +44,19 @@ const stormMs = 40_000;
 /** Longer than the limit of a stalled move and the backoff of a drain. */
 const livenessMs = 150_000;
 
-export async function runVolumes(seed: number, print?: (line: string) => void): Promise<VolumeResult> {
-  const run = new VolumeRun(seed, print);
+export const runVolumes = (seed: number, print?: (line: string) => void): Promise<VolumeResult> =>
+  resultOf(new VolumeRun(seed, print), (run) =>
+    run.play(present(strikes[(seed - 1) % strikes.length], 'seeds begin at 1'), seed > strikes.length),
+  );
+
+/** Plays the story of leases.ts instead. */
+export const runLeases = (seed: number, print?: (line: string) => void): Promise<VolumeResult> =>
+  resultOf(new VolumeRun(seed, print), (run) => run.playLeases(seed));
+
+async function resultOf(run: VolumeRun, play: (run: VolumeRun) => Promise<void>): Promise<VolumeResult> {
   let failure: string | undefined;
   try {
-    await run.play(present(strikes[(seed - 1) % strikes.length], 'seeds begin at 1'), seed > strikes.length);
+    await play(run);
   } catch (error) {
     const detail = error instanceof Violation ? error.message : ((error as Error).stack ?? messageOf(error));
     failure = `at ${run.cluster.time.now.toFixed(3)} ms: ${detail}`;
@@ -107,7 +116,7 @@ class VolumeRun {
     });
   }
 
-  async play({ phase, fault }: Strike, hasStorm: boolean): Promise<void> {
+  async #formCluster(): Promise<void> {
     const { cluster } = this;
     cluster.user.leave();
     for (const peer of cluster.peers) peer.start();
@@ -115,6 +124,23 @@ class VolumeRun {
       const view = this.#leader()?.peer?.view;
       return view?.level === supportedLevel && view.nodes.size === cluster.agents.length;
     });
+  }
+
+  async playLeases(seed: number): Promise<void> {
+    await this.#formCluster();
+    await playLeases(seed, {
+      cluster: this.cluster,
+      prng: this.#prng,
+      operator: this.#operator,
+      leader: () => this.#leader(),
+      facts: () => this.#facts(),
+      ask: (body) => this.#ask(body, { mayBeRefused: true }),
+    });
+  }
+
+  async play({ phase, fault }: Strike, hasStorm: boolean): Promise<void> {
+    const { cluster } = this;
+    await this.#formCluster();
     this.#ask(applying(this.#prng.chance(0.5) ? 1 : 2));
     await this.#reachHealth();
     if (fault.kind === 'disk rolled back') {

@@ -1,0 +1,41 @@
+// What the rows of replicas and nodes record about leases (leases.ts).
+
+import { z } from 'zod';
+import { timestampSchema } from '../metadata.ts';
+
+export const leaseShape = {
+  leaseSeconds: z
+    .int()
+    .optional()
+    .describe('Its node ends its programs within this time of losing contact. Absent: within 10 s.'),
+  formerLeaseSeconds: z
+    .int()
+    .optional()
+    .describe('A longer lease, which counts until the node has acknowledged the shorter one.'),
+};
+
+export const nodeLeaseShape = {
+  leases: z
+    .array(
+      z.strictObject({
+        replica: z.string().describe('The name of its assignment.'),
+        service: z.string().describe('Its service, or `job/NAME`.'),
+        index: z.int().describe('Which replica it is.'),
+        app: z.string().optional().describe('Its app.'),
+        volumes: z.array(z.string()).describe('The volumes that it mounts.'),
+        seconds: z.int().describe('The length of its lease.'),
+        since: z.int().describe('The index of the log entry that marked the node down.'),
+      }),
+    )
+    .optional()
+    .describe('Lost replicas that may still run here. Their successors on other nodes wait.'),
+  isolations: z
+    .array(
+      z.strictObject({
+        id: z.string().describe('Identifies the report of its agent.'),
+        at: timestampSchema.describe('When it was reported.'),
+      }),
+    )
+    .optional()
+    .describe('The last two times that it stopped replicas because their lease had expired, oldest first.'),
+};
