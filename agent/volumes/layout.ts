@@ -2,6 +2,7 @@
 // one into the other, and only the agent can enter it. Each named disk has the same areas (places/sites.ts).
 //
 //   .copies/UID/           the copy of another node's volume
+//   .copies.notes/         the times and verifications of all copies; not on named disks (copier/notes.ts)
 //   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
 //   .filling/UID/          the unfinished copy of a conversion (copier/mirror.ts)

@@ -23,7 +23,8 @@ const { directory, volumes, killAt, uid, pinned = [] } = JSON.parse(process.argv
 const { writeSync } = fs;
 let steps = 0;
 
-const calls = 'write ftruncate fsync rename unlink mkdir rmdir link symlink chmod lutimes copyFile rm';
+const calls =
+  'write ftruncate fsync fdatasync rename unlink mkdir rmdir link symlink chmod lutimes copyFile rm';
 for (const name of calls.split(' ').map((call) => `${call}Sync`)) {
   const original = Reflect.get(fs, name) as (...args: unknown[]) => unknown;
   Reflect.set(fs, name, (...args: unknown[]) => {

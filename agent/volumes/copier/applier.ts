@@ -36,17 +36,23 @@ export const claiming =
     return apply(change);
   };
 
+export interface ApplyOptions {
+  /** No entry that the pass puts has extended attributes, before or after it. So it needs no tool to look for them. */
+  readonly isPlain?: boolean | undefined;
+}
+
 /** `openedFile` is the file that was put last. Throws {@link Damage} if `root` lacks something that the changes build on. */
 export async function applyPass<T>(
   root: string,
   work: Work,
   feed: (apply: Apply, openedFile: () => number) => Promise<T>,
+  { isPlain = false }: ApplyOptions = {},
 ): Promise<T> {
   const mount = mountsWithin(root).find((point) => point !== root); // A3
   if (mount !== undefined) throw new Error(`something is mounted at ${mount}, inside a copy: unmount it`);
   return Tree.with(root, (tree) =>
     Tree.with(root, async (linked) => {
-      const applier = new Applier(tree, linked, work);
+      const applier = new Applier(tree, linked, work, isPlain);
       try {
         const result = await feed(
           (change) => applier.apply(change),
@@ -66,13 +72,15 @@ class Applier {
   /** The same tree, since a hard link needs two paths at once. */
   readonly #linked: Tree;
   readonly #work: Work;
+  readonly #isPlain: boolean;
   /** The last entry and its parents. Each gets its metadata when its content is complete. */
   readonly #unfinished: Entry[] = [];
   readonly #withoutAttributes: Entry[] = [];
   readonly #unsynced: string[] = [];
   #file: number | undefined;
 
-  constructor(tree: Tree, linked: Tree, work: Work) {
+  constructor(tree: Tree, linked: Tree, work: Work, isPlain: boolean) {
+    this.#isPlain = isPlain;
     this.#tree = tree;
     this.#linked = linked;
     this.#work = work;
@@ -211,7 +219,7 @@ class Applier {
     if (entry.kind !== 'symlink') fs.chmodSync(name, entry.mode);
     const seconds = secondsOf(entry);
     fs.lutimesSync(name, seconds, seconds);
-    this.#withoutAttributes.push(entry);
+    if (!this.#isPlain) this.#withoutAttributes.push(entry);
     const isSyncable = entry.kind === 'file' || entry.kind === 'directory';
     if (isSyncable && this.#unsynced.length <= copierLimits.fileSyncsMax) this.#unsynced.push(entry.path);
   }

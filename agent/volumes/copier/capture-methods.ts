@@ -15,7 +15,7 @@ import { writeFrames } from './frames.ts';
 import { batchesIn, type Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, type PassOptions, runPass } from './pass.ts';
-import { allEntries, countChangedFiles, type Scan, scanEntries } from './scan.ts';
+import { allEntries, type Scan, scanEntries, visitChangedFiles } from './scan.ts';
 import { spoolFile, SpoolReader } from './spool.ts';
 import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
 import type { Batches } from './tracking/selection.ts';
@@ -42,30 +42,42 @@ export const captureMethods: Record<CaptureMethod, (options: MethodOptions) => P
   pause: spoolChangedBlocks,
 };
 
-/** How long the last pause of a group took with each method. */
-export type PauseLengths = Partial<Record<CaptureMethod, number>>;
+/** How long the last pause of a group took with each method. `undrafted`: how long one without a draft may take (G6 of capture.ts). */
+export type PauseLengths = Partial<Record<CaptureMethod | 'undrafted', number>>;
 
-/** The cheapest method that the file systems of `volumes` and `scratches` all have, and whether its pause is short without a draft. */
+export interface Choice {
+  readonly method: CaptureMethod;
+  /** Whether its pause is short without a draft. */
+  readonly isShort: boolean;
+  /** The changed files are known to be small. */
+  readonly isSlight?: boolean;
+}
+
+/** The cheapest method that the file systems of `volumes` and `scratches` all have. */
 export async function chooseCaptureMethod(
   volumes: readonly { readonly data: string; readonly scan: () => Promise<MethodOptions['scan']> }[],
   scratches: readonly string[],
   lastMs: PauseLengths,
-): Promise<{ readonly method: CaptureMethod; readonly isShort: boolean }> {
+): Promise<Choice> {
   if (!scratches.every(hasReflinks)) return { method: 'pause', isShort: false };
   let canSnapshot = true;
-  let changedFiles = 0;
+  let [changedFiles, changedBytes] = [0, 0];
   for (const { data, scan } of volumes) {
     await Tree.with(data, async (tree) => {
-      changedFiles += await countChangedFiles({ ...(await scan()), tree });
+      await visitChangedFiles({ ...(await scan()), tree }, ({ size }) => {
+        changedFiles += 1;
+        changedBytes += size;
+      });
       // A snapshot would show mounts and nested subvolumes as empty directories.
       canSnapshot &&= isSubvolume(data) && !tree.hasMounts;
     });
   }
-  if (canSnapshot) return { method: 'snapshot', isShort: true };
+  const isSlight = changedBytes <= copierLimits.cheapReadBytes && changedFiles <= copierLimits.clonesMax;
+  if (canSnapshot) return { method: 'snapshot', isShort: true, isSlight };
   // Writes to a cloned file fragment it, and each extent slows the next clone. Reading it may then be faster.
   if ((lastMs.reflink ?? 0) > Math.max(copierLimits.slowClonesMs, lastMs.pause ?? 0))
     return { method: 'pause', isShort: false };
-  return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax };
+  return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax, isSlight };
 }
 
 /** A snapshot keeps inode numbers and times, so the previous index applies to it. */

@@ -7,20 +7,25 @@
 // G2. No destination is called during a pause, and a pause that exceeds `pauseMs` fails the capture.
 // G3. If nothing has changed and all destinations are current, nothing is written.
 // G4. A pause neither walks a tracked volume nor reads its index. Drafts take the walks that its changes need.
+// G5. Nothing is written for an *idle* volume, in which no change was found. A pause leaves it out, and a check afterwards shows that
+//     it was unchanged throughout. Otherwise the pause is repeated with it.
+// G6. A large file is read once where that is possible. The draft waits until its stamp has settled. If it never does, and the last
+//     draft has gained nothing, the pause comes without a draft. That pause is given up if it takes much longer than with one.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../../src/lib/assert.ts';
-import { OrionError } from '../../../src/lib/errors.ts';
+import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
 import { clockReading, uptimeWithin } from '../clocks.ts';
 import {
+  type Choice,
   chooseCaptureMethod,
   CloneRefused,
   type Delivery,
   type PauseLengths,
-  type CaptureMethod,
   captureMethods,
 } from './capture-methods.ts';
 import { type Change, spaceOf } from './changes.ts';
@@ -30,7 +35,15 @@ import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import type { PageSums } from './pages.ts';
 import { inputOf, type RotPolicy, runPass } from './pass.ts';
-import { compareStamps, type Index, type Outset, previousDigestOf, type Scan, scanEntries } from './scan.ts';
+import {
+  compareStamps,
+  type Index,
+  type Outset,
+  previousDigestOf,
+  type Scan,
+  scanEntries,
+  visitChangedFiles,
+} from './scan.ts';
 import type { Tracker } from './tracking/tracker.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
@@ -70,6 +83,8 @@ export interface CaptureOptions {
   readonly pauseLengths?: PauseLengths;
   /** The services have ended, so equal stamps count even if they are young. */
   readonly isAtRest?: boolean | undefined;
+  /** No service waits for it, so it may take its time (G6). */
+  readonly isPatient?: boolean;
 }
 
 export interface Captured {
@@ -91,9 +106,18 @@ interface Volume extends Source {
   /** Whether all destinations have `index`. */
   isSent: boolean;
   hasPasses: boolean;
+  /** G5. */
+  isIdle: boolean;
+  /** Whether its last check found equal stamps and mapped files. */
+  isMapped: boolean;
   /** G4. If it is tracked: how many entries its next scan would visit. */
   visits: number;
 }
+
+type Pausing = NonNullable<CaptureOptions['pausing']>;
+
+/** G6. The longest that still counts as about as long as `milliseconds`. */
+const withSlack = (milliseconds: number): number => 1.5 * milliseconds + 50;
 
 type Scope = Omit<Scan, 'tree'>;
 
@@ -134,6 +158,9 @@ class Capture {
   readonly #work: Work;
   #places = 0;
   #sentBytes = 0;
+  /** With the number of volumes for which it was made. */
+  #choice: (Choice & { readonly volumes: number }) | undefined;
+  #isCloneRefused = false;
 
   constructor(sources: readonly Source[], options: CaptureOptions) {
     this.#options = options;
@@ -141,6 +168,8 @@ class Capture {
     this.volumes = sources.map((source) => ({
       ...source,
       hasPasses: false,
+      isIdle: true,
+      isMapped: false,
       visits: 0,
       isSent:
         source.index !== undefined &&
@@ -152,25 +181,93 @@ class Capture {
     for (const { tracking, index } of this.volumes) tracking?.tracker.begin(index);
     const { outset, changed } = await this.#check();
     if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
-    const { pausing, pauseLengths = {} } = this.#options;
-    for (const { data, scratch } of this.volumes) {
-      fs.accessSync(data); // Or this might fill an empty mount point.
-      fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
-    }
+    const { pausing, pauseLengths = {}, isPatient = false } = this.#options;
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
-    const scans = this.volumes.map((volume) => ({
-      data: volume.data,
-      scan: () => this.#scopeOf(volume, outset),
-    }));
-    const { method, isShort } = await chooseCaptureMethod(scans, this.#scratches, pauseLengths);
-    const needsDraft =
-      !isShort || this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
-    try {
-      const quiet = needsDraft ? await this.#draftUntilQuiet(changed) : undefined;
-      return quiet ?? (await this.#pause(method, pausing));
-    } catch (error) {
-      if (!(error instanceof CloneRefused)) throw error;
-      return (await this.#draftUntilQuiet(this.volumes)) ?? this.#pause('pause', pausing);
+    const isRestless = isPatient && (await this.#awaitLargeFiles(outset));
+    const { method, isShort, isSlight = false } = await this.#choose(outset);
+    const isBehind =
+      this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
+    if (isShort && !isSlight && !isBehind) return this.#pauseUntilWhole(outset, pausing);
+    const maxMs = isRestless && !isBehind && method === 'pause' ? pauseLengths.undrafted : undefined;
+    delete pauseLengths.undrafted;
+    if (maxMs !== undefined) {
+      try {
+        const moment = await this.#pauseUntilWhole(outset, {
+          ...pausing,
+          pauseMs: Math.min(maxMs, pausing.pauseMs),
+        });
+        pauseLengths.undrafted = maxMs;
+        return moment;
+      } catch (error) {
+        if (!isOrionError(error, 'TIMEOUT') && !isOrionError(error, 'DISK_FULL')) throw error;
+      }
+    }
+    const beganMs = performance.now();
+    const quiet = await this.#draftUntilQuiet(changed);
+    if (quiet !== undefined) return quiet;
+    const draftMs = performance.now() - beganMs;
+    const moment = await this.#pauseUntilWhole(outset, pausing);
+    // A slower draft has filled the page cache, or has sent much.
+    if (isRestless && maxMs === undefined && draftMs < withSlack(moment.pauseMs))
+      pauseLengths.undrafted = withSlack(moment.pauseMs);
+    return moment;
+  }
+
+  /** G6. True if large files have changed again meanwhile, and are most of what there is to read. */
+  async #awaitLargeFiles(outset: Outset): Promise<boolean> {
+    const { waitMs } = await this.#surveyLargeFiles(outset);
+    if (waitMs === 0) return false;
+    await sleep(waitMs + copierLimits.tickMs, undefined, { signal: this.#work.signal }).catch(() =>
+      this.#work.throwIfEnded(),
+    );
+    const { youngBytes, otherBytes } = await this.#surveyLargeFiles(outset);
+    return youngBytes > 2 * otherBytes;
+  }
+
+  /** Leaves out the volumes that would take a long walk. */
+  async #surveyLargeFiles(outset: Outset): Promise<Record<'waitMs' | 'youngBytes' | 'otherBytes', number>> {
+    const { largeFileBytes, settleMs, trackedEntriesMin } = copierLimits;
+    const found = { waitMs: 0, youngBytes: 0, otherBytes: 0 };
+    for (const volume of this.#active) {
+      const { sizeBytes = 0, entries = 0 } = volume.index ?? {};
+      if (sizeBytes < largeFileBytes) continue;
+      const scope = await this.#scopeOf(volume, outset);
+      if ((scope.selection?.size ?? entries) > trackedEntriesMin) continue;
+      await scanning(volume, scope, (scan) =>
+        visitChangedFiles(scan, ({ size, ctimeNs }) => {
+          const waitMs = size < largeFileBytes ? 0 : Number(ctimeNs) / 1e6 + settleMs - Date.now();
+          found[waitMs > 0 ? 'youngBytes' : 'otherBytes'] += size;
+          found.waitMs = Math.max(found.waitMs, Math.min(waitMs, settleMs));
+        }),
+      );
+    }
+    return found;
+  }
+
+  /** For the volumes that are not idle. */
+  async #choose(outset: Outset): Promise<Choice> {
+    if (this.#isCloneRefused) return { method: 'pause', isShort: false };
+    const active = this.#active;
+    if (this.#choice?.volumes === active.length) return this.#choice;
+    const scans = active.map((volume) => ({ data: volume.data, scan: () => this.#scopeOf(volume, outset) }));
+    const choice = await chooseCaptureMethod(
+      scans,
+      this.#createScratches(),
+      this.#options.pauseLengths ?? {},
+    );
+    this.#choice = { ...choice, volumes: active.length };
+    return choice;
+  }
+
+  /** It ends, since each repetition has one idle volume less (G5), or has given up clones. */
+  async #pauseUntilWhole(outset: Outset, pausing: Pausing): Promise<Moment> {
+    for (;;) {
+      const moment = await this.#pause(await this.#choose(outset), pausing).catch((error: unknown) => {
+        if (!(error instanceof CloneRefused)) throw error;
+        this.#isCloneRefused = true;
+        return this.#draftUntilQuiet(this.#active);
+      });
+      if (moment !== undefined) return moment;
     }
   }
 
@@ -180,6 +277,7 @@ class Capture {
     let [previousBytes, previousVisits] = [Infinity, Infinity];
     for (let drafts = 0; drafts < copierLimits.draftsMax; drafts++) {
       this.#sentBytes = 0;
+      this.#createScratches();
       for (const volume of volumes) await this.#draft(volume);
       const { outset, changed, isMapped } = await this.#check();
       // A mapped file may have changed and changed back between its two reads.
@@ -200,12 +298,16 @@ class Capture {
     const changed: Volume[] = [];
     let [isMapped, cpuMs] = [false, 0];
     for (const volume of this.volumes) {
-      const before = process.cpuUsage();
+      const [before, readBefore] = [process.cpuUsage(), this.#work.readBytes];
       const scope = await this.#scopeOf(volume, outset);
       const stamps = volume.isSent ? await scanning(volume, scope, compareStamps) : 'changed';
-      isMapped ||= stamps === 'mapped';
+      volume.isMapped = stamps === 'mapped';
+      isMapped ||= volume.isMapped;
       const isSame = stamps !== 'changed' && (await this.#confirm(volume, scope, stamps));
       if (!isSame) changed.push(volume);
+      // A pause has to read the mapped files of an idle volume, where it might clone them.
+      const isCostly = volume.isMapped && this.#work.readBytes - readBefore > copierLimits.cheapReadBytes;
+      if (!isSame || isCostly) volume.isIdle = false;
       const isTracked = scope.mark !== undefined;
       volume.visits = isSame || !isTracked ? 0 : (scope.selection?.size ?? volume.index?.entries ?? 0);
       const { user, system } = process.cpuUsage(before);
@@ -245,15 +347,30 @@ class Capture {
     );
   }
 
-  async #pause(method: CaptureMethod, pausing: NonNullable<CaptureOptions['pausing']>): Promise<Moment> {
-    const work = this.#work;
+  /** G5. Only a read during the pause proves anything about a mapped file. */
+  async #reviewIdle(outset: Outset, isPaused: boolean): Promise<void> {
+    for (const volume of this.volumes.filter(({ isIdle, isMapped }) => isIdle && isMapped === isPaused)) {
+      const scope = await this.#scopeOf(volume, outset);
+      const stamps = await scanning(volume, scope, compareStamps);
+      volume.isIdle =
+        stamps !== 'changed' &&
+        (isPaused || stamps !== 'mapped') &&
+        (await this.#confirm(volume, scope, stamps));
+    }
+  }
+
+  /** Undefined if an idle volume has changed (G5). */
+  async #pause({ method, isSlight = false }: Choice, pausing: Pausing): Promise<Moment | undefined> {
+    const [work, active, scratches] = [this.#work, this.#active, this.#createScratches()];
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
-    if (method !== 'pause') for (const scratch of this.#scratches) await syncFileSystem(scratch, work.signal);
+    if (method !== 'pause' && !isSlight)
+      for (const scratch of scratches) await syncFileSystem(scratch, work.signal);
     const outset = await this.#outset();
     const givenUp = new OrionError(
       'TIMEOUT',
       `the pause was interrupted or took more than ${pausing.pauseMs / 1_000} s; if this repeats, raise pauseSeconds or exclude busy paths`,
     );
+    const places: string[] = [];
     const preserved: { volume: Volume; file: string; scan: Scope; delivery: Delivery }[] = [];
     const pause = await pausing.writers.pause(pausing.pauseMs);
     const timeMs = Date.now();
@@ -265,8 +382,10 @@ class Capture {
     };
     try {
       await work.within(pausing.pauseMs, givenUp, async () => {
-        for (const volume of this.volumes) {
+        await this.#reviewIdle(outset, true);
+        for (const volume of active) {
           const [file, place] = [this.#place(volume), this.#place(volume)];
+          places.push(place);
           const { data, key, pageSums } = volume;
           const scan = await this.#scopeOf(volume, outset);
           if (scan.selection !== undefined && (await scanning(volume, scan, compareStamps)) === 'same')
@@ -277,13 +396,16 @@ class Capture {
       });
     } catch (error) {
       const { isWhole } = await resume();
+      // The draft that may follow needs the space of the spools.
+      if (method === 'pause') for (const place of places) fs.rmSync(place, { force: true });
       throw isWhole ? error : givenUp;
     }
     const { isWhole, milliseconds } = await resume();
     if (!isWhole) throw givenUp;
+    await this.#reviewIdle(outset, false);
     for (const { volume, file, scan, delivery } of preserved)
       await this.#deliver(volume, { file, outset, mark: scan.mark }, delivery);
-    return { timeMs, method, pauseMs: milliseconds };
+    return this.#active.length === active.length ? { timeMs, method, pauseMs: milliseconds } : undefined;
   }
 
   /** Runs `delivery` with all destinations of `volume` as its targets. */
@@ -332,8 +454,16 @@ class Capture {
     return (await tracking?.tracker.narrow(scope, data, tracking.openInodes)) ?? scope;
   }
 
-  get #scratches(): string[] {
-    return [...new Set(this.volumes.map(({ scratch }) => scratch))];
+  get #active(): Volume[] {
+    return this.volumes.filter(({ isIdle }) => !isIdle);
+  }
+
+  #createScratches(): string[] {
+    for (const { data, scratch } of this.#active) {
+      fs.accessSync(data); // Or this might fill an empty mount point.
+      fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
+    }
+    return [...new Set(this.#active.map(({ scratch }) => scratch))];
   }
 
   #place({ scratch }: Volume): string {

@@ -23,6 +23,7 @@ import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
 import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.ts';
 import { revert, tryRevert } from './revert.ts';
+import { Rounds } from './rounds.ts';
 import type { Sender } from './sender.ts';
 import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
@@ -47,6 +48,7 @@ export interface CopiesOptions {
 }
 
 export class Copies {
+  readonly rounds: Rounds;
   readonly #options: CopiesOptions;
   readonly #store: CopyStore;
   readonly #access = new Access();
@@ -62,6 +64,7 @@ export class Copies {
       options.shelves ??
         singleShelf(options.directory, options.keptDirectory ?? join(dirname(options.directory), '.kept')),
     );
+    this.rounds = new Rounds(this.#store);
   }
 
   /** Finishes or drops interrupted updates. */
@@ -305,14 +308,25 @@ export class Copies {
    */
   async verify(
     uid: string,
-    options: { readonly signal?: AbortSignal | undefined; readonly bytesPerSecond?: number } = {},
+    options: {
+      readonly signal?: AbortSignal | undefined;
+      readonly bytesPerSecond?: number;
+      readonly isRegular?: boolean;
+    } = {},
   ): Promise<string | undefined> {
     const verification = { uid, left: new AbortController() };
     const signal = AbortSignal.any([verification.left.signal, ...(options.signal ? [options.signal] : [])]);
     this.#verifications.add(verification);
     try {
       const { bytesPerSecond = Infinity } = options;
-      return await verifyCopy(uid, { store: this.#store, access: this.#access, signal, bytesPerSecond });
+      const bookmark = options.isRegular === true ? this.rounds.bookmarkOf(uid) : undefined;
+      return await verifyCopy(uid, {
+        bookmark,
+        store: this.#store,
+        access: this.#access,
+        signal,
+        bytesPerSecond,
+      });
     } catch (error) {
       if (verification.left.signal.aborted) return undefined;
       throw error;

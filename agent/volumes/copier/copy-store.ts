@@ -14,6 +14,7 @@ import { applyBacklog, type Backlog } from './backlog.ts';
 import { endDoubt, isDoubted, matchesIndex } from './doubted.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
+import { Notes } from './notes.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
 import { removeAll } from './removal.ts';
 import { writeSeal } from './seals.ts';
@@ -33,6 +34,7 @@ export class CopyStore {
   /** By uid: the moment of a copy as an uptime of this node, if this process has measured it. */
   readonly uptimes = new Map<string, number | undefined>();
   readonly keeper: Keeper;
+  readonly notes: Notes;
 
   /** By uid. */
   readonly backlogs = new Map<string, Backlog>();
@@ -45,6 +47,7 @@ export class CopyStore {
   constructor(shelves: Shelves) {
     this.shelves = shelves;
     this.keeper = new Keeper(shelves);
+    this.notes = new Notes(shelves.main.directory);
   }
 
   directoryOf(uid: string): string {
@@ -121,10 +124,7 @@ export class CopyStore {
   }
 
   commit(journal: Journal, entries: Commit): void {
-    const commit = entries.map((entry) =>
-      Object.assign({ disk: this.shelves.of(entry.record.uid).disk }, entry),
-    );
-    journal.commit(commit);
+    const commit = journal.commit(entries);
     this.#unapplied.add({ journal, commit });
     for (const { record } of commit) {
       this.records.set(record.uid, record);
@@ -198,6 +198,7 @@ export class CopyStore {
     this.uptimes.delete(uid);
     this.#committedMs.delete(uid);
     this.#beforeDamage.delete(uid);
+    this.notes.remove(uid);
     if (!fs.existsSync(home)) return;
     rename(home, removed);
     syncDirectory(dirname(home));
@@ -230,7 +231,7 @@ export class CopyStore {
   #loadRecord(uid: string): void {
     try {
       const record = readRecord(this.directoryOf(uid), uid);
-      if (record !== undefined) this.records.set(uid, record);
+      if (record !== undefined) this.records.set(uid, this.notes.dated(record));
     } catch (error) {
       if (!isOrionError(error, 'CONFIG_INVALID')) throw error;
     }

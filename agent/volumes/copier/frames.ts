@@ -12,7 +12,7 @@ import { Damage, type Work } from './work.ts';
 export const headerBytes = 8;
 const chunkBytes = 4 * copierLimits.blockBytes;
 
-const fsync = promisify(fs.fsync);
+export const fsync: (file: number) => Promise<void> = promisify(fs.fsync);
 
 /** A buffer of at least `bytes` that begins with `kept`. Reuse matters: the garbage collector frees large buffers late. */
 function withRoom(buffer: Buffer, kept: Buffer, bytes: number): Buffer {
@@ -120,10 +120,10 @@ export async function writeFrames<T>(
 /** Each body is valid until the next. Throws {@link Damage}. */
 export function* readFrames(path: string): Generator<Buffer, void> {
   const parser = new FrameParser();
-  const chunk = Buffer.allocUnsafe(chunkBytes);
   let file: number | undefined;
   try {
     file = fs.openSync(path, 'r');
+    const chunk = Buffer.allocUnsafe(Math.min(chunkBytes, fs.fstatSync(file).size + headerBytes));
     for (;;) {
       const length = fs.readSync(file, chunk);
       if (length === 0) break;

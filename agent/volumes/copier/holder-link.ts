@@ -72,6 +72,7 @@ export class HolderLink {
         const file = digest === offer.digest ? own : theirs();
         if (file !== own) {
           fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+          this.#options.work.writeTo(dirname(file));
           await writeFrames(file, this.#options.work, (add) => channel.receiveData(add));
         }
         this.holdings.set(offer.uid, {

@@ -27,6 +27,8 @@ export interface Transfer {
   readonly directory: string;
   readonly journal: Journal;
   readonly work: Work;
+  /** Whether the cluster may still return to release 0.3.0, which knows no moves, patches, backlogs or thin data. */
+  readonly isLegacy?: () => boolean;
 }
 
 /** Passes on the changes of a pass, and returns the digest that they must lead to. */
@@ -43,6 +45,8 @@ export class Incoming {
   passes = 0;
   spaceBytes = 0;
   newFiles = 0;
+  /** See `ApplyOptions`. */
+  isPlain = true;
   /** The paths of the copy whose files are written to or moved. */
   readonly touched: PathFilter;
   readonly backlog: Backlog | undefined;
@@ -152,6 +156,7 @@ export class Incoming {
     const { journal, work } = this.#transfer;
     const file = journal.indexFile(this.offer.uid);
     const isOnDisk = this.passes === 1 && this.backlog === undefined;
+    const trims = this.whole !== undefined && this.#transfer.isLegacy?.() !== true;
     let expected = '';
     const { digest } = await Tree.with(this.#data, (tree) =>
       writeIndex(`${file}.next`, work, async (add) => {
@@ -165,10 +170,11 @@ export class Incoming {
         try {
           expected = await feed(async (change) => {
             await merger.merge(change);
-            await store(change);
+            await store(trims ? merger.trim(change) : change);
           });
           await merger.copyBefore(undefined);
           this.spaceBytes += merger.copiedBytes;
+          this.isPlain &&= merger.isPlain;
         } finally {
           merger.close();
         }

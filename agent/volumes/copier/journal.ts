@@ -7,23 +7,28 @@
 //
 // J1. No whole copy changes before commit.json is durable, which is after all other files of the journal. From then on the journal is
 //     applied, again after a crash, before anything reads its copies.
-// J2. A pass is removed once it is durably applied, so that it is never applied on top of a later one.
+// J2. A pass is removed once it is durably applied, so that it is never applied on top of a later one. The last one goes with
+//     the journal, which is durably gone before the next begins.
 // J3. The files of a copy on a named disk are in a *part*: a directory of the same name on that shelf. The main directory has the only
 //     commit.json, and exists before and after all parts. So a part without it is of an unknown outcome.
 // J4. The commit keeps the entries of absent disks, and only those, for the process that has these disks again.
+// J5. A copy that gets only a new time has no part, and nothing is written to its named disk (notes.ts).
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { rename, syncDirectory } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { entriesIn } from '../directories.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { moveDurably } from '../layout.ts';
 import { defer, deferralSchema } from './backlog.ts';
 import { syncFile } from './frames.ts';
+import { copierLimits } from './limits.ts';
+import { Notes, withTime } from './notes.ts';
 import { peaksName } from './peaks.ts';
-import { asDamaged, type CopyRecord, filesOf, recordSchema, writeRecord } from './records.ts';
+import { asDamaged, type CopyRecord, filesOf, readRecord, recordSchema, writeRecord } from './records.ts';
 import { removeAll } from './removal.ts';
 import type { Shelves } from './shelves.ts';
 import { applyStoredPass } from './stored-pass.ts';
@@ -33,6 +38,8 @@ const commitSchema = z.array(
   z.object({
     record: recordSchema,
     passes: z.int(),
+    /** See `ApplyOptions`. */
+    isPlain: z.boolean().optional(),
     deferral: deferralSchema.optional(),
     disk: z.string().optional(),
   }),
@@ -46,6 +53,8 @@ export class Journal {
   readonly path: string;
   readonly #name: string;
   readonly #shelves: Shelves;
+  /** The text of the durable file `commit.draft`. */
+  #draft: string | undefined;
 
   constructor(name: string, shelves: Shelves) {
     this.path = join(shelves.main.directory, name);
@@ -102,18 +111,27 @@ export class Journal {
     return [this.path, ...this.#parts()].flatMap(entriesIn).map((name) => name.replace(/\..*/, ''));
   }
 
-  /** Follows {@link create}. */
-  async sync(): Promise<void> {
+  /** `expected`: the commit that will probably follow. It is synced with the other files, so that they share their flushes. */
+  async sync(expected: Commit): Promise<void> {
+    const draft = JSON.stringify(this.#located(expected));
+    fs.mkdirSync(this.path, { recursive: true, mode: 0o700 });
+    fs.writeFileSync(join(this.path, 'commit.draft'), draft, { mode: 0o600 });
     for (const path of [...this.#parts(), this.path]) {
-      for (const name of fs.readdirSync(path)) await syncFile(join(path, name));
-      await syncFile(path);
-      await syncFile(dirname(path));
+      const files = fs.readdirSync(path).map((name) => join(path, name));
+      while (files.length > 0) await Promise.all(files.splice(0, copierLimits.fileSyncsMax).map(syncFile));
+      await Promise.all([path, dirname(path)].map(syncFile));
     }
+    this.#draft = draft;
   }
 
-  /** J1. Follows {@link sync}. */
-  commit(commit: Commit): void {
-    writeWhole(join(this.path, 'commit.json'), commit);
+  /** J1. Follows {@link sync}. Returns the entries with their disks. */
+  commit(entries: Commit): Commit {
+    const [commit, file] = [this.#located(entries), join(this.path, 'commit.json')];
+    if (JSON.stringify(commit) === this.#draft) {
+      rename(join(this.path, 'commit.draft'), file);
+      syncDirectory(this.path);
+    } else writeWhole(file, commit);
+    return commit;
   }
 
   readCommit(): Commit | undefined {
@@ -134,35 +152,69 @@ export class Journal {
     const due = this.dueIn(commit);
     const work = new Work(dirname(this.path), {});
     const records: CopyRecord[] = [];
-    for (const { record, passes, deferral } of due) {
-      const { directory } = this.#shelves.of(record.uid);
-      work.writeTo(directory);
-      const { data, index, backlog } = filesOf(directory, record.uid);
+    for (const entry of due) {
+      const { uid } = entry.record;
       // It was discarded meanwhile.
-      if (!fs.existsSync(data)) continue;
-      let applied = record;
-      try {
-        const files = Array.from({ length: passes }, (_, pass) => this.passFile(record.uid, pass));
-        if (deferral !== undefined) defer(files, backlog, deferral);
-        else for (const file of files) await applyStoredPass(file, data, work);
-        if (fs.existsSync(this.indexFile(record.uid))) rename(this.indexFile(record.uid), index);
-      } catch (error) {
-        if (!isDamage(error)) throw error;
-        work.warn(messageOf(error));
-        applied = asDamaged(record);
-      }
-      writeRecord(directory, applied);
-      records.push(applied);
+      if (!fs.existsSync(filesOf(this.#shelves.of(uid).directory, uid).data)) continue;
+      records.push(this.#applyTime(entry) ? entry.record : await this.#applyFiles(entry, work));
     }
     for (const { record } of due) this.releaseKept(record.uid);
-    for (const part of this.#parts()) syncDirectory(part);
-    // First, since the removal might take a pass that has failed before it.
-    if (waiting.length > 0) this.commit(waiting);
+    const parts = this.#parts();
+    for (const part of parts) syncDirectory(part);
+    if (waiting.length > 0) writeWhole(join(this.path, 'commit.json'), waiting);
     else fs.rmSync(join(this.path, 'commit.json'), { force: true });
-    syncDirectory(this.path);
+    // A commit that outlasted a pass which has failed would make its copy whole again.
+    if (parts.length > 0 || records.some(({ isDamaged }) => isDamaged)) syncDirectory(this.path);
     await this.remove({ keepsMain: waiting.length > 0 });
+    await syncFile(dirname(this.path)); // J2
     work.warnings.forEach(warn);
     return records;
+  }
+
+  /** J5. False if more than the time changes. A record that has this time already may not be durable yet. */
+  #applyTime({ record, passes, deferral }: Commit[number]): boolean {
+    if (passes > 0 || deferral?.isReplacing === true || fs.existsSync(this.indexFile(record.uid)))
+      return false;
+    const { directory, disk } = this.#shelves.of(record.uid);
+    const stored = unlessUnreadable(() => readRecord(directory, record.uid));
+    const time = record.whole?.generation.time;
+    if (stored === undefined || time === undefined || stored.whole?.generation.time === time) return false;
+    if (!isDeepStrictEqual(withTime(stored, time), record)) return false;
+    if (disk === undefined) writeRecord(directory, record);
+    else new Notes(this.#shelves.main.directory).noteTime(stored, time);
+    return true;
+  }
+
+  async #applyFiles({ record, passes, isPlain, deferral }: Commit[number], work: Work): Promise<CopyRecord> {
+    const { directory } = this.#shelves.of(record.uid);
+    const { home, data, index, backlog } = filesOf(directory, record.uid);
+    const installIndex = (): void => {
+      if (fs.existsSync(this.indexFile(record.uid))) rename(this.indexFile(record.uid), index);
+    };
+    work.writeTo(directory);
+    let applied = record;
+    try {
+      const files = Array.from({ length: passes }, (_, pass) => this.passFile(record.uid, pass));
+      if (deferral !== undefined) defer(files, backlog, deferral);
+      else
+        for (const file of files)
+          await applyStoredPass(file, data, work, {
+            isPlain,
+            ...(file === files.at(-1) && { finish: installIndex }),
+          });
+      installIndex();
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      work.warn(messageOf(error));
+      applied = asDamaged(record);
+    }
+    await syncFile(home);
+    writeRecord(directory, applied);
+    return applied;
+  }
+
+  #located(entries: Commit): Commit {
+    return entries.map((entry) => Object.assign({ disk: this.#shelves.of(entry.record.uid).disk }, entry));
   }
 
   #partOf(uid: string): string {

@@ -8,17 +8,17 @@
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
-import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
-import { readWhole, writeWhole } from '../../files.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { newKey } from './blocks.ts';
-import { syncFile } from './frames.ts';
-import { summarize } from './index-file.ts';
+import { fsync, syncFile } from './frames.ts';
+import { batchesIn, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { keySchema, type Sealed } from './records.ts';
 import type { Index, Outset } from './scan.ts';
+import { readSmall, writeSmall } from './small-records.ts';
+import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
 const recordName = 'sent.json';
@@ -50,7 +50,7 @@ export interface Ledger {
 export async function readLedger(directory: string, work: Work): Promise<Ledger> {
   let ledger: Ledger = { key: newKey(), last: undefined, index: undefined };
   try {
-    const record = readWhole(join(directory, recordName), recordSchema);
+    const record = readSmall(join(directory, recordName), recordSchema);
     if (record === undefined) return ledger;
     const { key, epoch, number, digest, timeMs } = record;
     ledger = { key, last: { epoch, number, digest }, index: undefined };
@@ -66,7 +66,7 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
         }
       : ledger;
   } catch (error) {
-    if (error instanceof Damage || isOrionError(error, 'CONFIG_INVALID')) return ledger;
+    if (error instanceof Damage) return ledger;
     throw error;
   }
 }
@@ -79,7 +79,7 @@ const outsetIn = ({ timeMs, mapped, isSynced }: z.infer<typeof recordSchema>): O
 
 /** The last index without reading it, for the agent. Undefined if there is none. */
 export function recordedIndexIn(directory: string): (Sealed & { readonly outset: Outset }) | undefined {
-  const record = unlessUnreadable(() => readWhole(join(directory, recordName), recordSchema));
+  const record = unlessUnreadable(() => readSmall(join(directory, recordName), recordSchema));
   if (record === undefined) return undefined;
   return {
     file: join(directory, record.index),
@@ -94,9 +94,31 @@ export async function syncLedger(directory: string, ledger: Ledger, data: string
   const { key, last, index, syncedMs } = ledger;
   if (last === undefined || index === undefined) return ledger;
   if (syncedMs !== undefined && index.outset.timeMs < syncedMs + copierLimits.settleMs) return ledger;
-  await syncFileSystem(data);
+  if (!(await syncRecentFiles(data, index))) await syncFileSystem(data);
   writeRecord(directory, { key, ...last, isSynced: true }, index);
   return { ...ledger, syncedMs: syncedMs === undefined ? index.outset.timeMs : Infinity };
+}
+
+/**
+ * Syncs the files whose data may still be in the page cache, and spares the other services a sync of their file system.
+ * False if they are too many, or if one has lost its name.
+ */
+async function syncRecentFiles(data: string, { file, entries, outset }: Index): Promise<boolean> {
+  if (entries > copierLimits.trackedEntriesMin) return false;
+  const files = [...batchesIn(file)].flat().filter(({ size }) => size > 0);
+  const times = files.map(({ ctimeNs }) => Number(ctimeNs) / 1e6);
+  // The clock may have jumped since the last write.
+  const sinceMs = Math.min(outset.timeMs, Math.max(...times)) - copierLimits.writebackMs;
+  const recent = files.filter((_, at) => (times[at] ?? 0) >= sinceMs);
+  if (recent.length > copierLimits.fileSyncsMax) return false;
+  return Tree.with(data, async (tree) => {
+    for (const entry of recent) {
+      const opened = tree.openFile(entry);
+      if (opened === undefined) return false;
+      await fsync(opened).finally(() => fs.closeSync(opened));
+    }
+    return true;
+  });
 }
 
 function writeRecord(
@@ -113,7 +135,7 @@ function writeRecord(
     timeMs: outset.timeMs,
     mapped,
   };
-  writeWhole(join(directory, recordName), record satisfies z.infer<typeof recordSchema>);
+  writeSmall(join(directory, recordName), record satisfies z.infer<typeof recordSchema>);
 }
 
 /** Takes over the file of `index`. Writes nothing if only its `outset` is new, since an older one is merely more cautious. */
@@ -130,8 +152,9 @@ export async function updateLedger(
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (last === undefined) syncDirectory(join(directory, '..'));
   const file = isKept ? index.file : join(directory, `index.${randomHex(8)}`);
-  await syncFile(index.file);
   rename(index.file, file);
+  await syncFile(file);
+  await syncFile(directory);
   writeRecord(directory, { key, epoch, number, ...flags }, { ...index, file });
   for (const name of fs.readdirSync(directory))
     if (name.startsWith('index.') && name !== basename(file)) fs.unlinkSync(join(directory, name));

@@ -8,6 +8,8 @@ export const copierLimits = {
   /** The unit of a patch, and the blocks whose pages an owner remembers (pages.ts). */
   pageBytes: 8 * KiB,
   pagedBlocksMax: 262_144,
+  /** The blocks of a pass that a holder compares with its copy, to write only their changed pages. */
+  comparedBlocksMax: 256,
   /** A volume with fewer entries is walked, which takes less than a tenth of a second. */
   trackedEntriesMin: 4_000,
   /** With more changed paths between two copies, it is walked, too. */
@@ -56,6 +58,10 @@ export const copierLimits = {
   /** Drafts repeat while they shrink and send more than `draftBytesMin`, so that little is left for the pause. */
   draftsMax: 5,
   draftBytesMin: 32 * MiB,
+  /** Reading this much costs less than a pause, or a sync of the file system. */
+  cheapReadBytes: 4 * MiB,
+  /** A copy takes care to read a file of this size only once (G6 of capture.ts). */
+  largeFileBytes: 32 * MiB,
   /** With more changed files, one sync of the file system is cheaper than one for each. */
   fileSyncsMax: 128,
   /** The default reserve is the smaller of these. */

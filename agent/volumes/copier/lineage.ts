@@ -21,11 +21,12 @@ import {
 } from '../../../src/model/volumes/lineage.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { lineageSchema, type Witness } from '../../../src/protocol/agent/volume-orders.ts';
-import { readWhole, writeWhole } from '../../files.ts';
+import { writeWhole } from '../../files.ts';
 import { isOwnDirectory, makePrivate } from '../../private-directory.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { writeEvenIfFull } from '../places/disk-errors.ts';
 import type { Offer } from './channel.ts';
+import { readSmall, writeSmall } from './small-records.ts';
 
 const recordSchema = lineageSchema.extend({ epoch: z.int() });
 
@@ -38,7 +39,7 @@ const sentSchema = z.object({
 });
 
 export const readSent = (ledger: string): z.infer<typeof sentSchema> | undefined =>
-  unlessUnreadable(() => readWhole(join(ledger, 'sent.json'), sentSchema));
+  unlessUnreadable(() => readSmall(join(ledger, 'sent.json'), sentSchema));
 
 export interface LineagePaths {
   /** The volume's own directory. */
@@ -75,7 +76,7 @@ export class LineageFile {
     if (isDeepStrictEqual(lineage, this.#readFile(this.#file))) return;
     const record = { epoch: this.#volume.epoch, ...lineage };
     try {
-      writeEvenIfFull(this.#file, record);
+      this.#write(record);
     } catch {
       makePrivate(this.#paths.memory);
       return writeWhole(this.#unsavedFile, record);
@@ -83,8 +84,16 @@ export class LineageFile {
     if (isOwnDirectory(this.#paths.memory)) fs.rmSync(this.#unsavedFile, { force: true });
   }
 
+  #write(record: z.infer<typeof recordSchema>): void {
+    try {
+      writeSmall(this.#file, record);
+    } catch {
+      writeEvenIfFull(this.#file, record); // A file of release 0.4.0 has no padding to grow into.
+    }
+  }
+
   #readFile(file: string): Lineage {
-    const { epoch, ...lineage } = unlessUnreadable(() => readWhole(file, recordSchema)) ?? {
+    const { epoch, ...lineage } = unlessUnreadable(() => readSmall(file, recordSchema)) ?? {
       epoch: 0,
       ...emptyLineage,
     };

@@ -2,13 +2,13 @@
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { blockCountOf, hashBytes, Hasher } from './blocks.ts';
+import { blockCountOf, hashBytes, Hasher, unreadableHash } from './blocks.ts';
 import { Catalog, entryBytesMin } from './catalog.ts';
 import type { Change } from './changes.ts';
 import { type Entry, isBelow, shown } from './entry.ts';
 import { IndexReader } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { pagesOf, type Patch } from './pages.ts';
+import { pagesOf, type Patch, patchBetween } from './pages.ts';
 import type { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -29,6 +29,8 @@ const [taken, dropped] = [1, 2];
 export class Merger {
   /** Of the moves whose source stays, or is used again. */
   copiedBytes = 0;
+  /** See `ApplyOptions`. */
+  isPlain = true;
   readonly #options: MergerOptions;
   readonly #base: IndexReader;
   readonly #paths: Catalog;
@@ -38,6 +40,7 @@ export class Merger {
   /** The last `put`, which blocks may follow. */
   #open: { readonly entry: Entry; readonly isKept: boolean; file?: number | undefined } | undefined;
   #lastPath: string | undefined;
+  #comparedBlocks = 0;
 
   constructor(options: MergerOptions) {
     this.#options = options;
@@ -62,9 +65,21 @@ export class Merger {
     if (change.kind === 'remove') return undefined;
     const { entry, from } = change;
     const hashes = Buffer.alloc(blockCountOf(entry.size) * hashBytes);
-    (from === undefined ? known : await this.#take({ ...entry, path: from }))?.hashes.copy(hashes);
+    const source = from === undefined ? known : await this.#take({ ...entry, path: from });
+    source?.hashes.copy(hashes);
+    this.isPlain &&= entry.attributes === '' && (source?.attributes ?? '') === '';
     this.#open = { entry: { ...entry, hashes }, isKept };
     return undefined;
+  }
+
+  /** Leaves out the pages that the copy has already of the block that was merged last. That takes a read, so only a few get it. */
+  trim(change: Change): Change {
+    if (change.kind !== 'block' || change.pages !== undefined || change.data.length <= copierLimits.pageBytes)
+      return change;
+    const old = this.#comparedBlocks < copierLimits.comparedBlocksMax ? this.#read(change.block) : undefined;
+    if (old === undefined || old.hash === unreadableHash) return change;
+    this.#comparedBlocks++;
+    return { ...change, ...patchBetween(old.data, change.data) };
   }
 
   async copyBefore(path: string | undefined): Promise<void> {
@@ -94,13 +109,17 @@ export class Merger {
   }
 
   #patched(block: number, patch: Patch): Buffer | undefined {
+    const data = this.#read(block)?.data;
+    if (data !== undefined) for (const { offset, page } of pagesOf(patch)) page.copy(data, offset);
+    return data;
+  }
+
+  /** The block that the file of the last `put` has before the pass. */
+  #read(block: number): ReturnType<Hasher['readBlock']> | undefined {
     const open = this.#open;
     if (open?.isKept !== true) return undefined;
     open.file ??= this.#options.tree?.openAt(open.entry.path);
-    if (open.file === undefined) return undefined;
-    const { data } = this.#hasher.readBlock(open.file, open.entry.size, block);
-    for (const { offset, page } of pagesOf(patch)) page.copy(data, offset);
-    return data;
+    return open.file === undefined ? undefined : this.#hasher.readBlock(open.file, open.entry.size, block);
   }
 
   async #take(source: Entry): Promise<Entry> {

@@ -45,11 +45,19 @@ export class PageSums {
   patchOf(from: Buffer, to: Buffer, data: Buffer): Patch | undefined {
     const [before, after] = [from, to].map((hash) => this.#positions.get(keyOf(hash)));
     if (before === undefined || after === undefined) return undefined;
-    const changed = allPages.filter((page) => this.#sums?.[before + page] !== this.#sums?.[after + page]);
-    if (changed.length === 0 || changed.length === pagesPerBlock) return undefined;
-    return {
-      pages: changed.reduce((bits, page) => bits | (1 << page), 0),
-      data: Buffer.concat(changed.map((page) => pageAt(data, page))),
-    };
+    return patchWith(data, (page) => this.#sums?.[before + page] !== this.#sums?.[after + page]);
   }
+}
+
+/** For a holder, which has both blocks. */
+export const patchBetween = (old: Buffer, data: Buffer): Patch | undefined =>
+  patchWith(data, (page) => !pageAt(old, page).equals(pageAt(data, page)));
+
+function patchWith(data: Buffer, isChanged: (page: number) => boolean): Patch | undefined {
+  const changed = allPages.filter(isChanged);
+  if (changed.length === 0 || changed.length === pagesPerBlock) return undefined;
+  return {
+    pages: changed.reduce((bits, page) => bits | (1 << page), 0),
+    data: Buffer.concat(changed.map((page) => pageAt(data, page))),
+  };
 }

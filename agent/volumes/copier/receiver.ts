@@ -35,12 +35,10 @@ import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
 /** What the holder knows from its orders, and wants to know. */
-export interface Host {
+export interface Host extends Pick<Transfer, 'isLegacy'> {
   readonly termsOf?: (
     uid: string,
   ) => { readonly origin?: Origin | undefined; readonly exclude: readonly string[] } | undefined;
-  /** Whether the cluster may still return to release 0.3.0, which knows no moves, backlogs or thin data. */
-  readonly isLegacy?: () => boolean;
   /** Asks the readers of a copy to release it, and to start again. */
   readonly interruptReaders?: (uid: string) => void;
   /** A copy was read, as the owner has asked. */
@@ -62,7 +60,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   await store.settle(uids);
   for (const uid of uids)
     if (store.isBehind(uid) && !reception.access.isPinned(uid)) await store.catchUp(uid);
-  recheck(store);
+  recheck(store, uids);
   const volumes: Incoming[] = [];
   const verdicts = new Map<string, MessageOf<'base'>['verified']>();
   for (const offer of offers) {
@@ -250,7 +248,6 @@ async function commit(
   const directories = uids.map((uid) => store.directoryOf(uid));
   const needsIn = (directory: string): Needs =>
     needsOf(volumes.filter((_, at) => directories[at] === directory));
-  for (const uid of uids) journal.create(uid);
   const followUps: (() => Promise<void>)[] = [];
   for (const [position, volume] of volumes.entries()) {
     const directory = store.directoryOf(volume.offer.uid);
@@ -258,7 +255,7 @@ async function commit(
     const hints = { ...message.volumes[position], spaceBytes: needsIn(directory).spaceBytes };
     followUps.push(await keepWhatItReplaces(volume, hints, reception));
   }
-  await journal.sync();
+  await journal.sync(planned);
   for (const directory of new Set(directories)) {
     const { spaceBytes, backlogBytes, newFiles } = needsIn(directory);
     work.writeTo(directory);
@@ -307,6 +304,7 @@ async function keepWhatItReplaces(
   const cause = causeToKeep(copy, { epoch, origin, doubt, replacedEpoch });
   if (before === undefined || (passes === 0 && cause === undefined && !volume.hasNewIndex))
     return () => Promise.resolve();
+  journal.create(uid);
   const time = generation?.time ?? new Date().toISOString();
   const step = {
     name,
@@ -348,5 +346,6 @@ function commitOf(
   return {
     record: { name, uid, epoch, whole: { generation: next.generation, digest: next.digest, key } },
     passes: volume.passes,
+    isPlain: volume.isPlain,
   };
 }

@@ -6,9 +6,10 @@ import type { CopyStore } from './copy-store.ts';
 import { filesOf, readRecord } from './records.ts';
 
 /** Only the time of a generation, and a commit whose journal is still to be applied, may be ahead of the disk. */
-export function recheck(store: CopyStore): void {
+export function recheck(store: CopyStore, uids: Iterable<string> = store.records.keys()): void {
   const { records } = store;
-  for (const [uid, { whole }] of records) {
+  for (const uid of uids) {
+    const whole = records.get(uid)?.whole;
     if (whole === undefined || !store.isSettled([uid])) continue;
     const directory = store.directoryOf(uid);
     const stored = unlessUnreadable(() =>

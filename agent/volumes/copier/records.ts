@@ -9,8 +9,9 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { volumeEpochSchema, type VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { type Generation, generationSchema } from '../../../src/model/volumes/status-schema.ts';
-import { readWhole, writeWhole } from '../../files.ts';
+import { readWhole } from '../../files.ts';
 import { dataName } from '../paths.ts';
+import { writeSmall } from './small-records.ts';
 
 export const keySchema = z.string().regex(/^[\da-f]{32}$/);
 
@@ -56,7 +57,7 @@ export const readRecord = (directory: string, uid: string): CopyRecord | undefin
   readWhole(filesOf(directory, uid).record, recordSchema);
 
 export const writeRecord = (directory: string, record: CopyRecord): void =>
-  writeWhole(filesOf(directory, record.uid).record, record);
+  writeSmall(filesOf(directory, record.uid).record, record);
 
 export type WholeCopy = VolumeId & { readonly generation: Generation; readonly uptimeMs?: number };
 

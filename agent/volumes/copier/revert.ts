@@ -60,8 +60,9 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
             journal,
             work,
           );
-    await journal.sync();
-    store.commit(journal, [{ record: { name, uid, epoch, reused: { key, digest } }, passes }]);
+    const commit = [{ record: { name, uid, epoch, reused: { key, digest } }, passes }];
+    await journal.sync(commit);
+    store.commit(journal, commit);
     await store.settle([uid]);
     await followUp?.();
   } finally {

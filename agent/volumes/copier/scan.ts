@@ -134,17 +134,15 @@ export async function previousDigestOf(scan: Scan): Promise<string | undefined> 
   return digest;
 }
 
-/** How many files a pass would read, at most. */
-export async function countChangedFiles(scan: Scan): Promise<number> {
+/** Calls `visit` with each file that a pass might read. */
+export async function visitChangedFiles(scan: Scan, visit: (entry: Entry) => void): Promise<void> {
   const { tree, work } = scan;
   const previous = new Previous(scan);
-  let count = 0;
   try {
     for (const entry of tree.walk(scan.excluded, work, scan)) {
-      if (entry.kind === 'file' && !previous.isSame(previous.at(entry), entry)) count++;
+      if (entry.kind === 'file' && !previous.isSame(previous.at(entry), entry)) visit(entry);
       if (work.isDue) await work.yield();
     }
-    return count;
   } finally {
     previous.close();
   }

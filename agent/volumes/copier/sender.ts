@@ -278,7 +278,7 @@ export class Sender {
         offer: { name, uid, epoch, key, digest: index?.digest, follows: descent?.follows(node) },
         own: index?.file ?? '',
         // Located late, since its disk may go while the holder responds.
-        theirs: () => join(this.#homeOf(first), 'scratch', `base.${position}.${uid}`),
+        theirs: () => join(this.#homeOf(uid), 'scratch', `base.${position}.${uid}`),
       }));
     await Promise.all(links.map((link, position) => link.open(offersTo(link, position))));
     for (const { uid, descent } of volumes)
@@ -325,6 +325,7 @@ export class Sender {
       work,
       pauseLengths,
       isAtRest: push.isFinal,
+      isPatient: push.isFinal !== true && push.isMoving !== true && push.keepOf === undefined,
     });
 
     const commit: MessageOf<'commit'>['volumes'] = [];

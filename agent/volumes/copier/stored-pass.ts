@@ -12,7 +12,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isErrno } from '../../../src/lib/errors.ts';
 import { link, rename, syncFileSystem } from '../../file-systems/operations.ts';
-import { applyPass, requireKind } from './applier.ts';
+import { type ApplyOptions, applyPass, requireKind } from './applier.ts';
 import { Hasher, newKey, unreadableHash, zeroHash } from './blocks.ts';
 import { type Change, decodeChange } from './changes.ts';
 import { isBelow } from './entry.ts';
@@ -29,7 +29,17 @@ function* changesIn(pass: string): Generator<Change, void> {
   for (const body of readFrames(pass)) yield decodeChange(body);
 }
 
-export async function applyStoredPass(pass: string, root: string, work: Work): Promise<void> {
+interface StoredPassOptions extends ApplyOptions {
+  /** For the last pass of a journal, which the caller removes. Called before the tree is synced, so that one flush covers both. */
+  readonly finish?: () => void;
+}
+
+export async function applyStoredPass(
+  pass: string,
+  root: string,
+  work: Work,
+  options: StoredPassOptions = {},
+): Promise<void> {
   const [stash, taken, ready] = [stashOf(pass), `${pass}.taken`, `${pass}.ready`];
   if (!fs.existsSync(pass)) return removeAll(ready);
   const advance = async (from: string, to: string): Promise<void> => {
@@ -47,16 +57,24 @@ export async function applyStoredPass(pass: string, root: string, work: Work): P
     await advance(taken, ready);
   }
   await Tree.with(root, (tree) =>
-    applyPass(root, work, async (apply) => {
-      let moves = 0;
-      for (const change of changesIn(pass)) {
-        if (change.kind === 'put' && change.from !== undefined) {
-          await share(join(ready, String(moves++)), tree.at(change.entry.path), work);
-          await apply({ ...change, isNew: false });
-        } else await apply(change);
-      }
-    }),
+    applyPass(
+      root,
+      work,
+      async (apply) => {
+        let moves = 0;
+        for (const change of changesIn(pass)) {
+          if (change.kind === 'put' && change.from !== undefined) {
+            await share(join(ready, String(moves++)), tree.at(change.entry.path), work);
+            await apply({ ...change, isNew: false });
+          } else await apply(change);
+        }
+        options.finish?.();
+      },
+      options,
+    ),
   );
+  // A pass must not outlast its stash.
+  if (options.finish !== undefined && !fs.existsSync(ready)) return;
   fs.unlinkSync(pass);
   await syncFile(dirname(pass));
   await removeAll(ready);

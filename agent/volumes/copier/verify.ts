@@ -10,6 +10,7 @@ import { hashAt, Hasher } from './blocks.ts';
 import { type Entry, namesOf, shown } from './entry.ts';
 import { IndexReader, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
+import type { Reading } from './notes.ts';
 import { type CopyRecord, filesOf, type Sealed } from './records.ts';
 import { Tree } from './tree.ts';
 import { isDamage, rateLimit, Work } from './work.ts';
@@ -23,7 +24,16 @@ interface VerifiedStore {
   markDamaged(uid: string): void;
 }
 
+/** Lets the first reading continue after a restart. */
+export interface Bookmark {
+  readonly position: Reading['position'];
+  /** All before `path` was read. */
+  advance(path: string, suspects: readonly string[]): void;
+  end(): void;
+}
+
 export interface VerifyOptions {
+  readonly bookmark: Bookmark | undefined;
   readonly store: VerifiedStore;
   readonly access: Access;
   readonly signal: AbortSignal;
@@ -61,13 +71,13 @@ async function describeDamage(
 
 /** Marks a damaged copy, and describes the damage. */
 export async function verifyCopy(uid: string, options: VerifyOptions): Promise<string | undefined> {
-  const { store, access, signal, bytesPerSecond } = options;
+  const { store, access, signal, bytesPerSecond, bookmark } = options;
   const { data, index } = filesOf(store.directoryOf(uid), uid);
   const work = new Work(store.directoryOf(uid), { signal });
   const key = store.records.get(uid)?.whole?.key;
   if (key === undefined || store.isBehind(uid)) return undefined;
   const slowly = { data, index, key, only: undefined, limit: rateLimit(bytesPerSecond, signal), work };
-  const suspects = await findDifferences(slowly).catch(() => undefined);
+  const suspects = await findDifferences(slowly, bookmark).catch(() => undefined);
   signal.throwIfAborted();
   const isComplete = suspects !== undefined && suspects.length < copierLimits.suspectsMax;
   const again = { ...slowly, only: isComplete ? new Set(suspects) : undefined, limit: rateLimit(Infinity) };
@@ -77,6 +87,7 @@ export async function verifyCopy(uid: string, options: VerifyOptions): Promise<s
     if (whole === undefined || store.isBehind(uid)) return undefined;
     const damage = await describeDamage({ ...again, key: whole.key }, whole.digest, suspects?.length !== 0);
     if (damage !== undefined) store.markDamaged(uid);
+    bookmark?.end();
     return damage;
   });
 }
@@ -92,11 +103,12 @@ interface Verification {
 }
 
 /** The paths that differ, at most `suspectsMax`. */
-function findDifferences(verification: Verification): Promise<string[]> {
+function findDifferences(verification: Verification, bookmark?: Bookmark): Promise<string[]> {
   const { only, work } = verification;
   const hasher = new Hasher(verification.key);
   const index = new IndexReader(verification.index);
-  const paths: string[] = [];
+  const { path: start = '', suspects = [] } = bookmark?.position ?? {};
+  const paths = [...suspects];
   const isFull = (): boolean => paths.length >= copierLimits.suspectsMax;
   const noteMissing = (before: string | undefined): void => {
     for (
@@ -111,7 +123,8 @@ function findDifferences(verification: Verification): Promise<string[]> {
       noteMissing(entry.path);
       if (isFull()) break;
       const known = index.take(entry.path);
-      const mustRead = entry.size > 0 && only?.has(entry.path) !== false;
+      const mustRead = entry.size > 0 && entry.path >= start && only?.has(entry.path) !== false;
+      if (mustRead) bookmark?.advance(entry.path, paths);
       if (known === undefined || !isAlike(known, entry)) paths.push(entry.path);
       else if (mustRead && !(await hasContent(tree, entry, known, hasher, verification)))
         paths.push(entry.path);

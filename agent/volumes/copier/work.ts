@@ -50,6 +50,10 @@ export class Work {
     return [...this.#warnings];
   }
 
+  get readBytes(): number {
+    return this.#readBytes;
+  }
+
   get signal(): AbortSignal | undefined {
     return this.#options.signal;
   }

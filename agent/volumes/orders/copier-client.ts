@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import { Notes } from '../copier/notes.ts';
 import { readRecord } from '../copier/records.ts';
 import type { Pause } from '../copier/writers.ts';
 import { unlessUnreadable } from '../directories.ts';
@@ -90,7 +91,7 @@ export class CopierClient {
     };
   }
 
-  /** That a generation was still current at a later time is not on disk, so a new copier does not know it. */
+  /** That a generation was still current at a later time is saved only now and then, so a new copier may not know it. */
   #onState(state: CopierState): void {
     const copies = state.copies.map((copy) => {
       const known = this.state?.copies.find(({ uid }) => uid === copy.uid);
@@ -117,9 +118,11 @@ export class CopierClient {
 function recordedCopies({ directory, disks }: CopierClientOptions): CopierState['copies'] | undefined {
   const layout = new VolumeLayout(directory, undefined, disks);
   try {
+    const notes = new Notes(layout.pathOf('copies'));
     return layout.entriesOf('copies').flatMap((uid) => {
-      const { name = '', whole } =
-        unlessUnreadable(() => readRecord(dirname(layout.pathOf('copies', uid)), uid)) ?? {};
+      const stored = unlessUnreadable(() => readRecord(dirname(layout.pathOf('copies', uid)), uid));
+      if (stored === undefined) return [];
+      const { name, whole } = notes.dated(stored);
       return whole === undefined ? [] : { name, uid, generation: whole.generation };
     });
   } catch {

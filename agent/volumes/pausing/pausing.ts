@@ -215,7 +215,7 @@ export class Pausing implements Lifecycle {
     const frozen = isPaused ? current.freeze.pids : undefined;
     if (frozen !== undefined) return frozen;
     return this.#searchFor(volumes)
-      .next()
+      .next({ mayRemember: true })
       .map(({ pid }) => pid);
   }
 

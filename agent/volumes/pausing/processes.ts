@@ -31,6 +31,36 @@ export interface WriterProcess {
   readonly startTime: string;
 }
 
+/** What a process shows of the replica to which it belongs. */
+interface Signs {
+  readonly mark: number;
+  readonly variables: readonly string[];
+}
+
+const signNames = [agentVariable, assignmentVariable, hookVariable, 'ORION_SERVICE_NAME'];
+
+/** A process gets its signs while it starts. After this long, it can only lose them. */
+const startMs = 30_000;
+
+/** By pid. Each copy searches all processes of the machine, and reading their signs is most of that work. A pause reads them again. */
+const known = new Map<number, { readonly startTime: string; readonly seenMs: number; signs?: Signs }>();
+
+function signsOf({ pid, startTime }: WriterProcess, mayRemember: boolean): Signs {
+  const last = known.get(pid);
+  const entry = last?.startTime === startTime ? last : { startTime, seenMs: performance.now() };
+  if (mayRemember && entry.signs !== undefined) return entry.signs;
+  const signs = readSigns(pid);
+  known.set(pid, entry);
+  // A clone does not keep the whole environment in memory, as parts of its text would.
+  if (performance.now() - entry.seenMs > startMs) entry.signs = structuredClone(signs);
+  return signs;
+}
+
+const readSigns = (pid: number): Signs => ({
+  mark: Number(readMark(pid)),
+  variables: environmentOf(pid).filter((variable) => signNames.some((name) => variable.startsWith(name))),
+});
+
 export class ProcessSearch {
   readonly #traits: Traits;
   readonly #seen = new Set([process.pid]);
@@ -41,7 +71,7 @@ export class ProcessSearch {
   }
 
   /** The writers among the processes that no earlier call has seen, parents first. Only the first call is expensive. */
-  next(): readonly WriterProcess[] {
+  next({ mayRemember = false } = {}): readonly WriterProcess[] {
     if (this.#traits.assignmentIds.length === 0) return [];
     if (!hasProc) throw new Error('this node has no /proc, so it cannot find the programs that use a volume');
     const fresh: WriterProcess[] = [];
@@ -51,18 +81,21 @@ export class ProcessSearch {
       const stat = readStat(pid);
       if (stat !== undefined) fresh.push({ pid, parent: stat.parent, startTime: stat.startTime });
     }
+    for (const pid of known.keys()) if (!this.#seen.has(pid)) known.delete(pid);
     return fresh
       .toSorted((a, b) => Number(a.startTime) - Number(b.startTime) || a.pid - b.pid)
-      .filter(({ pid, parent }) => {
-        if (this.#found.has(parent) || this.#matches(pid)) this.#found.add(pid);
+      .filter((one) => {
+        const { pid, parent } = one;
+        if (this.#found.has(parent) || this.#matches(one, mayRemember)) this.#found.add(pid);
         return this.#found.has(pid);
       });
   }
 
-  #matches(pid: number): boolean {
+  #matches(one: WriterProcess, mayRemember: boolean): boolean {
     const { agentId, assignmentIds, services, marks, pids } = this.#traits;
-    if (pids.includes(pid) || marks.includes(Number(readMark(pid)))) return true;
-    const variables = environmentOf(pid);
+    if (pids.includes(one.pid)) return true;
+    const { mark, variables } = signsOf(one, mayRemember);
+    if (marks.includes(mark)) return true;
     if (!variables.includes(`${agentVariable}=${agentId}`)) return false;
     return variables.some((variable) => variable.startsWith(`${hookVariable}=`))
       ? services.some((service) => variables.includes(`ORION_SERVICE_NAME=${service}`))

@@ -45,7 +45,7 @@ export function findFailure(directory: string, file?: string): DiskFailure | und
 }
 
 /** Disks write this much as a whole. */
-const sectorBytes = 512;
+export const sectorBytes = 512;
 
 /** Like `writeWhole`. On a full disk, it overwrites a small file in place, so that a volume can still leave that disk. */
 export function writeEvenIfFull(path: string, value: unknown): void {

@@ -25,7 +25,8 @@ import type { PlaceGuard } from '../places/guard.ts';
 import type { CopierConfig, CopierState, Loan } from './calls.ts';
 import type { Work } from './jobs.ts';
 
-const verification = { firstMs: 3_600_000, everyMs: 86_400_000, bytesPerSecond: 20_000_000 };
+/** When it looks for copies that are due (copier/rounds.ts), and how fast it reads them. */
+const verification = { firstMs: 600_000, everyMs: 3_600_000, bytesPerSecond: 80_000_000 };
 const progressMs = 1_000;
 /** The owner may have a small copy read for a move before its holder has the orders of that move. */
 const lateOrdersMs = 10_000;
@@ -227,10 +228,10 @@ export class Holding {
   }
 
   /** Reads a copy in the background, while transfers go on. Never rejects. */
-  async verify({ name, uid }: VolumeId): Promise<void> {
+  async verify({ name, uid }: VolumeId, isRegular = false): Promise<void> {
     const { copies, log } = this.#options;
     try {
-      this.#noteDamage(uid, await copies.verify(uid, verification));
+      this.#noteDamage(uid, await copies.verify(uid, { ...verification, isRegular }));
     } catch (error) {
       log({ volume: name, error: messageOf(error) }, 'failed to verify a copy');
     }
@@ -313,6 +314,6 @@ export class Holding {
 
   async #verifyRegularly(): Promise<void> {
     for (await sleep(verification.firstMs); ; await sleep(verification.everyMs))
-      for (const copy of this.#options.copies.list()) await this.verify(copy);
+      for (const copy of await this.#options.copies.rounds.due()) await this.verify(copy, true);
   }
 }

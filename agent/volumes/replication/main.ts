@@ -107,6 +107,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       holding.configure(config);
       descents.configure(config);
       owning.configure(config);
+      reported = '';
       onChange();
     },
     copy: (request, work) => owning.copy(request, work),
@@ -140,6 +141,8 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
 );
 
 let isReportDue = false;
+/** The last state, since each report makes the agent review its volumes. A new configuration always gets one. */
+let reported = '';
 
 function onChange(): void {
   if (isReportDue) return;
@@ -150,7 +153,7 @@ function onChange(): void {
     place.use();
     const [own, held] = [owning.state(), holding.state()];
     const warnings = [...own.warnings, ...listenWarnings()];
-    tell('state', {
+    const state = {
       ...own,
       ...held,
       ...descents.state(),
@@ -159,7 +162,10 @@ function onChange(): void {
       progress: [...own.progress, ...held.progress],
       notices: [...(own.notices ?? []), ...(held.notices ?? [])],
       ...(transport.port !== undefined && { port: transport.port }),
-    });
+    };
+    const last = reported;
+    reported = JSON.stringify(state);
+    if (reported !== last) tell('state', state);
   });
 }
 
@@ -173,13 +179,7 @@ function tell<Name extends 'log' | 'state'>(name: Name, input: Parameters<AgentC
   link.call(name, input as never).catch(() => {});
 }
 
-let listed = '';
-setInterval(() => {
-  place.use();
-  const last = listed;
-  listed = JSON.stringify(copies.list());
-  if (listed !== last) onChange();
-}, recheckMs);
+setInterval(onChange, recheckMs);
 
 function onMessage(message: unknown): void {
   place.use();

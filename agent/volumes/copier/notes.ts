@@ -1,0 +1,76 @@
+// What a holder records about a copy without waking the copy's own disk. It is next to the main shelf:
+//
+//   .copies.notes/UID.time       a later time at which the recorded generation was still current
+//   .copies.notes/UID.reading    the state of its regular verification (rounds.ts)
+//
+// O1. A time counts only for exactly the record that it was noted for. So a new record ends it, also one that release 0.4.0 writes,
+//     and so does the rollback of a disk.
+
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { syncDirectory } from '../../file-systems/operations.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { type CopyRecord, recordSchema } from './records.ts';
+import { readSmall, writeSmall } from './small-records.ts';
+
+const timeSchema = z.object({ of: recordSchema.shape.whole, time: z.iso.datetime() });
+
+const readingSchema = z.object({
+  /** When the last verification ended, and the digest with which it began. */
+  timeMs: z.number(),
+  digest: z.string(),
+  isLarge: z.boolean().optional(),
+  /** Of a verification that has not ended: the first path that it has not read, and those before that have differed. */
+  position: z.object({ path: z.string(), suspects: z.array(z.string()) }).optional(),
+});
+
+export type Reading = z.infer<typeof readingSchema>;
+
+export const withTime = (record: CopyRecord, time: string): CopyRecord => ({
+  ...record,
+  whole: record.whole && { ...record.whole, generation: { ...record.whole.generation, time } },
+});
+
+export class Notes {
+  readonly #directory: string;
+
+  /** `main`: the directory of the main shelf. */
+  constructor(main: string) {
+    this.#directory = `${main}.notes`;
+  }
+
+  /** Gives the record on a disk its latest time (O1). */
+  dated(stored: CopyRecord): CopyRecord {
+    const note = this.#read(`${stored.uid}.time`, timeSchema);
+    return note && isDeepStrictEqual(note.of, stored.whole) ? withTime(stored, note.time) : stored;
+  }
+
+  noteTime(stored: CopyRecord, time: string): void {
+    this.#write(`${stored.uid}.time`, { of: stored.whole, time });
+  }
+
+  readingOf(uid: string): Reading | undefined {
+    return this.#read(`${uid}.reading`, readingSchema);
+  }
+
+  noteReading(uid: string, reading: Reading): void {
+    this.#write(`${uid}.reading`, reading);
+  }
+
+  remove(uid: string): void {
+    for (const kind of ['time', 'reading'])
+      fs.rmSync(join(this.#directory, `${uid}.${kind}`), { force: true });
+  }
+
+  #read<T>(name: string, schema: z.ZodType<T>): T | undefined {
+    return unlessUnreadable(() => readSmall(join(this.#directory, name), schema));
+  }
+
+  #write(name: string, value: unknown): void {
+    if (fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 }) !== undefined)
+      syncDirectory(dirname(this.#directory));
+    writeSmall(join(this.#directory, name), value);
+  }
+}
