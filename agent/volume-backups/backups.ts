@@ -34,6 +34,7 @@ import {
   writeSnapshot,
 } from './repository.ts';
 import { type TestParts, testRestore } from './restore-test.ts';
+import { inResticSlot } from './slots.ts';
 
 export interface BackupsOptions extends TestParts {
   readonly host: Pick<VolumeHost, 'layout' | 'orders' | 'withGenerations' | 'onChange'>;
@@ -86,7 +87,9 @@ export class Backups implements VolumeExtension {
         ({ id, volume }) => !this.#tasks.has(id) && volumes.some(({ uid }) => uid === volume.uid),
       );
       const members = batch.map((order) => ({ order, task: this.#add(order, 'waiting for another backup') }));
-      if (members.length > 0) this.#backups = this.#backups.then(() => this.#backUp(members));
+      if (members.length === 0) continue;
+      // The group keeps one slot, so its generation is not held while it waits.
+      this.#backups = this.#backups.then(() => inResticSlot('background', {}, () => this.#backUp(members)));
     }
     for (const order of tests.filter(({ id }) => !this.#tasks.has(id))) {
       const task = this.#add(order, 'waiting for another restore test');
@@ -101,8 +104,8 @@ export class Backups implements VolumeExtension {
       return Promise.reject(
         new Error(`the secrets of the backup target "${source.target}" did not arrive: set them again`),
       );
-    return this.#open(repository, work.signal).then((open) =>
-      restoreSnapshot(open, { snapshot: source.snapshot, data }, work),
+    return inResticSlot('restore', work, async () =>
+      restoreSnapshot(await this.#open(repository, work.signal), { snapshot: source.snapshot, data }, work),
     );
   }
 

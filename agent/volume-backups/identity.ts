@@ -13,6 +13,7 @@ import type {
 import { within } from '../deadline.ts';
 import { ownMountPoints } from '../mounts/mount-points.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
+import { inResticSlot } from './slots.ts';
 
 const configSchema = z.object({ id: z.string().max(64) });
 const late = 'the target did not respond in time';
@@ -52,6 +53,7 @@ export async function sightTarget(
   directory: string,
   place: TargetPlace,
   { create, isTest = false }: SightManner,
+  session?: AbortSignal,
 ): Promise<Sighting> {
   const restic = resticFor(directory, place);
   const read = async (signal: AbortSignal): Promise<string> => {
@@ -63,7 +65,10 @@ export async function sightTarget(
       return readIdentity(restic, signal);
     }
   };
-  const seen = await within(new AbortController().signal, create ? 2 * openMs : openMs, late, read).then(
+  // The end of the session must not interrupt the creation of an identity.
+  const look = (): Promise<string> =>
+    within(new AbortController().signal, create ? 2 * openMs : openMs, late, read);
+  const seen = await inResticSlot('query', { ...(session && { signal: session }) }, look).then(
     (id) => ({ id }),
     (error: unknown) => ({
       error: messageOf(error).slice(0, 1_000),

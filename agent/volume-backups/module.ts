@@ -25,8 +25,8 @@ export const volumeBackupModule: AgentModule<Needs, Lifecycle> = (host, { reconc
   reconciler.extend(new Backups({ directory, host: reconciler, runtimes, sources, masking, log }));
   const node = { directory, clock: reconciler.layout.clock };
   const stateUpload = new StateUpload(directory, node.clock);
-  serve(sightBackupTarget, async ({ place, ...manner }) => ({
-    sighting: await sightTarget(directory, place, manner),
+  serve(sightBackupTarget, async ({ place, ...manner }, signal) => ({
+    sighting: await sightTarget(directory, place, manner, signal),
   }));
   serve(listBackups, (request, signal) => listRepository(node, request, signal));
   serve(checkBackups, (request, signal) => checkRepository(node, request, signal));

@@ -11,6 +11,7 @@ import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
 import { within } from '../deadline.ts';
 import { listSnapshots, openRepository } from './repository.ts';
 import { openMs } from './restic.ts';
+import { inResticSlot } from './slots.ts';
 
 type Node = Parameters<typeof openRepository>[0];
 
@@ -22,11 +23,10 @@ export async function listRepository(
   session: AbortSignal,
 ): Promise<ResultOf<typeof listBackups>> {
   try {
-    const listed = await within(
-      session,
-      openMs,
-      'the repository could not be opened in time',
-      async (signal) => listSnapshots(await openRepository(node, repository, signal), signal),
+    const listed = await inResticSlot('query', { signal: session }, () =>
+      within(session, openMs, 'the repository could not be opened in time', async (signal) =>
+        listSnapshots(await openRepository(node, repository, signal), signal),
+      ),
     );
     const snapshots = (listed ?? [])
       .slice(0, snapshotsMax)
@@ -48,11 +48,13 @@ export async function checkRepository(
 ): Promise<ResultOf<typeof checkBackups>> {
   const data = subset === undefined ? '--read-data' : `--read-data-subset=${subset.part}/${subset.parts}`;
   try {
-    await within(session, checkMs, 'it did not end in time', async (signal) => {
-      const open = await openRepository(node, repository, signal);
-      await listSnapshots(open, signal);
-      await open.restic(['check', '--quiet', '--no-lock', data], { signal });
-    });
+    await inResticSlot('background', { signal: session }, () =>
+      within(session, checkMs, 'it did not end in time', async (signal) => {
+        const open = await openRepository(node, repository, signal);
+        await listSnapshots(open, signal);
+        await open.restic(['check', '--quiet', '--no-lock', data], { signal });
+      }),
+    );
     return {};
   } catch (error) {
     return { error: describeError(error) };

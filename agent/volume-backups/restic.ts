@@ -1,4 +1,5 @@
 // Runs restic commands, each through a helper process that opens the secrets (restic-main.ts). Works with restic 0.14 and later.
+// Callers must have a slot (slots.ts).
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -114,8 +115,13 @@ export const resticFor =
     signal.addEventListener('abort', stop);
     const request: ResticRequest = { keyFile: join(directory, fileNameOfCredentials), repository, args };
     helper.send(request, () => {}); // Its exit reports the failure.
+    const exited = once(helper, 'exit');
     try {
-      await Promise.all([once(helper, 'exit'), once(helper, 'disconnect'), read]);
+      await Promise.all([exited, once(helper, 'disconnect'), read]);
+    } catch (error) {
+      stop();
+      await exited; // Its slot is not free before.
+      throw error;
     } finally {
       signal.removeEventListener('abort', stop);
     }

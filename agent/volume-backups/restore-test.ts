@@ -6,7 +6,14 @@ import { placeVolume, type TrialParts } from '../trials/preparation.ts';
 import { runTrial } from '../trials/trial.ts';
 import type { VolumeHost } from '../volumes/orders/extension.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
-import { listSnapshots, type OpenRepository, openRepository, restoreSnapshot } from './repository.ts';
+import {
+  type Listed,
+  listSnapshots,
+  type OpenRepository,
+  openRepository,
+  restoreSnapshot,
+} from './repository.ts';
+import { inResticSlot } from './slots.ts';
 
 export interface TestParts extends TrialParts {
   readonly host: Pick<VolumeHost, 'layout' | 'orders'>;
@@ -23,20 +30,23 @@ export async function testRestore(parts: TestParts, order: TestOrder, work: Work
   const { signal, onProgress } = work;
   const { layout } = parts.host;
   const node = { directory: parts.directory, clock: layout.clock };
-  const last: Source[] = [];
-  for (const { repository, ...source } of order.sources)
-    last.push({ ...source, repository: await openRepository(node, repository, signal) });
-  const sources = order.app === undefined ? last : await atOneMoment(last, signal);
+  const restoreInto = async (directory: string): Promise<void> => {
+    const last: Source[] = [];
+    for (const { repository, ...source } of order.sources)
+      last.push({ ...source, repository: await openRepository(node, repository, signal) });
+    const sources = order.app === undefined ? last : await atOneMoment(last, signal);
+    for (const { name, repository, snapshot } of sources)
+      await restoreSnapshot(repository, { snapshot, data: placeVolume(directory, name) }, work);
+  };
   const onActivity = (activity: string): void => onProgress({ activity });
   // A trial has one directory. The largest volume is probably that with a named disk.
   const disk = parts.host
     .orders()
     .groups.flatMap(({ volumes }) => volumes)
-    .find((one) => one.disk !== undefined && sources.some(({ name }) => name === one.name))?.disk;
+    .find((one) => one.disk !== undefined && order.sources.some(({ name }) => name === one.name))?.disk;
   await layout.withScratch(
     async (directory) => {
-      for (const { name, repository, snapshot } of sources)
-        await restoreSnapshot(repository, { snapshot, data: placeVolume(directory, name) }, work);
+      await inResticSlot('background', work, () => restoreInto(directory));
       await runTrial(parts, { services: servicesOf(order), directory, signal, onActivity });
     },
     layout.sites.present().find((site) => site.disk === disk),
@@ -49,9 +59,8 @@ const servicesOf = ({ app, service, command }: TestOrder): readonly TrialService
 /** Some volumes may have later backups than the others. Those go back to the set of the oldest, if they are part of it. */
 async function atOneMoment(last: readonly Source[], signal: AbortSignal): Promise<readonly Source[]> {
   if (last.length < 2) return last;
-  const lists = await Promise.all(
-    last.map(async (one) => (await listSnapshots(one.repository, signal)) ?? []),
-  );
+  const lists: (readonly Listed[])[] = [];
+  for (const { repository } of last) lists.push((await listSnapshots(repository, signal)) ?? []);
   const [oldest] = last
     .flatMap((source, at) => lists[at]?.find(({ snapshot }) => snapshot === source.snapshot)?.time ?? [])
     .toSorted();

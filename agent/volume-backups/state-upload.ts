@@ -17,6 +17,7 @@ import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeBackups } from './removal.ts';
 import { type Listed, nextNumberTag, openRepository, prepareRepository } from './repository.ts';
+import { inResticSlot } from './slots.ts';
 
 export class StateUpload {
   readonly #directory: string;
@@ -54,7 +55,9 @@ export class StateUpload {
     if (step.offset === 0) await fs.writeFile(this.#file, '', { mode: 0o600 });
     if ((await fs.stat(this.#file)).size !== step.offset) throw new Error('a part of the backup was lost');
     if ('order' in step)
-      return this.#store(step.order, AbortSignal.any([signal, AbortSignal.timeout(stateUploadMs)]));
+      return inResticSlot('background', { signal }, () =>
+        this.#store(step.order, AbortSignal.any([signal, AbortSignal.timeout(stateUploadMs)])),
+      );
     if ((await freeBytesIn(this.#directory)) < step.text.length)
       throw new Error('the disk has no room for the backup besides its reserve: free some space');
     await fs.appendFile(this.#file, step.text, { flush: true });

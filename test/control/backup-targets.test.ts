@@ -1,5 +1,6 @@
 // The identity of backup targets, and the checks of their repositories, in the control plane.
 
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test, vi } from 'vitest';
 import { findTargets } from '../../src/features/alerts/find-targets.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -228,4 +229,13 @@ describe('the test of a target', () => {
     expect((await tested(backups)).problems).toEqual([expect.stringContaining('system disk of n1')]);
     expect(backups.model.at('n1').id).toBeUndefined();
   });
+});
+
+test('backups that are due together share one look at their target', async () => {
+  const { targets, model } = await onShare();
+  await targets.reach('nas', nodes);
+  const looks = vi.spyOn(model, 'at');
+  model.sighting = setImmediate();
+  await Promise.all(Array.from({ length: 90 }, () => targets.reach('nas', nodes)));
+  expect(looks).toHaveBeenCalledOnce();
 });

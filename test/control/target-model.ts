@@ -22,6 +22,8 @@ export class TargetModel {
   readonly checks: (number | 'all')[] = [];
   /** Checks end only after this. */
   checking = Promise.resolve();
+  /** So do looks at the target. */
+  sighting = Promise.resolve();
   #ids = 0;
 
   unmount(...nodes: readonly string[]): void {
@@ -47,6 +49,7 @@ export class TargetModel {
           this.damagedPart !== undefined && this.damagedPart === (subset?.part ?? this.damagedPart);
         return isDamaged ? { error: 'a pack is damaged' } : {};
       }
+      await this.sighting;
       this.#ids += 1;
       if (create === true) directory.id ??= `id-${this.#ids}`;
       const { id, mountDepth } = directory;

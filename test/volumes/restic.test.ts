@@ -12,7 +12,7 @@ import { parseCredentials, withRestCredentials } from '../../agent/volume-backup
 import { failureIn } from '../../agent/volume-backups/failures.ts';
 import { BackupFiles } from '../../agent/volume-backups/files.ts';
 import { sightTarget } from '../../agent/volume-backups/identity.ts';
-import { checkRepository } from '../../agent/volume-backups/queries.ts';
+import { checkRepository, listRepository } from '../../agent/volume-backups/queries.ts';
 import { applyRetention } from '../../agent/volume-backups/removal.ts';
 import {
   listSnapshots,
@@ -439,3 +439,31 @@ test('a stack trace is no part of a reason', () => {
   ];
   expect(failureIn(['blob not removed: 403', ...trace].join('\n'), []).detail).toBe('blob not removed: 403');
 });
+
+test.skipIf(systemRestic === undefined)(
+  'calls of all kinds run at most four restics at once',
+  async () => {
+    const wrapper = join(temporaryDirectory(), 'restic');
+    const script = `#!/bin/sh\nprintf + >> "$0.log"\ntrap 'printf - >> "$0.log"' EXIT\n${systemRestic} "$@"`;
+    fs.writeFileSync(wrapper, script, { mode: 0o755 });
+    const bench = new Bench(wrapper);
+    const place = { location: bench.location };
+    await sightTarget(bench.directory, place, { create: true });
+    const body = { repository: bench.repositoryWith('orion') };
+    const results = await Promise.all(
+      [1, 2, 3].flatMap(() => [
+        checkRepository(bench, body, work.signal),
+        listRepository(bench, body, work.signal),
+        sightTarget(bench.directory, place, { create: false }),
+      ]),
+    );
+    expect(results.flatMap(({ error }) => error ?? [])).toEqual([]);
+    let count = 0;
+    const counts = Array.from(
+      fs.readFileSync(`${wrapper}.log`, 'utf8'),
+      (sign) => (count += sign === '+' ? 1 : -1),
+    );
+    expect(Math.max(...counts)).toBeLessThanOrEqual(4);
+  },
+  180_000,
+);

@@ -17,6 +17,7 @@ import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { BackupFiles } from '../../volume-backups/files.ts';
 import { openRepository } from '../../volume-backups/repository.ts';
+import { inResticSlot } from '../../volume-backups/slots.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
@@ -162,17 +163,18 @@ export class FileRequests implements VolumeExtension {
   ): Promise<void> {
     const { layout } = this.#host;
     const { output, signal } = transfer;
-    const open = await openRepository(
-      { directory: this.#node.directory, clock: layout.clock },
-      repository,
-      signal,
-    );
-    const files = new BackupFiles(open, { snapshot, path: reading.path, signal });
-    if (reading.action === 'list') return void output.write(JSON.stringify(await files.list(reading.after)));
-    if (reading.action === 'download') return files.download(output);
+    const node = { directory: this.#node.directory, clock: layout.clock };
+    const read = <Result>(work: (files: BackupFiles) => Promise<Result>): Promise<Result> =>
+      inResticSlot(reading.action === 'list' ? 'query' : 'restore', { signal }, async () => {
+        const open = await openRepository(node, repository, signal);
+        return work(new BackupFiles(open, { snapshot, path: reading.path, signal }));
+      });
+    if (reading.action === 'list')
+      return void output.write(JSON.stringify(await read((files) => files.list(reading.after))));
+    if (reading.action === 'download') return read((files) => files.download(output));
     return layout.withScratch(async (scratch) => {
       const data = join(scratch, dataName);
-      await files.unpack(data);
+      await read((files) => files.unpack(data));
       await runJob({ ...reading, from: { data } }, transfer);
     }, layout.sites.ofName(reading.volume.name));
   }

@@ -6,6 +6,7 @@ import type { BackupCopy } from '../../model/state-backups.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import { sealBackup, stateRepository } from '../../platform/pki/sealed-backup.ts';
 import {
+  slotWait,
   type StateOrder,
   type StateStep,
   stateUploadMs,
@@ -111,5 +112,5 @@ async function sendPieces(
     await send({ offset, text });
     offset += text.length;
   }
-  return send({ offset, order }, stateUploadMs);
+  return send({ offset, order }, stateUploadMs + slotWait.background.extraMs);
 }

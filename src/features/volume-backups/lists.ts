@@ -5,7 +5,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isPath } from '../../model/volumes/targets.ts';
-import { listBackups, type Repository, type Snapshot } from '../../protocol/agent/backup-orders.ts';
+import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import { sharedPart } from '../../server/feature.ts';
 import { identityOf, sealedRepository } from './repositories.ts';
@@ -89,7 +89,7 @@ export class BackupLists {
 
   async #listOn(node: string, target: string, volume: string): Promise<readonly Backup[]> {
     const repository = this.repositoryFor(node, target, volume);
-    const listed = await this.#options.agents.call(node, listBackups, { repository });
+    const listed = await this.#options.agents.call(node, listBackups, { repository }, slotWait.query);
     if (listed === undefined || listed.error !== undefined)
       throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
     return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target, reader: node }));

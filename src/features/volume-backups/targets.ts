@@ -17,6 +17,7 @@ import {
   sightBackupTarget,
   type Sighting,
   type SightManner,
+  slotWait,
 } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -47,6 +48,8 @@ export class BackupTargets {
   readonly #options: BackupTargetsOptions;
   /** By target. Two surveys at once could create two identities. */
   readonly #surveys = new Map<string, Promise<unknown>>();
+  /** By node and version of the target. The backups that are due together share one look. */
+  readonly #looks = new Map<string, Promise<Sighting>>();
   /** Locations. */
   readonly #checked = new Set<string>();
 
@@ -149,7 +152,7 @@ export class BackupTargets {
       sight: (node) => this.#sight(target, node, { create: false, isTest: true }),
       open: async (node, volume) => {
         const repository = sealedRepository(this.#options, { node, target: name, volume });
-        const listed = repository && (await agents.call(node, listBackups, { repository }));
+        const listed = repository && (await agents.call(node, listBackups, { repository }, slotWait.query));
         return listed === undefined ? `${node} could not try the password: test it again` : listed.error;
       },
     });
@@ -168,7 +171,12 @@ export class BackupTargets {
   ): Promise<{ readonly error?: string | undefined } | undefined> {
     this.#checked.add(repository.location);
     try {
-      return await this.#options.agents.call(node, checkBackups, { repository, ...(subset && { subset }) });
+      return await this.#options.agents.call(
+        node,
+        checkBackups,
+        { repository, ...(subset && { subset }) },
+        slotWait.background,
+      );
     } finally {
       this.#checked.delete(repository.location);
     }
@@ -259,7 +267,7 @@ export class BackupTargets {
   ): Promise<boolean> {
     const repository = sealedRepository(this.#options, { node, target: target.metadata.name, volume });
     if (repository === undefined) return false;
-    const listed = await this.#options.agents.call(node, listBackups, { repository });
+    const listed = await this.#options.agents.call(node, listBackups, { repository }, slotWait.query);
     return listed?.snapshots.some((one) => one.snapshot === (snapshot ?? one.snapshot)) === true;
   }
 
@@ -273,12 +281,17 @@ export class BackupTargets {
       location: repositoryOf(target, identityRepository),
       ...(secret && name !== undefined && { credentials: { ...secret, name } }),
     };
-    const response = await agents.call(node, sightBackupTarget, { place, ...manner });
+    const response = await agents.call(node, sightBackupTarget, { place, ...manner }, slotWait.query);
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 
   async #whyMissing(target: BackupTarget, node: string): Promise<string | undefined> {
-    const { id, error } = await this.#sight(target, node, { create: false });
+    const key = `${node} ${target.metadata.name} ${target.metadata.resourceVersion}`;
+    const look =
+      this.#looks.get(key) ??
+      this.#sight(target, node, { create: false }).finally(() => this.#looks.delete(key));
+    this.#looks.set(key, look);
+    const { id, error } = await look;
     if (id === undefined) return error ?? noResponse;
     return id === target.status.identity?.id
       ? undefined

@@ -45,6 +45,12 @@ const listMs = 30_000;
 /** The agent gives up a check after this long. */
 export const checkMs = 24 * 3_600_000;
 
+/** Callers add this to a timeout, because the agent's deadline begins only when it has a slot for restic. */
+export const slotWait = {
+  query: { extraMs: 10 * 60_000 },
+  background: { extraMs: 7 * 24 * 3_600_000 },
+} as const;
+
 const errorSchema = z.string().max(4_096).optional();
 
 /** Asks for the identity of a backup target. */
