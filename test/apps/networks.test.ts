@@ -54,6 +54,20 @@ journey(
         .match(/(?<=^orion-)[a-z]+/gm)
         ?.toSorted() ?? [];
 
+    step("a new network takes a subnet of orion's ranges that no route or other network has", async () => {
+      const { engine, box } = lab.node;
+      expect(await addressOf('photos-db')).toMatch(/^172\.16\./);
+      await box.run('ip', ['route', 'add', '172.16.0.0/16', 'dev', 'lo', 'table', '52']);
+      engine.cli('network', 'create', '--subnet=10.188.0.0/16', 'other');
+      await lab.apply('notes', { together: true, services: [database('notes')] });
+      await lab.replicaOf('notes-db');
+      expect(await addressOf('notes-db')).toBe('10.189.3.254');
+      await lab.apply('notes', { services: [] });
+      await lab.cluster.until('its network is gone', () => !networks().includes('notes'));
+      engine.cli('network', 'rm', 'other');
+      await box.run('ip', ['route', 'flush', 'table', '52']);
+    });
+
     step('a container is scraped through the API, and its HTML is served as text', async () => {
       const scraped = await lab.cluster.until('the scrape succeeds', async () => {
         const { api } = await lab.cluster.leader();

@@ -66,7 +66,7 @@ async function untilWorksAt(addresses: readonly string[]): Promise<void> {
   );
 }
 
-/** A VPN with a routing table of its own, as Tailscale has. It has Podman's range and that of the services, and no endpoint. */
+/** A VPN with a routing table of its own, as Tailscale has. It has the ranges of Podman, apps and services, and no endpoint. */
 const startVpn = String.raw`umask 077; cat > /etc/wireguard/office.conf <<CONF
 [Interface]
 PrivateKey = $(wg genkey)
@@ -75,7 +75,7 @@ Table = 52
 PostUp = ip rule add lookup 52
 [Peer]
 PublicKey = $(wg genkey | wg pubkey)
-AllowedIPs = 10.88.0.0/15, 247.0.0.0/8
+AllowedIPs = 10.88.0.0/15, 172.16.0.0/16, 247.0.0.0/8
 CONF
 systemctl start wg-quick@office`;
 

@@ -143,12 +143,11 @@ export class AppNetworks {
       },
     };
     try {
-      if (isIsolated) await this.#engine.perform({ method: 'POST', path: '/networks/create', body });
-      else await createNetwork(this.#engine, body, this.#book.find(body.Name));
+      await createNetwork(this.#engine, body, this.#book.find(body.Name));
     } catch (error) {
       const message = messageOf(error);
       const hint = /address pool|free subnet/.test(message)
-        ? ': the engine has no address range left. Remove unused networks, or set smaller "default-address-pools" in /etc/docker/daemon.json, such as [{"base": "10.200.0.0/16", "size": 24}] (Podman: default_subnet_pools in containers.conf)'
+        ? ': neither orion nor the engine has an address range left. Remove unused networks, or set smaller "default-address-pools" in /etc/docker/daemon.json, such as [{"base": "10.200.0.0/16", "size": 24}] (Podman: default_subnet_pools in containers.conf)'
         : '';
       throw new Error(`the network of the app ${app} cannot be created${hint} (${message})`, {
         cause: error,

@@ -35,8 +35,15 @@ export interface NetworkBody {
 /** On a network that was created with a subnet. The engine does not show that otherwise. */
 export const subnetLabel = 'orion.subnet';
 
-/** The engine refuses a subnet that another of its networks has, also one without a route. */
-const spareTriesMax = 32;
+/**
+ * The ranges for new networks. Docker's own suffice for only about 30. Neither engine uses the first two, and the first is within
+ * 172.16.0.0/12, in which many apps trust a proxy. There is one in each private range, since a VPN may claim a whole one.
+ */
+const ownRanges = ['172.16.128.0/17', '10.188.0.0/14', '192.168.192.0/18'];
+/** A subnet cannot grow with its app. This size has about as many addresses as a bridge has ports. */
+const subnetBits = 22;
+/** Another program may take a subnet at the same time. */
+const triesMax = 32;
 
 /** Undefined for a network without IPv4. */
 export function subnetOf({ IPAM }: NetworkState): Subnet | undefined {
@@ -56,7 +63,8 @@ export function* addressesFromEnd(subnet: string): Generator<string> {
 
 /**
  * Docker gives a container the address that it asks for only on a network that was created with a subnet. So the network gets its
- * `former` subnet if that is still free. Otherwise it is created twice: first without a subnet, to learn which one the engine chooses.
+ * `former` subnet if that is still free, or else one of `ownRanges`. If none is left, it is created twice: first without a subnet, to learn
+ * which one the engine chooses.
  */
 export async function createNetwork(
   engine: Engine,
@@ -82,27 +90,30 @@ export async function createNetwork(
     }
   };
   // Docker checks the routes only for a subnet that it chooses itself, and then only some. Podman checks none.
-  const routes = await readRoutes();
-  const isFree = ({ subnet }: Subnet): boolean => !isRouted(subnet, routes);
-  if (former !== undefined && isFree(former) && (await createWith(former))) return;
+  const taken = [...(await readRoutes()), ...(await readSubnets(engine))];
+  const free = [former ?? [], ownSubnets()].flat().filter(({ subnet }) => !isRouted(subnet, taken));
+  for (const subnet of free.slice(0, triesMax)) if (await createWith(subnet)) return;
   await create(body);
   const path = `/networks/${body.Name}`;
   const chosen = subnetOf(await engine.ask<NetworkState>({ path }));
   if (chosen === undefined) return;
   await engine.perform({ method: 'DELETE', path });
-  const spares = isFree(chosen) ? [] : spareSubnets().filter(isFree).slice(0, spareTriesMax);
-  for (const subnet of [...spares, chosen]) if (await createWith(subnet)) return;
-  await create(body);
+  if (!(await createWith(chosen))) await create(body);
 }
 
-/** For a machine on which a VPN has the engine's range. There are some in each private range, since a VPN may claim a whole one. */
-const spareSubnets = (): readonly Subnet[] =>
-  ['10.189', '172.30', '192.168'].flatMap((prefix) =>
-    Array.from({ length: 64 }, (_, at) => ({
-      subnet: `${prefix}.${190 + at}.0/24`,
-      gateway: `${prefix}.${190 + at}.1`,
-    })),
+const ownSubnets = (): readonly Subnet[] =>
+  ownRanges.map(parse).flatMap(({ first, bits }) =>
+    Array.from({ length: 2 ** (subnetBits - bits) }, (_, at) => {
+      const address = first + at * 2 ** (32 - subnetBits);
+      return { subnet: `${textOf(address)}/${subnetBits}`, gateway: textOf(address + 1) };
+    }),
   );
+
+/** Not every network has a route. Podman may fail while it removes a container, but it also refuses a subnet that is taken. */
+async function readSubnets(engine: Engine): Promise<readonly string[]> {
+  const networks = await engine.ask<readonly NetworkState[]>({ path: '/networks' }).catch(() => []);
+  return networks.flatMap((network) => subnetOf(network)?.subnet ?? []);
+}
 
 /** The destinations in all routing tables, since VPNs use their own. Without `ip`, those in the main table. */
 async function readRoutes(): Promise<readonly string[]> {
