@@ -5,7 +5,6 @@ import { Builds } from './builds/builds.ts';
 import { checksModule } from './checks/module.ts';
 import { gitModule } from './git/module.ts';
 import { Hooks } from './hooks/hooks.ts';
-import { ImageCleanup } from './images/cleanup.ts';
 import { imageModule } from './images/module.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { namedFileModule } from './llm/module.ts';
@@ -80,7 +79,6 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const isolations = new IsolationReports(host);
   conversionModule(host, { reconciler });
   checksModule(host);
-  imageModule(host);
   pathModule(host);
   updateModule(host, { reconciler, keeper, sources });
   upgradeModule(host);
@@ -100,7 +98,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     builds,
     files,
     mountModule(host),
-    new ImageCleanup(host),
+    imageModule(host),
     new UsageMeter({ ...host, reconciler }),
     backups,
     volumes,

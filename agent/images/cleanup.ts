@@ -23,6 +23,11 @@ export class ImageCleanup implements Lifecycle {
     this.#askAfter(this.#host.timing.imageCleanup.soonMs);
   }
 
+  /** A standby may never get a replica. */
+  onPrefetch(): void {
+    this.#askAfter(this.#host.timing.imageCleanup.everyMs);
+  }
+
   #remove(ids: readonly string[]): void {
     const { log } = this.#host;
     this.#images.remove(ids).then(

@@ -3,13 +3,17 @@
 import { messageOf } from '../../src/lib/errors.ts';
 import { findImages, prefetchImage } from '../../src/protocol/agent/images.ts';
 import { within } from '../deadline.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { AgentModule } from '../module.ts';
 import type { Reserve } from '../runtimes/containers/image-disk.ts';
+import { ImageCleanup } from './cleanup.ts';
 
 /** An image that may never run must leave space for copies of volumes, and for the services of this node. */
 const prefetchReserve: Reserve = { share: 0.2, bytesMax: 20 * 1024 ** 3 };
 
-export const imageModule: AgentModule = ({ serve, runtimes, secrets, masking }) => {
+export const imageModule: AgentModule<void, Lifecycle> = (host) => {
+  const { serve, runtimes, secrets, masking } = host;
+  const cleanup = new ImageCleanup(host);
   serve(findImages, async ({ images }, signal) => {
     const found: string[] = [];
     for (const image of images) {
@@ -29,6 +33,8 @@ export const imageModule: AgentModule = ({ serve, runtimes, secrets, masking }) 
       return error === undefined ? {} : { error: await masking.message(error, replica) };
     } finally {
       secrets.forget(replica.assignmentId);
+      cleanup.onPrefetch();
     }
   });
+  return cleanup;
 };

@@ -19,6 +19,7 @@ export { pathModel } from '../features/paths/schema.ts';
 export { placeModel } from '../features/places/schema.ts';
 export { portProbeModel } from '../features/port-probes/schema.ts';
 export { pluginModel } from '../features/plugins/schema.ts';
+export { prefetchModel } from '../features/prefetch/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';
 export { releaseModel } from '../features/releases/schema.ts';
 export { stateBackupModel } from '../features/state-backups/schema.ts';

@@ -52,6 +52,7 @@ import { metricsSchema } from './services/metrics-schema.ts';
 import { modelSchema } from './services/model-schema.ts';
 import { mountedFilesSchema } from './services/mounted-files-schema.ts';
 import { digestsSchema, namedFilesSchema } from './services/named-file-schema.ts';
+import { prefetchedSchema } from './services/prefetched.ts';
 import { resourceLimitsSchema } from './services/resource-limits.ts';
 import { rolloutPolicySchema } from './services/rollout-schema.ts';
 import { runtimeNames } from './services/runtime-names.ts';
@@ -334,6 +335,7 @@ export const serviceSchema = z.strictObject({
       appNode: appNodeSchema,
       networkNames: networkNamesSchema,
       pushedImage: pushedImageSchema,
+      prefetched: prefetchedSchema,
       volumes: placedVolumesSchema,
       disks: neededDisksSchema,
       needsSync: needsSyncSchema,

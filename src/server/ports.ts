@@ -38,6 +38,8 @@ export interface Ports {
   readonly lastPoll: (repository: string) => Repository['status']['poll'];
   /** Adds the reports of agents, which only the leader has, to a current row. Returns `volume` itself if there are none. */
   readonly addVolumeReports: (volume: Volume, view: View) => Volume;
+  /** Makes nodes confirm soon that they still have the images which they fetched for a failover. */
+  readonly recheckImages: () => void;
   /** Only the leader can plan this. */
   readonly planAppLoss: (node: string, context: PlanningContext) => Promise<readonly PlannedApp[]>;
   /** `failovers` maps each service or job to the node to which its volumes would fail over. */

@@ -166,6 +166,10 @@ export const coverage: readonly Entry[] = [
       .join(' '),
   ),
   exempt(
+    'Nothing is down. The verdict on survival and the event ImageNotPrefetched report a missing image.',
+    'Service.prefetched Service.prefetched.nodes.error',
+  ),
+  exempt(
     'It is a fact, and neither good nor bad.',
     `Service.observedGeneration Service.revision Service.commit Service.commit.message Service.desired Service.nodes.name
      Service.nodes.index Service.bindings Service.appNode Service.appNode.reason Service.networkNames Service.pushedImage

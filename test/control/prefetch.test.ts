@@ -64,6 +64,7 @@ test('an image that fails is retried with a back-off, is reported once, and dela
   let nowMs = 0;
   const controller = new PrefetchController({
     view: world.lab.state,
+    propose: () => expect.unreachable('level 4 records nothing'),
     isConnected: () => true,
     ask: async ({ replica: { service } }) => (
       asked.push(service),
@@ -76,11 +77,11 @@ test('an image that fails is retried with a back-off, is reported once, and dela
   });
   controller.start(1);
   for (; nowMs < 3_600_000; nowMs += 10_000) {
-    controller.onChanges();
+    controller.onChanges([]);
     controller.tick();
     await setImmediate();
   }
-  expect(asked.join()).toMatch(/^app-db,app-web(,app-db){3,6}$/);
+  expect(asked.join()).toMatch(/^app-db,app-web(,app-db){5,8}$/);
   expect(onFailure).toHaveBeenCalledOnce();
 });
 

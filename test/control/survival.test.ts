@@ -6,10 +6,12 @@ import { expect, test } from 'vitest';
 import type { SurvivalFacts } from '../../src/features/apps/control/facts.ts';
 import { imageFinder, imageObstacle } from '../../src/features/apps/control/local-images.ts';
 import { planAppLoss, surveyApps } from '../../src/features/apps/control/survival.ts';
+import { PrefetchController } from '../../src/features/prefetch/controller.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
-import { survivalLine } from '../../src/views/apps/survival.ts';
+import { unusedImages } from '../../src/server/state/used-images.ts';
+import { blocksFailover, survivalLine } from '../../src/views/apps/survival.ts';
 import { demoCluster } from '../tui/demo-cluster.ts';
 import { like } from '../wording.ts';
 import { applyingApp } from './app-world.ts';
@@ -177,6 +179,90 @@ test('nodes are asked once, and only for the images of the app; an image beyond 
     unaskedImages: new Set([image]),
   };
   expect(imageObstacle(world.lab.service('db'), 'n2', facts)).toMatchObject({ kind: 'pending' });
+});
+
+/** The service `db` runs an image from a registry. The `failing` nodes cannot fetch it. */
+async function withRegistry(
+  app: App,
+  failing: ReadonlySet<string>,
+): Promise<{
+  readonly world: CopyWorld;
+  readonly controller: PrefetchController;
+  readonly records: readonly object[];
+  readonly pass: (seconds: number) => Promise<void>;
+}> {
+  const world = await worldWith(app);
+  world.lab.raiseLevel(5);
+  const id = world.rows('db')[0]?.metadata.name ?? '';
+  world.run(world.lab.reporting(id, 'running', { image: { id: 'id', digests: ['app@sha256:1'] } }));
+  const records: object[] = [];
+  const controller = new PrefetchController({
+    view: world.lab.state,
+    propose: async (_term, body) => (records.push(body), { result: world.run(body) }),
+    isConnected: (node) => world.control.liveNodes.has(node),
+    ask: async ({ node }) => (failing.has(node) ? { error: `status 429 at ${world.now}` } : {}),
+    onFailure: () => {},
+    nowMs: () => world.now,
+    random: () => 0.5,
+    onError: (error) => world.errors.push(error),
+  });
+  controller.start(1);
+  const pass = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second += 1) {
+      controller.onChanges([]);
+      controller.tick();
+      await world.pass(1);
+    }
+  };
+  return { world, controller, records, pass };
+}
+
+test.each<[string, App]>([
+  ['a service', { services: { db: {} } }],
+  ['an app', { services: { db: {} }, together: true }],
+  ['a service with `pull: always`', { services: { db: { container: { pull: 'always' } } } }],
+  ['a service with two copies', { volumes: [{ ...automatic, copies: 2 }] }],
+])('%s survives once another node has its image, and runs that image there', async (_name, app) => {
+  const { world, pass } = await withRegistry(app, new Set(['n2']));
+  expect(summaryOf(shopIn(world))).toBe('no: pending?');
+  await pass(2);
+  expect(shopIn(world).status.losses).toMatchObject([{ survives: 'yes', to: ['n3'] }]);
+  expect(unusedImages(world.lab.state, [{ id: 'id', names: [] }])).toEqual([]);
+  world.kill('n1');
+  await world.pass(25);
+  expect(world.where()).toEqual(['db@n3']);
+  expect(world.rows('db').find(({ spec }) => spec.node === 'n3')?.spec.pin?.id).toBe('id');
+});
+
+test('an image that was pruned and cannot be fetched is an obstacle until a retry works; only changes are written', async () => {
+  const failing = new Set<string>();
+  const { world, controller, records, pass } = await withRegistry({ volumes: [automatic] }, failing);
+  await pass(32);
+  failing.add('n2');
+  controller.recheck();
+  await pass(40);
+  const shop = shopIn(world);
+  expect([summaryOf(shop), shop.status.obstacles.some(blocksFailover)]).toEqual(['no: no-image', false]);
+  expect(survivalLine(shop)).toContain('429');
+  failing.clear();
+  await pass(70);
+  expect([summaryOf(shopIn(world)), records.length]).toEqual(['yes:', 3]);
+});
+
+test('two of many nodes fetch the image, and others replace those that fail', async () => {
+  const failing = new Set<string>();
+  const { world, controller, pass } = await withRegistry({ services: { db: {} } }, failing);
+  for (const node of ['n4', 'n5', 'n6']) world.connect(node);
+  const asked = (): readonly string[] =>
+    world.lab.service('db').status.prefetched?.nodes.map(({ name }) => name) ?? [];
+  await pass(6);
+  expect(asked()).toHaveLength(2);
+  for (const node of asked()) {
+    failing.add(node);
+    controller.onSessionStart(node);
+  }
+  await pass(6);
+  expect([asked().length, summaryOf(shopIn(world))]).toEqual([4, 'yes:']);
 });
 
 test('an app inherits the obstacles of another one that mounts its volume', async () => {

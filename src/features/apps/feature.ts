@@ -10,11 +10,15 @@ export const appFeature = {
   spec: appSpec,
   start: (host) => {
     const { peer, agents, usage } = host;
+    const find = imageFinder(peer.view, (node, images) => agents.call(node, findImages, { images }));
     const parts = {
       view: peer.view,
       states: volumeFeedOf(host).states,
       spareBytesOf: (node: string) => usage.spareBytesOf(node),
-      findImages: imageFinder(peer.view, (node, images) => agents.call(node, findImages, { images })),
+      findImages: (app?: string) => {
+        host.ports().recheckImages();
+        return find(app);
+      },
     };
     return { routes: appRoutes(parts), ports: appPorts(parts) };
   },

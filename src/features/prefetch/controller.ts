@@ -1,16 +1,19 @@
-// Asks each holder for one image at a time. Its memory of what holders have is only a cache: a new leader asks again, and a holder
-// that has a pinned image responds without a request to the registry.
+// Asks each standby for one image at a time, and records the results that differ from the state. It asks again in each new session of
+// the agent, and now and then. A node that has a pinned image responds without a request to the registry.
 
 import { backoffMs } from '../../lib/backoff.ts';
+import { prefetchedLevel, prefetchOn } from '../../model/services/prefetched.ts';
 import type { ResultOf } from '../../protocol/agent/declare.ts';
 import type { prefetchImage } from '../../protocol/agent/images.ts';
-import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import type { View } from '../../server/state/view.ts';
+import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
+import { same } from '../../server/state/same.ts';
+import type { RowChange, View } from '../../server/state/view.ts';
 import { prefetchLimits } from './limits.ts';
 import { planPrefetches, type Prefetch } from './plan.ts';
 
 interface PrefetchOptions {
   readonly view: View;
+  readonly propose: Propose;
   readonly isConnected: (node: string) => boolean;
   /** Resolves with undefined if the agent does not respond. */
   readonly ask: (prefetch: Prefetch) => Promise<ResultOf<typeof prefetchImage> | undefined>;
@@ -22,14 +25,23 @@ interface PrefetchOptions {
   readonly onError: (error: unknown) => void;
 }
 
+interface Attempt {
+  readonly node: string;
+  readonly failures: number;
+  readonly dueMs: number;
+  /** When the node has confirmed that it has the image. */
+  readonly foundMs?: number;
+}
+
 export class PrefetchController extends LeaderLoop {
   readonly #options: PrefetchOptions;
   /** By key. One without an entry is due. */
-  readonly #attempts = new Map<string, { readonly failures: number; readonly dueMs: number }>();
+  readonly #attempts = new Map<string, Attempt>();
   readonly #busyNodes = new Set<string>();
   /** Undefined since the state has changed, so that no node is asked after it has lost its trust. */
   #plan: readonly Prefetch[] | undefined;
   #planAtMs = 0;
+  #level = 0;
 
   constructor(options: PrefetchOptions) {
     super(options.onError);
@@ -41,18 +53,35 @@ export class PrefetchController extends LeaderLoop {
     this.#plan = undefined;
   }
 
-  onChanges(): void {
-    this.#plan = undefined;
+  onChanges(changes: readonly RowChange[]): void {
+    // Its own record of a success must not delay the next image.
+    if (this.#plan !== undefined && !changes.some(isRecordOfSuccess)) this.#plan = undefined;
   }
 
-  protected next(): undefined {
+  /** Its machine may have been reinstalled. */
+  onSessionStart(node: string): void {
+    for (const [key, one] of this.#attempts)
+      if (one.node === node && one.failures === 0) this.#attempts.delete(key);
+  }
+
+  /** Looks again for the images that were not seen lately. */
+  recheck(): void {
+    const oldMs = this.#options.nowMs() - prefetchLimits.watchedRecheckMs;
+    for (const [key, { foundMs = Infinity }] of this.#attempts)
+      if (foundMs <= oldMs) this.#attempts.delete(key);
+  }
+
+  protected next(term: number): undefined {
     const { view, isConnected, nowMs } = this.#options;
     if (view.level < 4 || (this.#plan === undefined && nowMs() < this.#planAtMs)) return;
+    if (view.level !== this.#level) this.#attempts.clear(); // The earlier level may have recorded no results.
+    this.#level = view.level;
     for (const one of (this.#plan ??= this.#replan())) {
-      const isDue = (this.#attempts.get(one.key)?.dueMs ?? 0) <= nowMs();
-      if (!isDue || this.#busyNodes.has(one.node) || !isConnected(one.node)) continue;
-      this.#busyNodes.add(one.node);
-      void this.attempt(() => this.#ask(one)).finally(() => this.#busyNodes.delete(one.node));
+      const { key, node } = one;
+      const isDue = (this.#attempts.get(key)?.dueMs ?? 0) <= nowMs();
+      if (!isDue || this.#busyNodes.has(node) || !isConnected(node)) continue;
+      this.#busyNodes.add(node);
+      void this.attempt(() => this.#ask(term, one)).finally(() => this.#busyNodes.delete(node));
     }
   }
 
@@ -65,17 +94,47 @@ export class PrefetchController extends LeaderLoop {
     return plan;
   }
 
-  async #ask(prefetch: Prefetch): Promise<void> {
+  async #ask(term: number, prefetch: Prefetch): Promise<void> {
     const { ask, onFailure, nowMs, random } = this.#options;
-    const { key } = prefetch;
+    const { key, node } = prefetch;
     const { failures = 0 } = this.#attempts.get(key) ?? {};
     const retryMs = backoffMs(failures, random(), prefetchLimits.retry);
-    this.#attempts.set(key, { failures, dueMs: nowMs() + retryMs });
+    this.#attempts.set(key, { node, failures, dueMs: nowMs() + retryMs });
     const result = await ask(prefetch);
     if (result === undefined) return;
-    if (result.error === undefined)
-      return void this.#attempts.set(key, { failures: 0, dueMs: nowMs() + prefetchLimits.recheckMs });
-    this.#attempts.set(key, { failures: failures + 1, dueMs: nowMs() + retryMs });
+    await this.#record(term, prefetch, result.error);
+    if (result.error === undefined) {
+      const foundMs = nowMs();
+      this.#attempts.set(key, { node, failures: 0, foundMs, dueMs: foundMs + prefetchLimits.recheckMs });
+      return;
+    }
+    this.#attempts.set(key, { node, failures: failures + 1, dueMs: nowMs() + retryMs });
     if (failures === 0) onFailure(prefetch, result.error);
   }
+
+  /** The first error stays, so that retries write nothing. */
+  async #record(term: number, { node, image, replica }: Prefetch, error: string | undefined): Promise<void> {
+    const { view, propose } = this.#options;
+    const { service: name, revision } = replica;
+    const service = view.services.get(name);
+    if (view.level < prefetchedLevel || service?.status.revision !== revision) return;
+    const known = prefetchOn(service, node, image);
+    if (known !== undefined && (known.error === undefined) === (error === undefined)) return;
+    const failure = error !== undefined && { error: error.slice(0, prefetchLimits.errorCharsMax) };
+    await propose(term, {
+      kind: 'service.prefetched',
+      fence: { term },
+      name,
+      revision,
+      image,
+      node,
+      ...failure,
+    });
+  }
 }
+
+const isRecordOfSuccess = ({ before, after }: RowChange): boolean =>
+  before?.kind === 'Service' &&
+  after?.kind === 'Service' &&
+  !same(before.status.prefetched, after.status.prefetched) &&
+  after.status.prefetched?.nodes.every(({ error }) => error === undefined) === true;

@@ -1,4 +1,4 @@
-// Prefetch: the holders of volumes fetch images in advance, so that a failover needs no registry.
+// Prefetch: other nodes fetch the images of each app in advance, so that a failover needs no registry.
 
 import { eventLimits } from '../../lib/limits.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
@@ -7,10 +7,11 @@ import type { Feature } from '../../server/feature.ts';
 import { PrefetchController } from './controller.ts';
 
 export const prefetchFeature = {
-  start: ({ peer: { view }, agents, deliver, onEvent, clock, random, logError }) => {
+  start: ({ peer: { view }, agents, propose, deliver, onEvent, clock, random, logError }) => {
     const withSecrets = secretDelivery(deliver);
     const controller = new PrefetchController({
       view,
+      propose,
       isConnected: (node) => agents.supports(node, prefetchImage.capability),
       ask: ({ node, replica }) => agents.call(node, prefetchImage, { replica: withSecrets(node, replica) }),
       onFailure: ({ node, replica: { service: name } }, error) => {
@@ -31,6 +32,7 @@ export const prefetchFeature = {
       random,
       onError: logError('failed to prefetch an image'),
     });
-    return { controllers: [controller] };
+    agents.onSession({ onStart: (node) => controller.onSessionStart(node) });
+    return { controllers: [controller], ports: { recheckImages: () => controller.recheck() } };
   },
 } satisfies Feature;

@@ -1,9 +1,10 @@
-// Decides which images the holders of volumes need for a failover. The node of a mirror counts as a holder.
+// Decides which nodes need which images for a failover. These **standbys** are the holders and the mirror of a unit's volumes, or for a
+// unit without copies, some other nodes on which it fits.
 //
-// F1. A holder needs the images of all services that move with a volume: those of their current revisions, and of earlier ones that
+// F1. A standby needs the images of all services of the unit: those of their current revisions, and of earlier ones that
 //     still have a replica. A revision counts once it has run, because only that resolves its tag.
 // F2. Only a trusted node gets the credentials of a registry, or an image that the cluster stores. No node gets anything else of a service.
-// F3. Images are fetched by their digest. A pull of the tag would move it under the other services of the holder.
+// F3. Images are fetched by their digest. A pull of the tag would move it under the other services of the standby.
 
 import { hash128 } from '../../lib/hash.ts';
 import { agentSupports } from '../../model/capabilities.ts';
@@ -11,37 +12,94 @@ import type { Node, Service, Workload } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { usedSecrets } from '../../model/security/secret-references.ts';
+import { activeBindings } from '../../model/services/binding.ts';
 import { keptSecret } from '../../model/services/kept-values.ts';
+import { prefetchOn } from '../../model/services/prefetched.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { holdersOf } from '../../model/volumes/groups.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { builtImageName } from '../../server/state/apply/built-images.ts';
 import { pinFor } from '../../server/state/apply/image-pin.ts';
 import type { View } from '../../server/state/view.ts';
-import { unitOf } from '../apps/control/units.ts';
+import { fitsOn, openNodes } from '../apps/control/misfits.ts';
+import { nodesOf, type Unit, unitOf } from '../apps/control/units.ts';
+import { isCopied } from '../volumes/control/copies.ts';
+import { prefetchLimits } from './limits.ts';
 
 export interface Prefetch {
   /** Changes whenever another attempt could have another result. */
   readonly key: string;
   readonly node: string;
+  /** The id of the image. */
+  readonly image: string;
   /** It never starts, and has only what selects its image. */
   readonly replica: Assigned;
 }
 
 export function planPrefetches(view: View): readonly Prefetch[] {
   const seen = new Set<string>();
+  const open = openNodes({ view });
   return [...view.services.values()].flatMap((service) => {
-    if (service.spec.volumes === undefined || seen.has(service.metadata.name)) return [];
+    if (service.spec.runtime !== 'container' || seen.has(service.metadata.name)) return [];
     const unit = unitOf(service, view);
     for (const { metadata } of unit.members) seen.add(metadata.name);
-    const rows = unit.members.flatMap((member) => revisionsInUse(view, member));
-    const mirrors = unit.volumes.flatMap(({ status }) => status.mirror?.node ?? []);
-    return [...new Set([...mirrors, ...holdersOf(unit)])]
-      .flatMap((name) => view.nodes.get(name) ?? [])
-      .filter((node) => agentSupports(node, 'level4') && node.status.runtimes?.includes('container'))
-      .flatMap((node) => rows.flatMap((row) => prefetchOf(view, row, node) ?? []));
+    return prefetchesOf(view, unit, open);
   });
 }
+
+/** `open`: the nodes that take replicas. */
+export function prefetchesOf(view: View, unit: Unit, open: readonly string[]): readonly Prefetch[] {
+  const rows = unit.members.flatMap((member) => revisionsInUse(view, member));
+  if (!rows.some((row) => isFromRegistry(view, row) || variantsOf(view, row) !== undefined)) return [];
+  const on = (name: string): readonly Prefetch[] => {
+    const node = view.nodes.get(name);
+    if (node?.status.runtimes?.includes('container') !== true || !agentSupports(node, 'level4')) return [];
+    return rows.flatMap((row) => prefetchOf(view, row, node) ?? []);
+  };
+  const mirrors = unit.volumes.flatMap(({ status }) => status.mirror?.node ?? []);
+  if (mirrors.length > 0 || unit.volumes.some(isCopied))
+    return [...new Set([...mirrors, ...holdersOf(unit)])].flatMap(on);
+  const isSuitable = (name: string): boolean =>
+    !rows.some((row) => lacksTrust(view, row, name)) && on(name).length > 0 && fitsOn(unit, name, { view });
+  return chooseStandbys(unit, open, isSuitable).flatMap(on);
+}
+
+/** For a unit without copies. It keeps the standbys that it has. New ones follow from its name, so that units spread over the nodes. */
+function chooseStandbys(
+  unit: Unit,
+  open: readonly string[],
+  isSuitable: (node: string) => boolean,
+): readonly string[] {
+  const { members } = unit;
+  if (members.some((member) => activeBindings(member).length > 0)) return []; // It cannot leave its node.
+  const homes = nodesOf(unit);
+  const known = new Set(
+    members.flatMap(({ status }) => status.prefetched?.nodes ?? []).map(({ name }) => name),
+  );
+  const standbys = open.filter((node) => known.has(node) && !homes.includes(node) && isSuitable(node));
+  const failed = standbys.filter((node) => members.some((one) => prefetchOn(one, node)?.error !== undefined));
+  const { nodesWithImage, replacedNodesMax } = prefetchLimits;
+  const wanted = nodesWithImage - homes.length + Math.min(failed.length, replacedNodesMax);
+  const start = Number.parseInt(hash128(members[0]?.metadata.name ?? '').slice(0, 8), 16) % open.length;
+  for (const node of [...open.slice(start), ...open.slice(0, start)]) {
+    if (standbys.length >= wanted) break;
+    if (!known.has(node) && !homes.includes(node) && isSuitable(node)) standbys.push(node);
+  }
+  return standbys;
+}
+
+const variantsOf = (view: View, { pushed, spec }: RevisionRow): RevisionRow['pushed'] =>
+  pushed ?? view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
+
+/** False until the revision has run. */
+export const isFromRegistry = (view: View, row: RevisionRow): boolean =>
+  (variantsOf(view, row) ?? row.spec.dockerfile) === undefined &&
+  (row.image?.digests.length ?? 0) > 0 &&
+  row.spec.container?.pull !== 'never';
+
+/** F2. Whether the image needs credentials that `node` may not get. */
+export const lacksTrust = (view: View, row: RevisionRow, node: string): boolean =>
+  row.spec.container?.credentials !== undefined && isFromRegistry(view, row) && !mayEntrust(view, node);
 
 /** F1. */
 function revisionsInUse(view: View, { metadata: { name, uid }, status }: Service): readonly RevisionRow[] {
@@ -55,17 +113,12 @@ function prefetchOf(
   row: RevisionRow,
   { metadata: { name: node }, status }: Node,
 ): Prefetch | undefined {
-  const { spec, image } = row;
+  const { image } = row;
   if (image === undefined) return undefined; // F1
-  const variants = row.pushed ?? view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
-  const storedImage = variants?.find(({ arch }) => arch === status.arch);
-  const isPulled =
-    (variants ?? spec.dockerfile) === undefined &&
-    image.digests.length > 0 &&
-    spec.container?.pull !== 'never';
+  const storedImage = variantsOf(view, row)?.find(({ arch }) => arch === status.arch);
+  const isPulled = isFromRegistry(view, row);
   if (storedImage === undefined && !isPulled) return undefined;
-  const credentials = isPulled ? spec.container?.credentials : undefined;
-  if ((storedImage ?? credentials) !== undefined && !mayEntrust(view, node)) return undefined; // F2
+  if (isPulled ? lacksTrust(view, row, node) : !mayEntrust(view, node)) return undefined; // F2
   const { pin = { id: image.id, digests: image.digests } } = pinFor(row, node); // F3
   const replica: Assigned = {
     ...imageReplicaOf(view, row, image.id, isPulled),
@@ -73,11 +126,13 @@ function prefetchOf(
   };
   const key = JSON.stringify([
     node,
-    replica.workload.image,
+    row.serviceUid,
+    row.service,
+    row.revision,
     image.id,
     replica.workload.usedSecrets?.versions,
   ]);
-  return { key, node, replica };
+  return { key, node, image: image.id, replica };
 }
 
 /** F2. A replica that never starts, and has only what selects the image of `row`. `key` tells it from others on its node. */

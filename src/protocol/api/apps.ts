@@ -18,6 +18,7 @@ const obstacle = z.strictObject({
       'no-node',
       'no-restart',
       'no-copy',
+      'no-image',
       'cache',
       'stale-copy',
       'manual-failover',
@@ -25,7 +26,7 @@ const obstacle = z.strictObject({
     ])
     .describe(
       'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
-        'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; ' +
+        'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; no-image: its next node would need a registry; ' +
         'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),
   message: z.string().describe('A short sentence, without a full stop.'),

@@ -18,6 +18,7 @@ export { pathState } from '../../features/paths/apply.ts';
 export { placeState } from '../../features/places/apply.ts';
 export { portProbeState } from '../../features/port-probes/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
+export { prefetchState } from '../../features/prefetch/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';
 export { stateBackupState } from '../../features/state-backups/apply.ts';

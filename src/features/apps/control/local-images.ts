@@ -8,12 +8,10 @@ import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { pending } from './hints.ts';
-import { appOfMember, membersIn, unitOf } from './units.ts';
+import { appOfMember, currentRevisionOf, membersIn, unitOf } from './units.ts';
 
-const pinOf = ({ metadata, status }: Service, view: View): RevisionPin | undefined =>
-  view
-    .revisionsOf(metadata.name)
-    .find((row) => row.serviceUid === metadata.uid && row.revision === status.revision)?.image;
+const pinOf = (member: Service, view: View): RevisionPin | undefined =>
+  currentRevisionOf(member, view)?.image;
 
 /** The image of `member` if no registry serves it. For most names, that is known only once a replica has started. */
 function localImageOf(member: Service, view: View): string | undefined {

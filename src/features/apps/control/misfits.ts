@@ -22,7 +22,7 @@ import { imageObstacle } from './local-images.ts';
 import { appOfMember, asStarted, type Unit } from './units.ts';
 
 /** The nodes that take new replicas. */
-export const openNodes = ({ view }: SurvivalFacts): readonly string[] =>
+export const openNodes = ({ view }: Pick<SurvivalFacts, 'view'>): readonly string[] =>
   [...view.nodes.values()]
     .filter((node) => shownNodeState(node) === 'ready')
     .map(({ metadata }) => metadata.name);
@@ -47,7 +47,7 @@ function asPlacedOn(unit: Unit, node: Node): Unit {
   return { ...unit, members: asStarted(unit).members.map(placed) };
 }
 
-export function fitsOn(unit: Unit, name: string, { view }: SurvivalFacts): boolean {
+export function fitsOn(unit: Unit, name: string, { view }: Pick<SurvivalFacts, 'view'>): boolean {
   const node = view.nodes.get(name);
   return node !== undefined && misfitAfterFailover(asPlacedOn(unit, node), name, rowsOf(view)) === undefined;
 }

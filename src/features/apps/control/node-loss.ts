@@ -16,6 +16,7 @@ import { unreportedNodes } from '../../volumes/control/survivors.ts';
 import { directoryObstacles } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { type Forecast, forecastFailover } from './failover.ts';
+import { unfetchedImages } from './fetched-images.ts';
 import { pending } from './hints.ts';
 import { awaitedPath, misfitsOn, openNodes } from './misfits.ts';
 import { isRunning, isWanted, replicasOf, type Unit } from './units.ts';
@@ -151,7 +152,7 @@ function outcomeOf(
       return { to: [], obstacles: [...obstacles, unplaced(planned[0], { node, unit }, facts)] };
     for (const one of nodes) to.add(one);
   }
-  return { to: [...to], obstacles };
+  return { to: [...to], obstacles: [...obstacles, ...unfetchedImages(unit, [...to], facts.view)] };
 }
 
 function unplaced(

@@ -248,6 +248,7 @@ const kindOrder: readonly Obstacle['kind'][] = [
   'no-copy',
   'no-restart',
   'quorum',
+  'no-image',
   'pending',
   'node-down',
   'cache',

@@ -4,6 +4,7 @@
 import { appNameOf } from '../../../model/apps.ts';
 import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
 import { type App, isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { isEnded, isLive, isUnknown } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
@@ -48,6 +49,11 @@ export function unitOf(first: Service, view: View): Unit {
 /** The app of a service, or of a job in the form of one. */
 export const appOfMember = ({ metadata }: Service): string =>
   appNameOf({ metadata: { ...metadata, name: jobNameOf(metadata.name) ?? metadata.name } });
+
+export const currentRevisionOf = ({ metadata, status }: Service, view: View): RevisionRow | undefined =>
+  view
+    .revisionsOf(metadata.name)
+    .find((row) => row.serviceUid === metadata.uid && row.revision === status.revision);
 
 export const replicasOf = ({ metadata }: Service, { replicas }: Unit): readonly Assignment[] =>
   replicas.filter(({ spec }) => spec.service === metadata.name);

@@ -2,6 +2,7 @@
 // The route, the automatic failover, the status and all hints use this one plan. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
+import { countPrefetched } from '../../../model/services/prefetched.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
@@ -88,6 +89,7 @@ function optionsOf(
 ): readonly Option[] {
   if (isInPlace) return [{ to: group.node, rank: 0, isHome: true }];
   const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, context, facts) });
+  const images = ({ to }: Option): number => countPrefetched(group.users, to);
   if (copied.length === 0) {
     const isOwner = ({ to }: Option): number => Number(to === group.node);
     // No data takes the services to the target, so the scheduler must be free to choose it.
@@ -97,7 +99,7 @@ function optionsOf(
     };
     return usableNodes(facts)
       .map((node) => unlessCordoned(optionOn(node)))
-      .sort((a, b) => a.rank - b.rank || isOwner(a) - isOwner(b));
+      .sort((a, b) => a.rank - b.rank || isOwner(a) - isOwner(b) || images(b) - images(a));
   }
   const usable = usableNodes(facts);
   const candidates = candidatesOf({ ...group, volumes: copied }, facts).filter(({ to }) =>
@@ -117,7 +119,8 @@ function optionsOf(
         a.rank - b.rank ||
         isAhead(b) - isAhead(a) ||
         newerFirst(a.candidate, b.candidate) ||
-        Number(b.isHome) - Number(a.isHome),
+        Number(b.isHome) - Number(a.isHome) ||
+        images(b) - images(a),
     );
 }
 

@@ -6,7 +6,8 @@
 //     later rollout with a wrong image must not stop the other members. Nor does it move while an earlier revision of a member
 //     serves. Each node is tried once.
 // P4. An app prefers the node of its running replicas, then that of its released data, then one whose engine has the
-//     networks that it joins, then the least used one; with `binpack` in any member, the most used one.
+//     networks that it joins, then, while it is down, one that has its images,
+//     then the least used one; with `binpack` in any member, the most used one.
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
 // P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
 //     One that has vanished, or is not reported yet, stops nothing.
@@ -47,6 +48,7 @@ import {
   unmetPaths,
 } from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
+import { countPrefetched } from '../../../model/services/prefetched.ts';
 import { isActiveReplica, isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
 import {
   isDoneTrial,
@@ -291,12 +293,15 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const joinable = ({ node }: Site): number =>
     wanted.filter(({ name }) => node.status.engineNetworks?.includes(name)).length;
   const direction = members.some(({ spec }) => spec.placement.strategy === 'binpack') ? -1 : 1;
+  const images = ({ node }: Site): number =>
+    running.length > 0 ? 0 : countPrefetched(members, node.metadata.name);
   const rank = rankByTrials(replicas);
   return (a, b) =>
     rank(a) - rank(b) ||
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
     joinable(b) - joinable(a) ||
+    images(b) - images(a) ||
     direction * byUse(a.use, b.use) ||
     Number(b.hasSession) - Number(a.hasSession);
 }

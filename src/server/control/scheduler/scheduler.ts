@@ -26,6 +26,7 @@
 //      (src/model/services/binding.ts). A new volume counts as being on the node of its first replica in this pass.
 // D12. A replica of an app goes only to the node of the app (app-placement.ts). The capacity that an app still needs there is
 //      given only to a higher priority. So is that of a service that an operation of its volume has stopped.
+// D13. The first replica of a service that is down goes to a node that has fetched its image, if one fits.
 
 import { groupBy } from '../../../lib/group-by.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
@@ -52,6 +53,7 @@ import {
   freeWithout,
 } from '../../../model/scheduling/fit.ts';
 import { bindingOf, boundNode, returnHint, splitData, unbindHint } from '../../../model/services/binding.ts';
+import { hasPrefetched } from '../../../model/services/prefetched.ts';
 import { isLive, priorityOf } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { View } from '../../state/view.ts';
@@ -344,7 +346,11 @@ export class SchedulingPass {
     const hasNode =
       everyNode === true ||
       (service.spec.app ?? service.status.volumes ?? bindingOf(service, wanted.index)) !== undefined;
-    return placement.strategy !== 'spread' || hasNode || isScored || namedFiles !== undefined
+    return placement.strategy !== 'spread' ||
+      hasNode ||
+      isScored ||
+      namedFiles !== undefined ||
+      prefersImage(search, service)
       ? this.#best(search, search.usable(), service, wanted)
       : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
   }
@@ -353,8 +359,12 @@ export class SchedulingPass {
   #best(search: Search, fitting: readonly Place[], service: Service, wanted: Wanted): Place | undefined {
     const { index } = wanted;
     const score = this.#options.scores?.of(service);
+    const places = this.#permitted(fitting, service, index);
+    const withImage = prefersImage(search, service)
+      ? places.filter((one) => hasPrefetched(service, nameOf(one)))
+      : [];
     return this.#withoutReplaced(search, service, wanted, () =>
-      choose(highestScored(this.#permitted(fitting, service, index), score), service, index),
+      choose(highestScored(withImage.length > 0 ? withImage : places, score), service, index),
     );
   }
 
@@ -498,6 +508,10 @@ export class SchedulingPass {
 }
 
 const nameOf = ({ candidate }: Place): string => candidate.standing.name;
+
+/** D13. */
+const prefersImage = (search: Search, { status }: Service): boolean =>
+  status.prefetched !== undefined && !search.hasReplicas;
 
 const byNode = (assignments: readonly Assignment[]): ReadonlyMap<string, readonly Assignment[]> =>
   groupBy(assignments, ({ spec }) => spec.node);

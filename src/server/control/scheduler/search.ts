@@ -92,6 +92,10 @@ export class Search {
     return counts;
   }
 
+  get hasReplicas(): boolean {
+    return this.#counted.length > 0;
+  }
+
   /** Counts a replica of the service on `place`. */
   count(place: Place): void {
     addReplicas(place, 1);

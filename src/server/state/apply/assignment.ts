@@ -58,7 +58,7 @@ import { askToStop } from './assignment-stop.ts';
 import { knownDataFor } from './binding.ts';
 import { builtVariants } from './built-images.ts';
 import { recordEvent } from './event.ts';
-import { pinFor } from './image-pin.ts';
+import { pinForNew } from './image-pin.ts';
 import { asksForVolumesOn } from './image-volumes.ts';
 import { mountRulesFor } from './privileges.ts';
 import { currentOf, currentWorkload } from './revision.ts';
@@ -158,7 +158,7 @@ export function placeReplica(
       node,
       desired: 'running',
       workload: currentWorkload(overlay, service),
-      ...pinFor(currentOf(overlay, service), node),
+      ...pinForNew(overlay, service, currentOf(overlay, service), node),
       ...storedImageFor(
         overlay,
         currentOf(overlay, service)?.pushed ?? builtVariants(overlay, service),

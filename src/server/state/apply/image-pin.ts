@@ -4,10 +4,12 @@
 //     completed a rollout, because the tag may point to a fixed image by now.
 // I3. A revision from below level 3 only records its latest image, for an undo or a revert. From level 4 on,
 //     so does one with `pull: always`, and both are pinned to that image when the next revision begins.
+// I4. So is a replica of theirs that fails over to a node which has fetched the image. That node lacks the tag.
 
-import type { Assignment } from '../../../model/objects.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
+import { hasPrefetched } from '../../../model/services/prefetched.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** The first image that a replica reports becomes the pin of its revision (I1). */
@@ -45,6 +47,21 @@ export function pinFor(
   const { id, digests, nodes } = row.image;
   const own = Object.hasOwn(nodes, node) ? nodes[node] : undefined;
   return { pin: own === undefined ? { id, digests } : { id: own, digests, hasRunHere: true } };
+}
+
+/** As `pinFor`, for a new replica of the current revision `row` (I4). */
+export function pinForNew(
+  overlay: Overlay,
+  service: Service,
+  row: RevisionRow | undefined,
+  node: string,
+): ReturnType<typeof pinFor> {
+  if (row?.image === undefined || isPinned(row) || !hasPrefetched(service, node)) return pinFor(row, node);
+  const { id, digests, nodes } = row.image;
+  const isFailover = Object.keys(nodes).some(
+    (name) => (overlay.get('node', name)?.status.state ?? 'ready') !== 'ready',
+  );
+  return isFailover ? { pin: { id, digests } } : {};
 }
 
 /** I3. Its replicas may start again while the next revision has moved the tag. */

@@ -1,0 +1,44 @@
+// The nodes that have fetched the image of a service in advance. It is in the state, because the leader may be lost with the service.
+
+import { z } from 'zod';
+
+export const prefetchedLevel = 5;
+
+export const prefetchedSchema = z
+  .strictObject({
+    revision: z.int().describe('The revision that runs the image.'),
+    image: z.string().describe('Id of the image.'),
+    nodes: z
+      .array(
+        z.strictObject({
+          name: z.string().describe('Name of the node.'),
+          error: z.string().optional().describe('Why it lacks the image. Absent: it has it.'),
+        }),
+      )
+      .describe('The nodes that have responded.'),
+  })
+  .optional()
+  .describe('The nodes that were asked to fetch its image for a failover.');
+
+interface Prefetching {
+  readonly status: { readonly revision: number; readonly prefetched?: z.infer<typeof prefetchedSchema> };
+}
+
+/** The result on `node` for the current revision. Undefined if there is none yet. With `pull: always`, a revision can change its `image`. */
+export function prefetchOn(
+  { status: { revision, prefetched } }: Prefetching,
+  node: string,
+  image = prefetched?.image,
+): { readonly error?: string | undefined } | undefined {
+  const isCurrent = prefetched?.revision === revision && prefetched.image === image;
+  return isCurrent ? prefetched.nodes.find(({ name }) => name === node) : undefined;
+}
+
+export function hasPrefetched(service: Prefetching, node: string): boolean {
+  const result = prefetchOn(service, node);
+  return result !== undefined && result.error === undefined;
+}
+
+/** The number of `services` whose image `node` has fetched. */
+export const countPrefetched = (services: readonly Prefetching[], node: string): number =>
+  services.filter((service) => hasPrefetched(service, node)).length;
