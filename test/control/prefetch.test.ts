@@ -2,8 +2,8 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
+import { planPrefetches } from '../../src/features/prefetch/control/plan.ts';
 import { PrefetchController } from '../../src/features/prefetch/controller.ts';
-import { planPrefetches } from '../../src/features/prefetch/plan.ts';
 import { assignedSchema } from '../../src/protocol/agent/assigned-schema.ts';
 import { BackupWorld, manifest, secret } from './backup-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';

@@ -7,7 +7,7 @@ import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { View } from '../../server/state/view.ts';
 import { isWaiting } from '../builds/controller.ts';
-import { planPrefetches } from '../prefetch/plan.ts';
+import { planPrefetches } from '../prefetch/control/plan.ts';
 import { isRunning } from '../upgrades/schema.ts';
 import { replicaOf, testedServices } from '../volume-backups/tested.ts';
 

@@ -8,8 +8,8 @@ import type { prefetchImage } from '../../protocol/agent/images.ts';
 import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
 import { same } from '../../server/state/same.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
+import { planPrefetches, type Prefetch } from './control/plan.ts';
 import { prefetchLimits } from './limits.ts';
-import { planPrefetches, type Prefetch } from './plan.ts';
 
 interface PrefetchOptions {
   readonly view: View;

@@ -14,7 +14,7 @@ import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import { same } from '../../server/state/same.ts';
 import type { View } from '../../server/state/view.ts';
-import { imageReplicaOf } from '../prefetch/plan.ts';
+import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { updateLimits } from './limits.ts';
 import type { Finding } from './schema.ts';
 import { appIn, modeOf, whyTagStays } from './state/facts.ts';

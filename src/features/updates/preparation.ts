@@ -14,7 +14,7 @@ import { keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
 import type { Propose } from '../../server/control/leader-loop.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
-import { imageReplicaOf } from '../prefetch/plan.ts';
+import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
 import { unreportedNodes } from '../volumes/control/survivors.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';

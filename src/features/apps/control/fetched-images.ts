@@ -7,7 +7,7 @@ import { trustHint } from '../../../model/security/node-trust.ts';
 import { prefetchedLevel, prefetchOn } from '../../../model/services/prefetched.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
-import { isFromRegistry, lacksTrust, prefetchesOf } from '../../prefetch/plan.ts';
+import { isFromRegistry, lacksTrust, prefetchesOf } from '../../prefetch/control/plan.ts';
 import { isCopied } from '../../volumes/control/copies.ts';
 import { pending } from './hints.ts';
 import { openNodes } from './misfits.ts';

@@ -6,25 +6,25 @@
 // F2. Only a trusted node gets the credentials of a registry, or an image that the cluster stores. No node gets anything else of a service.
 // F3. Images are fetched by their digest. A pull of the tag would move it under the other services of the standby.
 
-import { hash128 } from '../../lib/hash.ts';
-import { agentSupports } from '../../model/capabilities.ts';
-import type { Node, Service, Workload } from '../../model/objects.ts';
-import type { RevisionRow } from '../../model/records.ts';
-import { mayEntrust } from '../../model/security/node-trust.ts';
-import { usedSecrets } from '../../model/security/secret-references.ts';
-import { activeBindings } from '../../model/services/binding.ts';
-import { keptSecret } from '../../model/services/kept-values.ts';
-import { prefetchOn } from '../../model/services/prefetched.ts';
-import { isLive } from '../../model/services/replica.ts';
-import { holdersOf } from '../../model/volumes/groups.ts';
-import type { Assigned } from '../../protocol/agent/agent.ts';
-import { builtImageName } from '../../server/state/apply/built-images.ts';
-import { pinFor } from '../../server/state/apply/image-pin.ts';
-import type { View } from '../../server/state/view.ts';
-import { fitsOn, openNodes } from '../apps/control/misfits.ts';
-import { nodesOf, type Unit, unitOf } from '../apps/control/units.ts';
-import { isCopied } from '../volumes/control/copies.ts';
-import { prefetchLimits } from './limits.ts';
+import { hash128 } from '../../../lib/hash.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
+import type { Node, Service, Workload } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { mayEntrust } from '../../../model/security/node-trust.ts';
+import { usedSecrets } from '../../../model/security/secret-references.ts';
+import { activeBindings } from '../../../model/services/binding.ts';
+import { keptSecret } from '../../../model/services/kept-values.ts';
+import { prefetchOn } from '../../../model/services/prefetched.ts';
+import { isLive } from '../../../model/services/replica.ts';
+import { holdersOf } from '../../../model/volumes/groups.ts';
+import type { Assigned } from '../../../protocol/agent/agent.ts';
+import { builtImageName } from '../../../server/state/apply/built-images.ts';
+import { pinFor } from '../../../server/state/apply/image-pin.ts';
+import type { View } from '../../../server/state/view.ts';
+import { fitsOn, openNodes } from '../../apps/control/misfits.ts';
+import { nodesOf, type Unit, unitOf } from '../../apps/control/units.ts';
+import { isCopied } from '../../volumes/control/copies.ts';
+import { prefetchLimits } from '../limits.ts';
 
 export interface Prefetch {
   /** Changes whenever another attempt could have another result. */
