@@ -17,7 +17,7 @@ import type { ModuleHost } from '../module.ts';
 import type { RunningReplica } from '../replicas/supervisor.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { VolumeReconciler } from '../volumes/orders/reconciler.ts';
-import { spareBytesIn, usageOf } from '../volumes/space.ts';
+import { usageOf } from '../volumes/space.ts';
 import { History, type Series } from './history.ts';
 import { type SavedTrends, Trends } from './trends.ts';
 
@@ -175,9 +175,7 @@ export class UsageMeter implements Lifecycle {
       this.#volumeDisks = await usageOf(session.capabilities.has('level4') ? paths : []);
     };
     const readSpare = async (): Promise<void> => {
-      this.#spareBytes = session.capabilities.has('level3')
-        ? await spareBytesIn(reconciler.place)
-        : undefined;
+      this.#spareBytes = session.capabilities.has('level3') ? await reconciler.spareBytes() : undefined;
     };
     void Promise.allSettled([readOwn(), readVolumes(), readSpare()]);
   }

@@ -105,7 +105,7 @@ export class VolumeDirectories {
 
   /** Lets a program that is not root reach the data (D3). */
   openPath(name: string): void {
-    fs.chmodSync(this.pathOf(name), 0o711);
+    ensureMode(this.pathOf(name), 0o711);
   }
 
   closePath(name: string): void {
@@ -199,4 +199,9 @@ export function isEmpty(path: string): boolean {
   } finally {
     directory.closeSync();
   }
+}
+
+/** Even a chmod that changes nothing is a write, which wakes the disk. */
+export function ensureMode(path: string, mode: number): void {
+  if ((fs.statSync(path).mode & 0o7777) !== mode) fs.chmodSync(path, mode);
 }

@@ -137,9 +137,9 @@ export class Volumes implements Lifecycle {
   }
 
   onStatus({ state }: Status, replica: Assigned | undefined): void {
-    const { assigned, orders } = this.#options;
-    if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onChange();
-    if (replica?.volumes !== undefined && state === 'failed') orders.suspect();
+    if (replica?.workload.volumes === undefined) return;
+    this.#options.orders.onUse(replica);
+    if (state === 'failed') this.#options.orders.suspect(replica);
   }
 
   /** V3. A deletion waits while the place is missing. */
@@ -174,7 +174,7 @@ export class Volumes implements Lifecycle {
       const failed = await this.#provideAll(launch);
       if (failed !== undefined || !launch.isWanted()) return failed;
       const assigned = launch.latest();
-      orders.inspect();
+      orders.inspect(assigned);
       const isSettled = before.every(
         (claim) => (orders.startBlocker(claim) ?? orders.startError(claim)) === undefined,
       );
@@ -184,16 +184,16 @@ export class Volumes implements Lifecycle {
     }
   }
 
-  #dismiss({ assignmentId, workload }: Assigned): void {
-    this.#admitted.delete(assignmentId);
-    if (workload.volumes !== undefined) this.#options.orders.onChange();
+  #dismiss(assigned: Assigned): void {
+    this.#admitted.delete(assigned.assignmentId);
+    if (assigned.workload.volumes !== undefined) this.#options.orders.onUse(assigned);
   }
 
   async #provideAll(launch: Launch): Promise<Failure | undefined> {
     const { volumes = [] } = launch.replica.assigned.workload;
     // Whole volumes first: only their mounts get the files of the image.
     for (const mount of volumes.toSorted((a, b) => Number('subPath' in a) - Number('subPath' in b))) {
-      this.#options.orders.inspect();
+      this.#options.orders.inspect(launch.latest());
       await this.#untilAllowed(launch, mount);
       const problem = await launch
         .waitFor(`its volume ${mount.volume}`, this.#provide(launch, mount))
@@ -254,6 +254,7 @@ export class Volumes implements Lifecycle {
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
       const problem = await this.#turns.take([name], () => this.#create(volume, seeder, disk));
       if (problem !== undefined) return problem;
+      this.#options.orders.onChange();
       this.#created.add(volume);
       this.#report();
       await waitWhile(() => isDeepStrictEqual(claimNow(), claim)); // V1
@@ -315,7 +316,10 @@ export class Volumes implements Lifecycle {
       return `the volume ${name} ${state} in ${directories.pathOf(name)}: mount its disk or restore that directory; to start without its data, mount a volume with another name`;
     }
     const { isNew: _isNew, ...used } = await seedLate(directories, marker, seeder);
-    if (!isDeepStrictEqual(used, marker)) directories.mark(name, used); // V5
+    if (!isDeepStrictEqual(used, marker)) {
+      directories.mark(name, used); // V5
+      this.#options.orders.onChange();
+    }
     directories.link(name);
     if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
     const path = join(directories.dataOf(name), mount.subPath ?? '');

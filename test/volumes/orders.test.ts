@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { asDamaged, filesOf, writeRecord } from '../../agent/volumes/copier/records.ts';
 import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { Sizes } from '../../agent/volumes/orders/sizes.ts';
+import { Faults } from '../../agent/volumes/places/faults.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { impatient, script, temporaryDirectory } from '../agent/rig.ts';
@@ -307,7 +308,30 @@ test('a volume has no size while du cannot be spawned', async () => {
   const onChange = vi.fn<() => void>();
   const sizes = new Sizes(new VolumeDirectories(temporaryDirectory()), onChange);
   sizes.want([claim]);
-  await vi.runAllTimersAsync();
-  expect(onChange).toHaveBeenCalledOnce();
+  await vi.advanceTimersToNextTimerAsync();
+  vi.useRealTimers();
+  await expect.poll(() => onChange).toHaveBeenCalledOnce();
+  sizes.close();
   expect(sizes.of(claim.uid)).toEqual({});
+});
+
+test('starts, stops and regular copies of a steady volume need no review, and a replaced directory is still noticed', async () => {
+  const [owner, holder] = await withData();
+  order(owner, { ...group, everySeconds: 1, holders: await hold(holder, group) });
+  const review = vi.spyOn(Faults.prototype, 'review');
+  onTestFinished(() => review.mockRestore());
+  let runs = 0;
+  await until('a replica has run, and was copied, without a review', async () => {
+    const last = await reported(holder, 'a copy', ({ copies }) => copies[0]?.generation.number);
+    review.mockClear();
+    await owner.run(`run-${++runs}`, appending);
+    await reported(holder, 'the next copy', ({ copies }) => copies[0]?.generation.number !== last);
+    return review.mock.calls.length === 0;
+  });
+
+  order(owner, group);
+  await owner.run('last', appending);
+  fs.renameSync(owner.data, `${owner.data}.away`);
+  fs.mkdirSync(owner.data);
+  await reported(owner, 'that the volume is missing', ({ missing }) => missing[0]);
 });

@@ -1,15 +1,17 @@
 // Removes kept data: on request, and when it has expired (retention.ts).
 //
 // The age of an entry is counted in its `age.json`, once an hour while the agent runs. So no clock can make it expire early.
+// The ages of entries on named disks are in `.ages.json` of the default place instead, so that these disks can sleep.
 
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
-import type { KeptEntry } from '../layout.ts';
+import type { KeptEntry, VolumeLayout } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { pendingRevertOf } from '../orders/moved-original.ts';
 import { passOn } from '../thin.ts';
@@ -18,20 +20,32 @@ import { expiredOf, isAging } from './retention.ts';
 const hourMs = 3_600_000;
 
 const ageSchema = z.object({ hours: z.int() });
+/** Hours, by the id of the entry. */
+const agesSchema = z.record(z.string(), z.int());
 
 const ageFileOf = ({ path }: KeptEntry): string => join(dirname(path), 'age.json');
 
-function withAnotherHour(kept: readonly KeptEntry[]): (KeptEntry & { readonly hours: number })[] {
+function withAnotherHour(
+  kept: readonly KeptEntry[],
+  { sites }: VolumeLayout,
+): (KeptEntry & { readonly hours: number })[] {
+  const file = join(sites.own.root, '.ages.json');
+  const saved = unlessUnreadable(() => readWhole(file, agesSchema)) ?? {};
+  const isComplete = sites.present().length > sites.disks.length;
+  const ages = Object.fromEntries(
+    Object.entries(saved).filter(([id]) => !isComplete || kept.some((one) => one.id === id)),
+  );
   const aged = kept.map((entry) => ({
     ...entry,
-    hours: unlessUnreadable(() => readWhole(ageFileOf(entry), ageSchema))?.hours ?? 0,
+    hours: ages[entry.id] ?? unlessUnreadable(() => readWhole(ageFileOf(entry), ageSchema))?.hours ?? 0,
   }));
-  return aged.map((entry) => {
-    if (!isAging(entry, aged)) return entry;
-    const hours = entry.hours + 1;
-    unlessUnreadable(() => writeWhole(ageFileOf(entry), { hours }));
-    return Object.assign({}, entry, { hours });
-  });
+  for (const entry of aged.filter((one) => isAging(one, aged))) {
+    entry.hours += 1;
+    if (sites.around(entry.path).disk !== undefined) ages[entry.id] = entry.hours;
+    else unlessUnreadable(() => writeWhole(ageFileOf(entry), { hours: entry.hours }));
+  }
+  if (!isDeepStrictEqual(ages, saved)) unlessUnreadable(() => writeWhole(file, ages));
+  return aged;
 }
 
 export class KeptRemoval implements VolumeExtension {
@@ -78,7 +92,7 @@ export class KeptRemoval implements VolumeExtension {
 
   /** An entry stays while it contains a mount, whose files may be in use elsewhere. */
   #expired(kept: readonly KeptEntry[]): readonly KeptEntry[] {
-    const expired = expiredOf(withAnotherHour(kept), this.#host.orders().endangered);
+    const expired = expiredOf(withAnotherHour(kept, this.#host.layout), this.#host.orders().endangered);
     return expired.filter(({ path }) => mountsWithin(path).length === 0);
   }
 }

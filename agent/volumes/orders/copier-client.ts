@@ -19,6 +19,8 @@ import type { HeldGeneration } from './extension.ts';
 interface CopierClientOptions extends Omit<CopierProcessOptions, 'handlers' | 'onExit'> {
   readonly pausing: Pick<Pausing, 'writersOf' | 'resumeAll'>;
   readonly onChange: () => void;
+  /** Takes the place of `onChange` after a report of regular copies. `names`: the volumes that have a new generation. */
+  readonly onCopied: (names: readonly string[]) => void;
 }
 
 type Reader = (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<void>;
@@ -99,9 +101,17 @@ export class CopierClient {
       if (!isSame || copy.uptimeMs !== undefined) return copy;
       return known.uptimeMs !== undefined || known.generation.time > copy.generation.time ? known : copy;
     });
+    const last = this.problem === undefined ? this.state : undefined;
     this.state = { ...state, copies };
     this.problem = undefined;
-    this.#options.onChange();
+    if (last === undefined || outlineOf(last) !== outlineOf(state)) return this.#options.onChange();
+    const sent = state.directories.filter(
+      ({ pause }, at) => pause?.time !== last.directories[at]?.pause?.time,
+    );
+    const received = copies.filter(
+      ({ generation }, at) => generation.number !== last.copies[at]?.generation.number,
+    );
+    this.#options.onCopied([...sent, ...received].map(({ name }) => name));
   }
 
   #onExit(problem: string | undefined): void {
@@ -113,6 +123,20 @@ export class CopierClient {
     this.#options.onChange();
   }
 }
+
+/** The part of a state that regular copies leave as it is. */
+const outlineOf = ({
+  copies,
+  directories,
+  progress: _progress,
+  compared: _compared,
+  ...rest
+}: CopierState): string =>
+  JSON.stringify([
+    rest,
+    copies.map(({ uid, generation }) => [uid, generation.epoch]),
+    directories.map(({ uid, epoch, sizeBytes }) => [uid, epoch, sizeBytes === undefined]),
+  ]);
 
 /** For a copier that has died before its first report: without these, a failover would pass this node over. */
 function recordedCopies({ directory, disks }: CopierClientOptions): CopierState['copies'] | undefined {

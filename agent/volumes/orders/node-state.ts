@@ -4,16 +4,14 @@
 //     `onIsolation: stop`. That must hold both in the saved assignments and in the supervisor, which starts its guard in the turn in
 //     which it learns of that. The next agent then stops it, too.
 
-import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import { isWhole } from '../../../src/model/volumes/history.ts';
-import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { hasProc } from '../../runtimes/process/process-table.ts';
 import { collapseNotices } from '../history/collapses.ts';
-import { exposureWarnings } from '../thin.ts';
+import type { Contents } from './contents.ts';
 import type { ExtensionState } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
@@ -23,38 +21,27 @@ export const recordsPlaces = ({ session }: ModuleHost): boolean => session.capab
 /** `work` has the states of the tasks and of the extensions. */
 export function buildNodeState(
   parts: VolumeParts,
+  contents: Contents,
   work: readonly ExtensionState[],
   host: ModuleHost,
 ): VolumeState {
   const { desired, assigned } = host;
   const isKnown = recordsPlaces(host);
-  const { place, disks, layout, directories, orders, ownership, faults } = parts;
-  const { sites } = layout;
+  const { disks, orders, ownership, faults } = parts;
   const { state: copier, problem } = parts.copier;
-  const { missing, warnings } = ownership.state();
+  const { places, directories, missing, warnings, kept: all } = contents;
   const states: Partial<VolumeState>[] = [copier ?? {}, { warnings }, ...work];
   const ordered = orders.current.groups.flatMap(({ volumes }) => volumes);
   if (problem !== undefined) states.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
-  for (const one of [place, ...disks.places]) {
-    const { warning } = one;
-    if (warning === undefined) continue;
-    const site = sites.around(one.root);
-    const there = ordered.filter(({ uid }) => sites.ofVolume(uid).disk === site.disk);
-    states.push({ warnings: there.map(({ uid }) => ({ uid, message: `on ${host.nodeId}, ${warning}` })) });
-  }
   const mayFence = hasProc && orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
   const fenced = ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
-  // A copy on a disk that fails can be neither promoted nor restored.
-  const copyEntries = place.problem === undefined ? layout.entriesOf('copies') : [];
   const faulty = faults.state();
   const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
-  const listed = directories.list().filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
-  const all = layout.kept();
+  const listed = directories.filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
   // An older leader would take a part for a whole entry. Parts are last, since a long list is cut.
   const kept = [...all.filter(isWhole), ...all.filter((one) => isKnown && !isWhole(one))];
   const devices = work.flatMap((one) => one.devices ?? []);
-  states.push({ warnings: exposureWarnings(kept.filter(({ uid }) => ownership.groupOf(uid) !== undefined)) });
   const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
   states.push({
     warnings: notices.filter(({ kind }) => kind !== 'repair').map(({ uid, message }) => ({ uid, message })),
@@ -63,14 +50,14 @@ export function buildNodeState(
     ...(copier?.port !== undefined && { port: copier.port }),
     directories: listed.map((directory) => describeDirectory(parts, directory, isKnown)),
     missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
-    ...(isKnown && { places: [place, ...disks.places].map((one) => one.report()), faults: faulty }),
+    ...(isKnown && { places, faults: faulty }),
     ...(isKnown && disks.places.length > 0 && { space: disks.space() }),
     copies: (copier?.copies ?? []).flatMap((copy) => {
-      const { disk } = sites.ofCopy(copy.uid);
-      if (!copyEntries.includes(copy.uid) || disks.isFaulty({ disk })) return [];
+      if (!contents.copies.has(copy.uid)) return [];
+      const disk = contents.copies.get(copy.uid);
       return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
     }),
-    kept: kept.map(({ name, uid, id, reason, cause, time, path, only, isReusable, rollout }) => ({
+    kept: kept.map(({ name, uid, id, reason, cause, time, path, only, isReusable, rollout, disk }) => ({
       name,
       uid,
       id,
@@ -80,12 +67,8 @@ export function buildNodeState(
       only,
       cause: isKnown ? cause : undefined,
       rollout: isKnown ? rollout : undefined,
-      disk: isKnown ? sites.around(path).disk : undefined,
-      isReusable:
-        (isKnown &&
-          isReusable &&
-          (disks.ordered(uid) === undefined || sites.around(path).disk === sites.ofCopy(uid).disk)) ||
-        undefined,
+      disk: isKnown ? disk : undefined,
+      isReusable: (isKnown && isReusable) || undefined,
     })),
     ...(isKnown && notices.length > 0 && { notices }),
     ...(isKnown && devices.length > 0 && { devices }),
@@ -97,22 +80,12 @@ export function buildNodeState(
 }
 
 function describeDirectory(
-  { layout, ownership, faults, copier, sizes }: VolumeParts,
-  { name, uid, epoch, isNew }: VolumeMarker & VolumeId,
+  { copier, sizes }: VolumeParts,
+  { name, uid, epoch, isNew, disk, lineage }: Contents['directories'][number],
   isKnown: boolean,
 ): VolumeState['directories'][number] {
   const stats = copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
-  const volume = { name, uid, epoch };
-  const { disk } = layout.sites.ofName(name);
-  const hasLineage = isKnown && ownership.groupOf(uid) !== undefined;
-  return {
-    ...stats,
-    ...sizes.of(uid),
-    ...volume,
-    ...(isKnown && disk !== undefined && { disk }),
-    ...(isNew !== undefined && { isNew }),
-    ...(hasLineage && { lineage: faults.inspector.lineageOf(volume) }),
-  };
+  return { ...stats, ...sizes.of(uid), name, uid, epoch, isNew, ...(isKnown && { disk, lineage }) };
 }
 
 /** `replicas` are the saved ones, and those of the supervisor (F1). */

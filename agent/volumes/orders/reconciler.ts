@@ -1,6 +1,7 @@
 // Carries out the leader's orders about volumes, and reports their state (src/protocol/agent/volume-orders.ts).
 //
-// C1. Every event leads to one review, which derives all work and the report from the orders and the disk.
+// C1. A review derives all work from the orders and the disk, and follows each change of either (watch.ts). The frequent events
+//     need none while their volumes are steady (contents.ts): starts, stops and regular copies only renew the report.
 // C2. Copies and promotions go on from saved orders. Tasks wait for a leader's, since theirs may have ended.
 // C3. Nothing starts on a volume that the orders call outdated, or whose workloads a move, restore or import has stopped.
 // C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
@@ -9,6 +10,7 @@
 
 import { once } from 'node:events';
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeClaim, VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
@@ -29,6 +31,8 @@ import { memoryDirectoryOf } from '../places/memory.ts';
 import { NamedDisks } from '../places/named-disks.ts';
 import { Place } from '../places/place.ts';
 import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts';
+import { spareBytesIn } from '../space.ts';
+import { type Contents, readContents, refreshLineages } from './contents.ts';
 import { CopierClient } from './copier-client.ts';
 import { configureCopier } from './copier-settings.ts';
 import type { VolumeExtension, VolumeHost } from './extension.ts';
@@ -43,6 +47,7 @@ import { Sizes } from './sizes.ts';
 import { abandonedStagings } from './staging.ts';
 import { Synchronous } from './synchronous.ts';
 import { Tasks } from './tasks.ts';
+import { Watch } from './watch.ts';
 
 const retryMs = 1_000;
 
@@ -70,6 +75,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly #tasks: Tasks;
   readonly #sizes: Sizes;
   readonly #reporter: Reporter;
+  readonly #watch: Watch;
   readonly #parts: VolumeParts;
   readonly #extensions: VolumeExtension[] = [];
   /** The last orders are from: the disk, an earlier session of this agent, or the current one. */
@@ -79,7 +85,15 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #witnesses: readonly Witness[] = [];
   #diskErrors = 0;
   #phase: 'new' | 'running' | 'closed' = 'new';
+  /** Of the last orders. */
+  #identities: VolumeOrders['places'];
+  /** Undefined until a review has succeeded, and after one has failed. */
+  #contents: Contents | undefined;
+  #isCopierWanted = false;
   #isReviewDue = false;
+  #isUpdateDue = false;
+  /** The names of the volumes that were copied since the last update. */
+  readonly #copied = new Set<string>();
   #retry: NodeJS.Timeout | undefined;
 
   /** Throws CONFIG_INVALID if the saved orders are damaged. */
@@ -97,9 +111,15 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.layout = new VolumeLayout(directory, place, disks);
     this.directories = new VolumeDirectories(directory, place, disks);
     this.#orders = new SavedOrders(directory);
-    this.#copier = new CopierClient({ ...options, place, disks, onChange });
+    this.#copier = new CopierClient({
+      ...options,
+      place,
+      disks,
+      onChange,
+      onCopied: (names) => this.#onCopied(names),
+    });
     this.#tasks = new Tasks(onChange, log);
-    this.#sizes = new Sizes(this.directories, onChange);
+    this.#sizes = new Sizes(this.directories, () => this.#scheduleUpdate());
     this.#reporter = new Reporter((state) =>
       send({ type: 'volumes.state', ...state, clock: clockReading() }),
     );
@@ -131,6 +151,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       copier: this.#copier,
       sizes: this.#sizes,
     };
+    this.#watch = new Watch(this.#parts, { onChange, onSpace: () => this.#scheduleUpdate() });
     this.withGenerations = createGenerationReader(this.#parts, (name, input, work) =>
       this.run(name, input, work),
     );
@@ -192,7 +213,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.#tasks.want([]);
     for (const extension of this.#extensions) extension.close?.();
     this.#ownership.close();
-    this.#faults.close();
+    this.#watch.close();
     this.#sizes.close();
     this.#reporter.reset();
     this.#copier.process.close();
@@ -210,35 +231,71 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   onAssignments(): void {
     if (!this.#options.session.capabilities.has('level3')) return; // An older leader sends no orders.
     this.#assignmentsMs = performance.now();
-    if (this.#ownership.owned.length > 0) this.onChange();
+    if (this.#ownership.owned.length > 0) this.#scheduleUpdate();
   }
 
   /** Returns a reason to close the session, if any. */
   #onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>): string | undefined {
     const clusterId = this.#options.clusterId() ?? '';
     const { type: _type, version, wallMs, places, witnesses = [], devices = [], ...orders } = message;
+    const last = [this.#source, this.orders(), this.#identities, this.synchronous.orders];
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
     const isFirst = this.#source === 'disk';
     this.layout.clock.onLeaderTime(wallMs);
     this.#source = 'session';
     this.#witnesses = witnesses;
+    this.#identities = places;
     this.synchronous.orders = devices;
     this.place.onOrders(places);
     this.namedDisks.onOrders(places);
-    this.#review();
+    // A regular copy is a witness for a moment, if its holder reports it first.
+    if (isDeepStrictEqual(last, [this.#source, orders, places, devices]))
+      this.#onCopied(witnesses.flatMap(({ uid }) => this.#ownership.ordered(uid)?.name ?? []));
+    else this.#review();
     if (isFirst) this.#options.onPlace();
     for (const extension of this.#extensions) extension.onOrders?.(orders);
     return undefined;
   }
 
   onChange(): void {
-    if (this.#isReviewDue) return;
     this.#isReviewDue = true;
+    this.#scheduleUpdate();
+  }
+
+  /** A replica may have begun or ceased to use its volumes. */
+  onUse(replica: Assigned): void {
+    if (this.#areSteady(volumeNamesOf(replica))) this.#scheduleUpdate();
+    else this.onChange();
+  }
+
+  #onCopied(names: readonly string[]): void {
+    for (const name of names) this.#copied.add(name);
+    this.#scheduleUpdate();
+  }
+
+  #areSteady(names: readonly string[]): boolean {
+    return names.every((name) => this.#contents?.steady.has(name) === true);
+  }
+
+  #scheduleUpdate(): void {
+    if (this.#isUpdateDue) return;
+    this.#isUpdateDue = true;
     setImmediate(() => {
-      this.#isReviewDue = false;
-      this.#review();
+      this.#isUpdateDue = false;
+      if (this.#phase === 'running') this.#attempt(() => this.#update());
     });
+  }
+
+  /** Renews the report, with a review only if that is needed (C1). */
+  #update(): void {
+    const contents = this.#isReviewDue ? undefined : this.#contents;
+    const copied = [...this.#copied];
+    this.#copied.clear();
+    if (contents === undefined || !this.#areSteady(copied) || !this.#faults.confirms(copied))
+      return this.#review();
+    refreshLineages(this.#parts, contents, copied);
+    this.#report(contents);
   }
 
   orders(): VolumeOrders {
@@ -261,9 +318,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     };
   }
 
-  /** Reads the files again, as before a start (C6). */
-  inspect(): void {
-    this.#faults.review();
+  /** Reads the files of a replica's group again, as before its start (C6). */
+  inspect(replica: Assigned): void {
+    const grouped = (replica.volumes ?? []).flatMap(({ uid }) => this.#ownership.groupOf(uid)?.volumes ?? []);
+    const names = [...volumeNamesOf(replica), ...grouped.map(({ name }) => name)];
+    if (!this.#areSteady(names) || !this.#faults.confirms(names)) this.#faults.review();
   }
 
   /** Returns why a replica must stop, if so (C6). */
@@ -275,16 +334,20 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   /** Returns a path on each disk with volumes or copies. */
   disks(): readonly string[] {
-    const { id, problem } = this.place.report();
-    const named = this.namedDisks.places.flatMap((one) => (one.obstacle() === undefined ? one.root : []));
-    if (id === undefined || problem?.kind === 'missing') return named;
-    const volumes = this.#ownership.owned.flatMap((group) => group.volumes);
-    return [this.place.root, ...named, ...this.#faults.inspector.mountsOf(volumes)];
+    return this.#contents?.diskPaths ?? [];
   }
 
-  /** A replica or a copy has failed, so the disks get a test write. */
-  suspect(): void {
-    for (const place of [this.place, ...this.namedDisks.places]) place.suspect();
+  /** The capacity of the default place for copies. */
+  spareBytes(): Promise<number> {
+    const { problem } = this.#contents?.places[0] ?? this.place;
+    return spareBytesIn({ root: this.place.root, problem });
+  }
+
+  /** A replica has failed, so the disks of its volumes get a test write. */
+  suspect(replica: Assigned): void {
+    const roots = new Set(volumeNamesOf(replica).map((name) => this.layout.sites.ofName(name).root));
+    for (const place of [this.place, ...this.namedDisks.places.filter(({ root }) => roots.has(root))])
+      place.suspect();
   }
 
   /** Returns what the creation of a volume must wait for, if anything. Its claim may arrive before the orders that name the disk. */
@@ -347,32 +410,44 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #review(): void {
     if (this.#phase !== 'running') return;
     clearTimeout(this.#retry);
-    for (const step of [() => this.#orders.save(), () => this.#follow()]) {
-      try {
-        step();
-      } catch (error) {
-        this.#options.log({ error: messageOf(error) }, 'cannot follow the orders about volumes');
-        clearTimeout(this.#retry);
-        this.#retry = setTimeout(() => this.#review(), retryMs);
-      }
+    this.#isReviewDue = false;
+    this.#attempt(() => this.#orders.save());
+    this.#attempt(() => this.#follow());
+  }
+
+  #attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.#options.log({ error: messageOf(error) }, 'cannot follow the orders about volumes');
+      this.#contents = undefined;
+      clearTimeout(this.#retry);
+      this.#retry = setTimeout(() => this.#review(), retryMs);
     }
   }
 
   #follow(): void {
     const isConfirmed = this.#source === 'session' && this.#orders.isSaved;
     const { diskErrors = 0 } = this.#copier.state ?? {};
-    if (diskErrors > this.#diskErrors) this.suspect();
+    if (diskErrors > this.#diskErrors)
+      for (const place of [this.place, ...this.namedDisks.places]) place.suspect();
     this.#diskErrors = diskErrors;
     this.#faults.followPlace();
     if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
     this.#faults.review(isConfirmed);
     this.synchronous.review();
-    const isCopierWanted = configureCopier(this.#parts, this.#options);
+    this.#isCopierWanted = configureCopier(this.#parts, this.#options);
     if (this.#source !== 'disk') this.#followTasks(); // C2
-    const isKnown = this.#copier.state !== undefined || !isCopierWanted; // C5
+    this.#contents = readContents(this.#parts, this.#options.nodeId);
+    this.#watch.follow(this.#contents);
+    this.#report(this.#contents);
+  }
+
+  #report(contents: Contents): void {
+    const isKnown = this.#copier.state !== undefined || !this.#isCopierWanted; // C5
     if (!isKnown || this.synchronous.isLoading) return;
     const work = [this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})];
-    this.#reporter.report(buildNodeState(this.#parts, work, this.#options));
+    this.#reporter.report(buildNodeState(this.#parts, contents, work, this.#options));
   }
 
   #followTasks(): void {
@@ -408,3 +483,6 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     );
   }
 }
+
+const volumeNamesOf = ({ workload: { volumes = [] } }: Assigned): string[] =>
+  volumes.map(({ volume }) => volume);

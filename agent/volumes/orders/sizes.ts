@@ -1,12 +1,17 @@
 // Measures the volumes that the copier does not, because they have no copy yet, or get none. One at a time, and rarely.
+//
+// A walk may wake a disk. So none is made while the file system has as many bytes in use as at the last one.
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { readDiskSpace } from '../../../src/platform/fs/disk-space.ts';
 import { bulkTool, tryRun } from '../../../src/platform/process/run.ts';
 import type { VolumeDirectories } from '../directories.ts';
 
 /** A new volume has its first files by then. */
 const firstMs = 3_000;
 const intervalMs = 60_000;
+/** The interval doubles up to this while a volume keeps its size. */
+const intervalMsMax = 900_000;
 /** Measuring takes at most one part in this many of the time. */
 const stretch = 200;
 
@@ -14,6 +19,7 @@ interface Measured {
   readonly name: string;
   dueMs: number;
   sizeBytes?: number;
+  last?: { readonly data: string; readonly usedBytes: number | undefined; readonly restMs: number };
 }
 
 export class Sizes {
@@ -55,17 +61,35 @@ export class Sizes {
 
   async #measure(volume: Measured): Promise<void> {
     this.#isMeasuring = true;
-    const startMs = performance.now();
-    const { signal } = this.#closing;
-    const du = async (): Promise<string> =>
-      // du fails if a file vanishes meanwhile, and still prints the sum.
-      (await tryRun(['nice', 'du', '-skx', this.#directories.dataOf(volume.name)], { ...bulkTool, signal }))
-        .stdout;
-    const kibibytes = Number.parseInt(await du().catch(() => ''), 10);
-    if (Number.isInteger(kibibytes)) volume.sizeBytes = kibibytes * 1_024;
-    const restMs = Math.max(intervalMs, (performance.now() - startMs) * stretch);
-    volume.dueMs = performance.now() + Math.min(restMs, 86_400_000);
+    const { last, sizeBytes } = volume;
+    const isSame = last?.usedBytes !== undefined && last.usedBytes === (await usedBytesAt(last.data));
+    const restMs = isSame ? intervalMs : await this.#walk(volume).catch(() => intervalMs);
+    volume.dueMs = performance.now() + restMs;
     this.#isMeasuring = false;
-    this.#onChange();
+    this.#schedule();
+    if (sizeBytes === undefined || volume.sizeBytes !== sizeBytes) this.#onChange();
+  }
+
+  /** Returns the time until the next walk. */
+  async #walk(volume: Measured): Promise<number> {
+    const { last } = volume;
+    const startMs = performance.now();
+    const data = this.#directories.dataOf(volume.name);
+    const usedBytes = await usedBytesAt(data);
+    // du fails if a file vanishes meanwhile, and still prints the sum.
+    const { stdout } = await tryRun(['nice', 'du', '-skx', data], {
+      ...bulkTool,
+      signal: this.#closing.signal,
+    });
+    const sizeBytes = Number.parseInt(stdout, 10) * 1_024;
+    const restMs =
+      last !== undefined && sizeBytes === volume.sizeBytes
+        ? Math.min(2 * last.restMs, intervalMsMax)
+        : intervalMs;
+    if (Number.isInteger(sizeBytes)) Object.assign(volume, { sizeBytes, last: { data, usedBytes, restMs } });
+    return Math.min(Math.max(restMs, (performance.now() - startMs) * stretch), 86_400_000);
   }
 }
+
+const usedBytesAt = async (path: string): Promise<number | undefined> =>
+  (await readDiskSpace(path).catch(() => undefined))?.usedBytes;

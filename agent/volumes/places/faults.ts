@@ -1,4 +1,4 @@
-// Watches the place and the volumes of this node, and says which groups must not run, and which must not be copied.
+// Inspects the place and the volumes of this node, and says which groups must not run, and which must not be copied.
 //
 // F1. The fault of one volume stops its whole group, which fails over as one.
 // F2. A disk that has only turned read-only is still copied, once more after the replicas have ended. So a failover loses nothing.
@@ -7,7 +7,7 @@
 // F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer than a lease: by then
 //     the leader has the new report, or the node counts as cut off.
 
-import * as fs from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { limits } from '../../../src/lib/limits.ts';
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeFault, Witness } from '../../../src/protocol/agent/volume-orders.ts';
@@ -15,8 +15,8 @@ import { ownMountPoints } from '../../mounts/mount-points.ts';
 import { isCopiedRegularly } from '../replication/schedule.ts';
 import { type Inspection, Inspector, type InspectorOptions } from './inspector.ts';
 import type { NamedDisks } from './named-disks.ts';
+import type { PlaceState } from './place.ts';
 
-const pollMs = 1_000;
 /** Starts wait at most this long for the copier to ask the holders what they have (F3). */
 const comparisonMs = 10_000;
 /** The last copy of a read-only disk may take this long (F2). */
@@ -50,12 +50,15 @@ export class Faults {
   #place: { readonly stamp: string | undefined; readonly sinceMs: number } | undefined;
   #disksStamp: string | undefined;
   #summary = '';
-  #poll: NodeJS.Timeout | undefined;
-  #isClosed = false;
 
   constructor(options: FaultsOptions) {
     this.#options = options;
     this.inspector = new Inspector(options);
+  }
+
+  /** Changes with the findings of {@link review}. */
+  get summary(): string {
+    return this.#summary;
   }
 
   /** Reads the files again. `isConfirmed`: the orders are those of the current leader. */
@@ -66,6 +69,7 @@ export class Faults {
     const mountPoints = volumes.length === 0 ? new Set<string>() : ownMountPoints();
     const heard = witnesses();
     const report = place.report();
+    this.#noteFailures(); // They have lasted until now.
     this.#inspections = new Map(
       volumes
         .filter(
@@ -81,12 +85,7 @@ export class Faults {
     );
     this.inspector.save(isConfirmed ? volumes.map(({ uid }) => uid) : undefined);
     for (const uid of this.#failedMs.keys()) if (!this.#inspections.has(uid)) this.#failedMs.delete(uid);
-    for (const group of owned()) {
-      if ((this.faultOf(group)?.kind ?? 'heldBack') === 'heldBack') continue;
-      for (const { uid } of group.volumes) this.#failedMs.set(uid, performance.now());
-    }
-    if ((report.id ?? report.problem) !== undefined || disks.places.length > 0) this.#schedulePoll();
-    const named = [disks.places.map((one) => one.report()), disks.space()];
+    const named = disks.places.map((one) => one.report());
     const warnings = [place, ...disks.places].map(({ warning }) => warning);
     const summary = JSON.stringify([
       report,
@@ -99,11 +98,27 @@ export class Faults {
     this.#summary = summary;
   }
 
+  /** Inspects only the owned volumes with these names. False if a finding differs from that of the last {@link review}. */
+  confirms(names: readonly string[]): boolean {
+    const { place, disks, layout, witnesses } = this.#options;
+    const known = [...this.#inspections.values()].filter(({ volume }) => names.includes(volume.name));
+    if (known.length === 0) return true;
+    if (stampOfPlace(place.state()) !== this.#place?.stamp) return false;
+    const mountPoints = ownMountPoints();
+    const isSame = known.every(
+      ({ volume, ...found }) =>
+        !disks.hasChanged(layout.sites.ofName(volume.name)) &&
+        isDeepStrictEqual(this.inspector.inspect(volume, mountPoints, witnesses()), found),
+    );
+    this.inspector.save();
+    return isSame;
+  }
+
   /** The first step of {@link review}. */
   followPlace(): void {
     this.#followDisks();
     const state = this.#options.place.state();
-    const stamp = state.kind === 'present' ? state.stamp : state.kind;
+    const stamp = stampOfPlace(state);
     const last = this.#place;
     if (last !== undefined && last.stamp === stamp) return;
     // One that has just got its identity is still the same directory.
@@ -111,11 +126,6 @@ export class Faults {
     this.#place = { stamp, sinceMs: isSame ? last.sinceMs : performance.now() };
     this.inspector.reload();
     if (last !== undefined && !isSame) this.#options.onPlaceChange();
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#poll);
   }
 
   /** The fault of one volume is that of its whole group (F1). */
@@ -200,26 +210,14 @@ export class Faults {
     return false;
   }
 
-  #schedulePoll(): void {
-    if (this.#isClosed) return;
-    this.#poll ??= setTimeout(() => void this.#look(), pollMs);
-  }
-
-  /** The first calls wait for a disk that hangs without blocking the agent. */
-  async #look(): Promise<void> {
-    const { place, disks, onChange } = this.#options;
-    const places = [place, ...disks.places];
-    try {
-      const mounts = this.inspector.mountsOf([...this.#inspections.values()].map(({ volume }) => volume));
-      await Promise.allSettled(
-        [...places.map(({ root }) => root), ...mounts].map((path) => fs.promises.stat(path)),
-      );
-      for (const one of places) await one.maybeProbe();
-      this.#poll = undefined;
-      if (!this.#isClosed) this.review();
-    } catch {
-      this.#poll = undefined;
-      onChange(); // That review logs the error, and is repeated.
+  /** F4. */
+  #noteFailures(): void {
+    for (const group of this.#options.owned()) {
+      if ((this.faultOf(group)?.kind ?? 'heldBack') === 'heldBack') continue;
+      for (const { uid } of group.volumes) this.#failedMs.set(uid, performance.now());
     }
   }
 }
+
+const stampOfPlace = (state: PlaceState): string | undefined =>
+  state.kind === 'present' ? state.stamp : state.kind;

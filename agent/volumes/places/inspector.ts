@@ -81,15 +81,14 @@ export class Inspector {
   /** Writes only a change. The next call tries again after a failure. `uids`: the volumes to remember; default: all. */
   save(uids?: readonly string[]): void {
     const { place } = this.#options;
-    if (place.obstacle() !== undefined) return;
+    if ((uids === undefined && this.#sights === this.#savedSights) || place.obstacle() !== undefined) return;
     for (const map of [this.#rejected, this.#witnesses])
       for (const uid of map.keys()) if (uids?.includes(uid) === false) map.delete(uid);
     this.#sights = Object.fromEntries(
       Object.entries(this.#sights).filter(([uid]) => uids?.includes(uid) ?? true),
     );
-    if (isDeepStrictEqual(this.#sights, this.#savedSights)) return;
     unlessUnreadable(() => {
-      writeWhole(this.#file, this.#sights);
+      if (!isDeepStrictEqual(this.#sights, this.#savedSights)) writeWhole(this.#file, this.#sights);
       this.#savedSights = this.#sights;
     });
   }
@@ -122,7 +121,7 @@ export class Inspector {
     const { name, uid, epoch } = volume;
     const directory = directories.pathOf(name);
     const isOnDevice = directories.isOnDevice(name);
-    if (isOnDevice)
+    if (isOnDevice && uid in this.#sights)
       this.#sights = Object.fromEntries(Object.entries(this.#sights).filter(([key]) => key !== uid));
     const known = this.#known(volume);
     const found = survey(directory, mountPoints);
@@ -152,7 +151,8 @@ export class Inspector {
     const replaced = known && this.#findReplaced(volume, known, found.sights);
     if (replaced !== undefined)
       return heldBack(`${join(directory, replaced.path)} is not the directory that orion last saw`);
-    if (failure === undefined) this.#sights = { ...this.#sights, [uid]: { epoch, sights: found.sights } };
+    if (failure === undefined && !isDeepStrictEqual(known, found.sights))
+      this.#sights = { ...this.#sights, [uid]: { epoch, sights: found.sights } };
     return { fault: failure && failing(failure), stamp: stampOf(found.sights) };
   }
 

@@ -14,7 +14,7 @@ import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole } from '../../files.ts';
 import type { SystemUser } from '../../users/users.ts';
-import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { ensureMode, entriesIn, unlessUnreadable } from '../directories.ts';
 import { keptIn } from '../layout.ts';
 import { markerName, realPathOf } from '../paths.ts';
 import { spareBytesOf } from '../space.ts';
@@ -52,6 +52,8 @@ export class NamedDisks implements Disks {
   /** Undefined until a leader has sent orders. */
   #identities: VolumeOrders['places'];
   #saved: string;
+  /** As the last review has found them. */
+  #reviewed: readonly LentDisk[] = [];
   #space = { stamp: '', atMs: -Infinity, report: [] as NonNullable<VolumeState['space']> };
 
   /** Throws CONFIG_INVALID if its records are damaged. */
@@ -68,9 +70,7 @@ export class NamedDisks implements Disks {
 
   /** N2. */
   get stamp(): string {
-    return this.lend()
-      .map(({ disk, stamp, isFailing }) => `${disk} ${stamp} ${isFailing}`)
-      .join();
+    return this.#reviewed.map(({ disk, stamp, isFailing }) => `${disk} ${stamp} ${isFailing}`).join();
   }
 
   list(): Site[] {
@@ -98,6 +98,14 @@ export class NamedDisks implements Disks {
     return state.kind !== 'present' || state.failure !== undefined;
   }
 
+  /** Whether it is another directory than at the last review. False for the default place. */
+  hasChanged({ disk }: Pick<Site, 'disk'>): boolean {
+    if (disk === undefined) return false;
+    const state = this.stateOf(disk);
+    const stamp = state.kind === 'present' ? state.stamp : undefined;
+    return stamp !== this.#reviewed.find((one) => one.disk === disk)?.stamp;
+  }
+
   /** Whether a disk that is missing or failing has any data of the volume. */
   withholds(uid: string): boolean {
     return [...this.#disks.values()].some(
@@ -119,7 +127,7 @@ export class NamedDisks implements Disks {
     const { stamp } = this;
     if (stamp === this.#space.stamp && performance.now() - this.#space.atMs < spaceMs)
       return this.#space.report;
-    const report = this.lend().flatMap((one) => {
+    const report = this.#reviewed.flatMap((one) => {
       const space = one.stamp === undefined ? undefined : unlessUnreadable(() => readDiskSpaceSync(one.root));
       if (space === undefined) return [];
       const spareBytes = one.isFailing ? -1 : rounded(spareBytesOf(space));
@@ -146,6 +154,7 @@ export class NamedDisks implements Disks {
       disk.place.forget();
       this.#disks.delete(name);
     }
+    this.#reviewed = this.lend();
     const records = [...this.#disks.values()].map(({ record }) => record);
     if (JSON.stringify(records) === this.#saved) return;
     unlessUnreadable(() => {
@@ -205,8 +214,9 @@ export class NamedDisks implements Disks {
     if (disk.prepared === state.stamp) return;
     unlessUnreadable(() => {
       const { user } = this.#options;
-      if (user !== undefined) fs.lchownSync(record.root, 0, user.gid);
-      fs.chmodSync(record.root, user === undefined ? 0o700 : 0o710);
+      if (user !== undefined && fs.lstatSync(record.root).gid !== user.gid)
+        fs.lchownSync(record.root, 0, user.gid);
+      ensureMode(record.root, user === undefined ? 0o700 : 0o710);
       disk.prepared = state.stamp;
     });
   }

@@ -7,7 +7,6 @@
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { z } from 'zod';
-import { isWithin } from '../../../src/model/security/privileges.ts';
 import { isPool } from '../../../src/platform/fs/pool-mounts.ts';
 import { failureToList, fileIdOn, onBranch, poolPathOf } from '../../file-systems/pools.ts';
 import { traitsOf } from '../../file-systems/traits.ts';
@@ -42,7 +41,9 @@ export interface Survey {
 /** `directory` is the volume's own, without links. */
 export function survey(directory: string, mountPoints: ReadonlySet<string>): Survey {
   const data = join(directory, dataName);
-  const mounts = [...mountPoints].filter((point) => point === directory || isWithin(point, [data]));
+  const mounts = [...mountPoints].filter(
+    (point) => point === directory || `${point}/`.startsWith(`${data}/`),
+  );
   const failed = mounts.length === 0 ? undefined : failedMountPoints();
   const failures = new Map<string, DiskFailure>();
   // Listing a frozen device would block (D1 of devices/device.ts).

@@ -53,11 +53,13 @@ export class Sites {
   constructor(agentDirectory: string, place?: PlaceGuard, disks?: Disks) {
     const root = volumesDirectoryOf(agentDirectory);
     this.#disks = disks;
+    let real: string | undefined;
     this.own = {
       disk: undefined,
-      // An operator may have moved it to another disk.
+      // An operator may have moved it to another disk. Like the state of a place, the result lasts until the next `await`.
       get root() {
-        return fs.existsSync(root) ? fs.realpathSync(root) : root;
+        if (real === undefined) queueMicrotask(() => (real = undefined));
+        return (real ??= fs.existsSync(root) ? fs.realpathSync.native(root) : undefined) ?? root;
       },
       obstacle: () => place?.obstacle(),
       use: () => place?.use(),
@@ -84,9 +86,10 @@ export class Sites {
     return this.disks.find(({ root }) => isWithin(path, [root])) ?? this.own;
   }
 
-  /** `path`: from the root. */
+  /** `path`: from the root. What the default place has is found without a look at the named disks. */
   having(path: string): Site | undefined {
-    return this.present().find(({ root }) => fs.existsSync(join(root, path)));
+    if (!isPresent(this.own)) return undefined;
+    return [this.own, ...this.disks].find((site) => isPresent(site) && fs.existsSync(join(site.root, path)));
   }
 
   /** Of the directory with this name. The default place if there is none. */

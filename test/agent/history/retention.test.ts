@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { expiredOf, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
+import { stampsOf } from '../../copier/rig.ts';
 import { temporaryDirectory } from '../rig.ts';
 
 const volume = { name: 'db', uid: 'uid' };
@@ -40,21 +41,30 @@ test('the newest rollout is the one that began last, whatever the clock of the n
   expect(surplusOfRollouts(kept, { uid: 'uid', count: 1, since: '2027' })).toEqual([kept[0]]);
 });
 
-test('the week of a collapse is counted across restarts, and no jump of the clock shortens it', () => {
-  const layout = new VolumeLayout(temporaryDirectory());
-  const directory = layout.prepare('scratch', 'entry');
-  fs.mkdirSync(join(directory, 'data'), { recursive: true });
-  layout.keep(directory, keptRecordOf(volume, 'collapse', time));
-  vi.useFakeTimers({ now: new Date('2099-01-01') });
-  onTestFinished(() => void vi.useRealTimers());
-  const runFor = (hours: number): number => {
-    const removal = new KeptRemoval(
-      { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
-      () => {},
-    );
-    vi.advanceTimersByTime(hours * 3_600_000);
-    removal.close();
-    return layout.kept().length;
-  };
-  expect([runFor(100), runFor(68), runFor(1)]).toEqual([1, 1, 0]);
-});
+test.each([undefined, 'hdd'])(
+  'the week of a collapse on the disk %s is counted across restarts, and no jump of the clock shortens it',
+  (disk) => {
+    const hdd = { disk: 'hdd', root: temporaryDirectory(), obstacle: () => undefined, use: () => {} };
+    const layout = new VolumeLayout(temporaryDirectory(), undefined, {
+      list: () => [hdd],
+      ordered: () => undefined,
+    });
+    layout.prepare('scratch');
+    const directory = layout.prepare('scratch', 'entry', layout.sites.named(disk));
+    fs.mkdirSync(join(directory, 'data'), { recursive: true });
+    layout.keep(directory, keptRecordOf(volume, 'collapse', time));
+    vi.useFakeTimers({ now: new Date('2099-01-01') });
+    onTestFinished(() => void vi.useRealTimers());
+    const runFor = (hours: number): number => {
+      const removal = new KeptRemoval(
+        { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+        () => {},
+      );
+      vi.advanceTimersByTime(hours * 3_600_000);
+      removal.close();
+      return layout.kept().length;
+    };
+    const before = stampsOf(hdd.root);
+    expect([runFor(100), runFor(68), stampsOf(hdd.root), runFor(1)]).toEqual([1, 1, before, 0]);
+  },
+);

@@ -1,0 +1,92 @@
+// Notices the changes of the disks that no event announces, such as a disk that fails, or a directory that a user replaces.
+//
+// Each look costs the same for any number of volumes: it covers the places and the mounts in them, and the volumes take turns.
+// That is enough, because each start and each copy checks its own volumes. It writes nothing, and reads only what the kernel has cached.
+
+import { join } from 'node:path';
+import { unescaped } from '../../../src/platform/fs/mount-table.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
+import { entriesIn } from '../directories.ts';
+import type { Place } from '../places/place.ts';
+import type { Contents } from './contents.ts';
+import type { VolumeParts } from './parts.ts';
+
+const lookMs = 1_000;
+const volumesPerLook = 2;
+/** The directories of a place in which a user or the copier may add and remove entries. */
+const listedAreas = ['', '.kept', '.sending'];
+
+interface WatchOptions {
+  readonly onChange: () => void;
+  /** The free space of a named disk has changed. */
+  readonly onSpace: () => void;
+}
+
+export class Watch {
+  readonly #parts: VolumeParts;
+  readonly #options: WatchOptions;
+  #places: readonly Place[] = [];
+  /** Without links. */
+  #roots: readonly string[] = [];
+  /** The names of the volumes that take turns, and of those that each look inspects. */
+  #steady: readonly string[] = [];
+  #unsteady: readonly string[] = [];
+  #turn = 0;
+  #seen = { places: '', space: '' };
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(parts: VolumeParts, options: WatchOptions) {
+    this.#parts = parts;
+    this.#options = options;
+  }
+
+  /** Follows each review. A node that has never had volumes gets no timer. */
+  follow({ places, steady }: Contents): void {
+    const { place, disks, layout, ownership } = this.#parts;
+    const names = ownership.owned.flatMap(({ volumes }) => volumes.map(({ name }) => name));
+    this.#places = [place, ...disks.places];
+    this.#roots = [layout.sites.own, ...disks.places].map(({ root }) => root);
+    this.#steady = names.filter((name) => steady.has(name));
+    this.#unsteady = names.filter((name) => !steady.has(name));
+    if (places.some(({ id, problem }) => (id ?? problem) !== undefined))
+      this.#timer ??= setInterval(() => this.#look(), lookMs);
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  #look(): void {
+    const { place, disks, faults } = this.#parts;
+    const { onChange, onSpace } = this.#options;
+    const last = this.#seen;
+    try {
+      for (const one of [place, ...disks.places]) one.maybeProbe().catch(onChange);
+      this.#seen = { places: this.#describePlaces(), space: JSON.stringify(disks.space()) };
+      if (this.#seen.places !== last.places || !faults.confirms(this.#nextVolumes())) onChange();
+      else if (this.#seen.space !== last.space) onSpace();
+    } catch {
+      onChange(); // That review logs the error, and is repeated.
+    }
+  }
+
+  /** It includes the findings of the last review, which may have met a fault that came and went between two looks. */
+  #describePlaces(): string {
+    const mounts = unescaped(readOr('/proc/self/mountinfo')).split('\n');
+    return JSON.stringify([
+      this.#parts.faults.summary,
+      mounts.filter((line) => this.#roots.some((root) => line.includes(` ${root}/`))),
+      this.#places.map((place) => [
+        place.state(),
+        place.warning,
+        place.obstacle() ?? listedAreas.map((area) => entriesIn(join(place.root, area))),
+      ]),
+    ]);
+  }
+
+  #nextVolumes(): readonly string[] {
+    const from = this.#turn < this.#steady.length ? this.#turn : 0;
+    this.#turn = from + volumesPerLook;
+    return [...this.#unsteady, ...this.#steady.slice(from, this.#turn)];
+  }
+}
