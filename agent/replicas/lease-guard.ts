@@ -46,11 +46,11 @@ is_alive() {
 check() {
   mark=$1 pid=$2 start=$3 deadline=$((\${5:-end} > 0 ? \${5:-end} + $4 : 0))
   shift 5
-  if [ -n "$pid" ]; then is_alive "$pid" "$start"; else [ "$searches" -lt 240 ]; fi || return
+  if [ -n "$pid" ]; then is_alive "$pid" "$start"; else [ "$now" -lt $((deadline + 6000)) ] || [ "$searches" -lt 240 ]; fi || return
   watched=1
   if [ "$now" -ge "$deadline" ]; then
     marks="$marks $mark " deadline=$((now + 25))
-    [ -z "$pid" ] || kill -9 "$pid" || { "$@" & }
+    [ -z "$pid" ] || kill -9 "$pid" || [ $((searches % 4)) != 0 ] || { "$@" & }
   fi
   wake=$((deadline < wake ? deadline : wake))
 }
@@ -101,6 +101,7 @@ export class LeaseGuard {
   takeCharge(): void {
     this.#isInCharge = hasProc;
     this.ensure();
+    if (this.#isOutdated) return;
     const directory = dirname(this.#leaseFile);
     for (const name of namesIn(directory))
       if (name.startsWith(`${basename(this.#leaseFile)}-`) && name !== basename(this.#file))

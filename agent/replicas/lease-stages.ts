@@ -1,7 +1,7 @@
 // How a replica with `onIsolation: stop` ends as its node stays without a leader. Pure.
 //
 // A long lease stretches the short one. Most of the extra time lets the replica run on, and the rest lets it stop in order. The last
-// part is a margin for slow kills and for clocks that run at different rates. A lease of 60 s stops after 43 s, and kills after 55.5 s.
+// part is a margin for slow kills and for clocks that run at different rates. A lease of 60 s stops after 45.5 s, and kills after 55.5 s.
 
 import { limits } from '../../src/lib/limits.ts';
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
@@ -12,7 +12,7 @@ import type { AgentTiming } from '../timing.ts';
 export type LeaseStage = 'valid' | 'ordered' | 'urgent' | 'ended';
 
 /** The share of the extra time after which each stage begins. */
-const shares = { ordered: 0.75, urgent: 0.875, ended: 0.96 } as const;
+const shares = { ordered: 0.8, urgent: 0.9, ended: 0.96 } as const;
 
 /** How much later than with the short lease a stage begins. */
 export const stageDelayMs = ({ leaseSeconds = 0 }: Assigned, stage: keyof typeof shares): number =>

@@ -214,10 +214,11 @@ export class Supervisor {
 
   /** Makes this node run exactly the assignments in `set`, each in its desired state. */
   apply(set: readonly Assigned[]): void {
-    if (this.#phase !== 'running') return;
+    if (this.#phase === 'closed') return;
     const ids = new Set(set.map(({ assignmentId }) => assignmentId));
     // First, so that the gate knows the leftovers and the stopping replicas before a new replica comes to it.
     for (const [assignmentId, unit] of this.#units) if (!ids.has(assignmentId)) this.#forget(unit);
+    if (this.#phase === 'draining') return;
     for (const { assignmentId, desired } of set) {
       const unit = this.#units.get(assignmentId);
       if (unit !== undefined) unit.desired = desired; // V10: all, before the first one stops
@@ -378,6 +379,8 @@ export class Supervisor {
     const startedAt = recorded?.startedAt ?? new Date().toISOString();
     if (process !== undefined && wanted === 'stopped' && this.#order.delays(unit))
       unit.replica = { ...unit.replica, wanted: 'running' }; // V10
+    if (process === undefined && needsContact(unit.replica))
+      unit.replica = { ...unit.replica, wanted: 'stopped' };
     if (process === undefined && this.#options.lease.stageOf(unit.replica.assigned) === 'ended')
       this.#recordIsolation(unit);
     this.#input(unit, { kind: 'restored', process, startedAt, exit });

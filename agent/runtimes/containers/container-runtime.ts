@@ -482,6 +482,7 @@ export class ContainerRuntime implements Runtime {
 
 const killScript = `
 const [socketPath, container] = process.argv.slice(1);
+setTimeout(() => process.exit(), 3000).unref();
 const path = '/containers/' + container + '/kill?signal=SIGKILL';
 require('node:http').request({ socketPath, method: 'POST', path }, (response) => response.resume()).on('error', () => {}).end();
 `;

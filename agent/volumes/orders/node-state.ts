@@ -1,7 +1,7 @@
 // Builds the state of this node's volumes, as the leader gets it.
 //
 // F1. A node acknowledges the fence of a group, which allows an automatic failover, only if every replica that mounts the group has
-//     `onIsolation: stop`. That must hold both in the saved assignments and in the supervisor, which starts its guard in the turn in
+//     `onIsolation: stop`. That must hold both in the saved assignments and in the supervisor, which informs the guard in the turn in
 //     which it learns of that. The next agent then stops it, too.
 
 import { mountsVolume } from '../../../src/model/services/volumes.ts';

@@ -4,6 +4,7 @@ import { unreachable } from '../../lib/assert.ts';
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { awaitedLease } from '../../model/services/leases.ts';
 import { stopMsOf } from '../../model/services/stop-order.ts';
 import type { UpdateRun } from '../../model/services/update-schema.ts';
 import { runOf } from '../../model/services/updates.ts';
@@ -141,7 +142,11 @@ export class UpdateController implements Controller {
           (sum, { spec }) => sum + stopMsOf({ ports: [], ...spec }),
           0,
         );
-        if (left === undefined) return 'done';
+        // A lost replica may run on until its lease ends.
+        const isLeased = app.services.some(
+          (one) => awaitedLease(one, undefined, view.nodes.values()) !== undefined,
+        );
+        if (left === undefined) return isLeased ? 'waits' : 'done';
         return lastedMs(step) > graceMs + updateLimits.stoppingSlackMs
           ? { message: `${left.spec.service} did not end on ${left.spec.node}` }
           : 'waits';

@@ -128,7 +128,7 @@ export const nextAttemptNumber = (last: Attempt | undefined): number =>
 export const uncountedAttempts = ({ status }: Run, task: number): readonly Attempt[] =>
   status.history.filter((one) => one.task === task && one.uncounted === true);
 
-/** False once its node is down and the lease has ended it. */
+/** False once its node is down, if a lease ends it. Successors wait for the rest of a long one (../services/leases.ts). */
 export const mayBeRunning = ({ spec, status }: Assignment): boolean =>
   status.state !== 'lost' || spec.onIsolation !== 'stop';
 

@@ -280,11 +280,13 @@ journey(
     });
 
     step('a lost machine is one problem, and two clicks fail the app over', { timeout }, async () => {
-      // The automatic failover must not come first.
+      // The automatic failover must not come first. The successor waits for the lease, which `maxAgeSeconds` shortens to 90 s.
       const file = join(lab.directory, 'compose.yaml');
       fs.writeFileSync(
         file,
-        fs.readFileSync(file, 'utf8').replace('x-orion: {', '$& failover: { afterSeconds: 900 },'),
+        fs
+          .readFileSync(file, 'utf8')
+          .replace('x-orion: {', '$& failover: { afterSeconds: 900, maxAgeSeconds: 240 },'),
       );
       await laptop.orion('start', 'compose.yaml', '--wait');
       await laptop.orion('volume', 'copy', 'app/photos');

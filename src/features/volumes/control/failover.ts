@@ -163,7 +163,9 @@ function lostSecondsOf(
   );
   const byAge = isAgeUnknown ? Infinity : secondsSince(time, lastSignMs + unseenSeconds * 1_000);
   const copied = group.volumes.filter(reliesOnCopy);
-  return copied.length === 0 ? byAge : Math.min(byAge, lagSecondsOf(copied, to) + unseenSeconds);
+  return copied.length === 0 || !isDown(group.node, view)
+    ? byAge
+    : Math.min(byAge, lagSecondsOf(copied, to) + unseenSeconds);
 }
 
 /** An agent of 0.3.0 overwrites a copy that the volume does not continue, and may still run at level 4. */

@@ -20,6 +20,7 @@ const stepSecondsMin = 30;
 interface Scale {
   readonly stepSeconds: number;
   readonly secondsMax: number;
+  readonly leaseSeconds: number;
 }
 
 /** Infinite if the log has no bound for one of the volumes. */
@@ -33,7 +34,7 @@ export const lagSecondsOf = (volumes: readonly Volume[], holder: string): number
 export class LagBounds {
   readonly #facts: VolumeFacts;
   readonly #nowMs: () => number;
-  /** By group and holder: the bound that this leader has proposed last, while the step that it added lasts. */
+  /** By group and holder: the bound that this leader has proposed last, and when the step that it added ends. */
   readonly #grants = new Map<string, { readonly seconds: number; readonly untilMs: number }>();
 
   constructor(facts: VolumeFacts, nowMs: () => number) {
@@ -46,7 +47,8 @@ export class LagBounds {
     const isRenewing = states.hadContact(group.node) && states.silentMs(group.node) < limits.nodeUnknownMs;
     const volumes = group.volumes.filter(reliesOnCopy);
     if (view.level < 5 || !isRenewing || volumes[0]?.status.fence?.acknowledged !== true) return [];
-    for (const [key, { untilMs }] of this.#grants) if (untilMs <= this.#nowMs()) this.#grants.delete(key);
+    for (const [key, { untilMs }] of this.#grants)
+      if (untilMs + limits.nodeUnknownMs <= this.#nowMs()) this.#grants.delete(key);
     const scale = scaleOf(group, view.level);
     const bounds = holdersOf(group)
       .map((holder) => [holder, this.#boundOf(volumes, holder, scale)] as const)
@@ -58,7 +60,7 @@ export class LagBounds {
     return [{ kind: 'volume.lag', volumes: volumes.map(volumeEpoch), seconds: Object.fromEntries(bounds) }];
   }
 
-  #boundOf(volumes: readonly Volume[], holder: string, { stepSeconds }: Scale): number {
+  #boundOf(volumes: readonly Volume[], holder: string, { stepSeconds, leaseSeconds }: Scale): number {
     const { view, states } = this.#facts;
     const recorded = lagSecondsOf(volumes, holder);
     const isAboutToReport =
@@ -66,20 +68,31 @@ export class LagBounds {
     if (isAboutToReport) return recorded;
     const ageSeconds = Math.max(...volumes.map((volume) => ageSecondsOf(volume, holder, this.#facts)));
     if (ageSeconds < stepSeconds) return stepSeconds;
+    if (recorded === Infinity) return recorded;
     const key = `${volumes[0]?.metadata.uid} ${holder}`;
-    if (ageSeconds < recorded || this.#grants.get(key)?.seconds === recorded) return recorded;
-    this.#grants.set(key, { seconds: recorded + stepSeconds, untilMs: this.#nowMs() + stepSeconds * 1_000 });
-    return recorded + stepSeconds;
+    const last = this.#grants.get(key);
+    const isContinued = last?.seconds === recorded;
+    if (ageSeconds < recorded || (isContinued && this.#nowMs() < last.untilMs)) return recorded;
+    // Since the last step ended, the owner may have run on its lease without a leader.
+    const gapSeconds = isContinued ? 0 : Math.min(leaseSeconds, ageSeconds - recorded);
+    const seconds = recorded + gapSeconds + stepSeconds;
+    this.#grants.set(key, { seconds, untilMs: this.#nowMs() + stepSeconds * 1_000 });
+    return seconds;
   }
 }
 
 /** A step is longer than the interval between copies, even if it then exceeds the maximum. */
 function scaleOf({ volumes }: VolumeGroup, level: number): Scale {
   const { maxAgeSeconds = 0 } = automaticFailoverOf(volumes, level) ?? {};
-  const secondsMax = maxAgeSeconds - (volumes[0]?.status.fence?.leaseSeconds ?? 0);
+  const { leaseSeconds = 0 } = volumes[0]?.status.fence ?? {};
+  const secondsMax = maxAgeSeconds - leaseSeconds;
   const interval = Math.min(...volumes.filter(reliesOnCopy).map(({ spec }) => policyOf(spec).everySeconds));
   const generous = Math.max(secondsMax / stepsMax, 2 * interval, stepSecondsMin);
-  return { secondsMax, stepSeconds: Math.floor(Math.max(1.25 * interval, Math.min(generous, secondsMax))) };
+  return {
+    secondsMax,
+    leaseSeconds,
+    stepSeconds: Math.floor(Math.max(1.25 * interval, Math.min(generous, secondsMax))),
+  };
 }
 
 function ageSecondsOf({ metadata, status }: Volume, holder: string, { states }: VolumeFacts): number {

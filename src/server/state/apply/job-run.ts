@@ -197,7 +197,10 @@ export function pruneRuns(overlay: Overlay, { metadata, spec }: Job): void {
   const removable = finished.filter((run) => run !== failure && !overlay.writes('run', run.metadata.name));
   for (const run of removable.slice(0, Math.max(0, finished.length - keep))) {
     const isBlocking = overlapOf(spec) !== 'allow' && assignmentsOf(overlay, run).some(mayBeRunning);
-    if (!isBlocking && run !== awaitedRun(overlay, metadata.name)) removeRun(overlay, run);
+    const isLeased = assignmentsOf(overlay, run).some((one) =>
+      overlay.get('node', one.spec.node)?.status.leases?.some(({ replica }) => replica === one.metadata.name),
+    );
+    if (!isBlocking && !isLeased && run !== awaitedRun(overlay, metadata.name)) removeRun(overlay, run);
   }
 }
 
