@@ -178,6 +178,42 @@ for (const [crash, copy, type] of [
 
 for (const type of fileSystems) {
   test.skipIf(!canMount(type))(
+    `a growing log and an idle volume on ${type} show one moment after a power cut`,
+    async () => {
+      const [rig, disk] = [new Rig(mountDisk('ext4').path), mountDisk(type)];
+      createIdentity(disk.path);
+      findIdentity(disk.path);
+      const [idle, db] = [
+        rig.volume('idle', { photo: 'lake' }),
+        rig.volume('db', { log: randomBytes(90 * KiB) }),
+      ];
+      const holder = await rig.holder('holder', join(disk.path, 'copies'));
+      await crashAtSteps(type, async (killAt) => {
+        const { time } = await rig.push([idle, db], [holder]);
+        const old = duplicate(db.data, rig.place());
+        fs.appendFileSync(join(db.data, 'log'), randomBytes(3_000));
+        const { stream, ended } = startSide({
+          directory: holder.directory,
+          ...(killAt !== undefined && { killAt }),
+        });
+        const holders = [{ node: 'holder', connect: async () => stream }];
+        const pushed = await rig.push([idle, db], [], { holders }).catch(() => undefined);
+        const end = await ended;
+        disk.cutPower();
+        findIdentity(disk.path);
+        await holder.restart();
+        const times = holder.copies.list().map(({ generation }) => generation.time);
+        const moment = pushed?.time ?? times[0] ?? '';
+        expect(times).toEqual([moment, moment]);
+        expect(differences(moment > time ? db.data : old, holder.dataOf(db))).toEqual([]);
+        expect(await holder.copies.verify(db.uid)).toBeUndefined();
+        return end;
+      });
+    },
+    timeoutMs,
+  );
+
+  test.skipIf(!canMount(type))(
     `an owner on ${type} survives kill -9, and leaves nothing behind`,
     async () => {
       const group = await Group.start(mountDisk(type).path, mountDisk('ext4').path);
