@@ -100,6 +100,19 @@ export class VolumeClient {
     return this.#perform('move', { to }, options);
   }
 
+  /** Moves the copy of its group from the holder `from`, which keeps it until `to` has a whole one. No service stops. */
+  async moveCopy(from: string, to: string, options: WaitOptions = {}): Promise<Volume> {
+    const { id } = await this.#connection.json<{ id: string }>(
+      this.#post('move', { to, copyFrom: from }, options),
+    );
+    const volume = await this.wait({ id, kind: 'copy' }, options);
+    if (volume.status.holders?.includes(to) === true) return volume;
+    throw new OrionError(
+      'CONFLICT',
+      `The copy of "${this.#name}" stays on ${from}, because ${to} lacks space or cannot run its services.`,
+    );
+  }
+
   /** Fills it from a directory or a Docker volume, and creates it if needed. */
   async import({ node, source, ...options }: ImportBody & WaitOptions): Promise<Volume> {
     return this.#perform('import', { node, source }, options);

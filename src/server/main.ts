@@ -125,7 +125,7 @@ async function startParts(
   };
 
   const early = startEarlyFeatures(peerHost);
-  const { control, recorder, levelRaise } = createControl(peerHost);
+  const { control, recorder, levelRaise } = createControl(peerHost, () => dispatcher.usage.memory);
   const detector = createFailureDetector(peerHost, {
     heardMs: (node) => control.heardMs(node),
     callsOf: (node) => agents.sessionOf(node)?.calls,
@@ -133,7 +133,7 @@ async function startParts(
   runControllers(peerHost, [control, detector, recorder, levelRaise, ...peerSecurity.controllers]);
   const onEvent: FeatureHost['onEvent'] = (event) => recorder.record(event);
   const deliver = deliverer({ view: peer.view, security, log });
-  const dispatcher = new Dispatcher({
+  const dispatcher: Dispatcher = new Dispatcher({
     controlPlane: peer,
     liveness: control,
     onEvent,

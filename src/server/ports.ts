@@ -6,6 +6,7 @@ import type { ClusterView } from '../protocol/api/api.ts';
 import type { PlannedApp } from '../protocol/api/apps.ts';
 import type { Archives } from '../protocol/api/archives.ts';
 import type { PlannedReplica, PlannedVolume } from '../protocol/api/dry-run.ts';
+import type { DataPlan, PlannedMove } from '../protocol/api/rebalance.ts';
 import type { NodeScores, ScoreQuestion } from '../protocol/plugin-messages.ts';
 import type { Turns } from './api/turns.ts';
 import type { VolumePlanner } from './control/control.ts';
@@ -42,8 +43,13 @@ export interface Ports {
   readonly recheckImages: () => void;
   /** Only the leader can plan this. */
   readonly planAppLoss: (node: string, context: PlanningContext) => Promise<readonly PlannedApp[]>;
-  /** `failovers` maps each service or job to the node to which its volumes would fail over. */
-  readonly planVolumeLoss: (node: string) => {
+  /** Plans the moves of volumes and copies that follow `moves`. Only the leader can plan this. */
+  readonly planDataMoves: (moves: readonly PlannedMove[]) => Generator<void, DataPlan>;
+  /** `earlier` places the replicas that need no failover. `failovers` maps each service or job to the node to which its volumes would fail over. */
+  readonly planVolumeLoss: (
+    node: string,
+    earlier: readonly PlannedReplica[],
+  ) => {
     readonly volumes: readonly PlannedVolume[];
     readonly failovers: ReadonlyMap<string, string>;
   };

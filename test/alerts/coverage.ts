@@ -89,7 +89,7 @@ export const coverage: readonly Entry[] = [
   alerted('Address.standby', 'address-no-standby'),
   alerted('Volume.outage Volume.lost Volume.failover', 'volume-unavailable'),
   alerted('Volume.heldBack', 'volume-held-back'),
-  alerted('Volume.holders Volume.hadHolder', 'volume-no-holder'),
+  alerted('Volume.holders Volume.leavingHolder Volume.hadHolder', 'volume-no-holder'),
   alerted('Volume.mirror Volume.mirror.state Volume.device', 'volume-no-mirror'),
   alerted('Volume.usedPercent', 'volume-filling'),
   alerted('Volume.copies', 'volume-copy-old'),

@@ -79,6 +79,7 @@ export function buildTestApi(options: TestApiOptions): Api {
   const appParts = {
     view: controlPlane.view,
     states,
+    memory: options.planner?.memory,
     findImages: imageFinder(controlPlane.view, async () => undefined),
     spareBytesOf: () => undefined,
   };

@@ -41,7 +41,7 @@ interface App {
 
 export class CopyWorld extends DataWorld {
   readonly states = new VolumeStates({ monotonicMs: () => this.now, wallMs: () => this.lab.time });
-  readonly facts = { view: this.lab.state, states: this.states };
+  readonly facts = { view: this.lab.state, states: this.states, memory: this.memory };
   readonly spareBytes = new Map<string, number>();
   readonly #controller = new VolumeController({
     ...this.facts,

@@ -7,20 +7,32 @@ import type { CommandBody, Origin } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { VolumeFault, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
+import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noPlan } from '../api/no-plan.ts';
 import { buildTestApi } from '../api/rig.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
+import { demoCluster } from '../tui/demo-cluster.ts';
 import { manifest, nas, secret } from './backup-world.ts';
 import { CopyWorld } from './copy-world.ts';
+import { nodes } from './data-world.ts';
 import { drained } from './world.ts';
 
 const snapshot = 'b'.repeat(64);
 
 const isBusy = ({ status }: Volume): boolean =>
   status.operation !== undefined || status.tasks?.some(({ kind }) => kind === 'copy') === true;
+
+/** A healthy cluster with a voter on each of these machines. */
+export function clusterWith(voters: readonly string[]): ClusterView {
+  const peer = present(demoCluster.peers[0], 'the demo has a peer');
+  const peers = voters.map((id) => ({ ...peer, id, api: 'http://127.0.0.1:1', raft: '127.0.0.1:2' }));
+  const quorum = { voters: peers.length, need: Math.floor(peers.length / 2) + 1, have: peers.length };
+  return { ...demoCluster, peers, quorum };
+}
 
 export class HintWorld {
   readonly world: CopyWorld;
@@ -138,9 +150,10 @@ export class HintWorld {
 
   async #serve(): Promise<{ url: string; close: () => Promise<unknown> }> {
     const { world } = this;
-    const { state: view } = world.lab;
+    const { view, memory } = world.facts;
     const controlPlane = Object.assign(new FakeControlPlane(), {
       view,
+      cluster: () => clusterWith(nodes),
       propose: async (body: CommandBody, origin?: Origin) => {
         const { result, changes } = world.lab.entry(body, origin);
         world.control.onChanges(changes);
@@ -165,8 +178,10 @@ export class HintWorld {
       backups: { list },
       planner: {
         ...noPlan,
+        memory,
+        rebalance: () => planRebalance(view, { liveNodes: undefined, wallMs: world.lab.time, memory }),
         loss: (node, failovers) =>
-          planLoss(view, node, { liveNodes: undefined, wallMs: world.lab.time, failovers }),
+          planLoss(view, node, { liveNodes: undefined, wallMs: world.lab.time, memory, failovers }),
       },
     });
     return { url: await app.listen({ host: '127.0.0.1', port: 0 }), close: () => app.close() };

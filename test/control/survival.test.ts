@@ -12,13 +12,12 @@ import type { AppView } from '../../src/protocol/api/apps.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { unusedImages } from '../../src/server/state/used-images.ts';
 import { blocksFailover, survivalLine } from '../../src/views/apps/survival.ts';
-import { demoCluster } from '../tui/demo-cluster.ts';
 import { like } from '../wording.ts';
 import { applyingApp } from './app-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { nodes } from './data-world.ts';
 import { finish } from './finish.ts';
-import { HintWorld } from './hint-world.ts';
+import { clusterWith, HintWorld } from './hint-world.ts';
 import { addMirrors, synchronous } from './mirror-world.ts';
 
 const numRuns = Number(process.env['ORION_SURVIVAL_RUNS'] ?? 30);
@@ -32,13 +31,10 @@ interface Setup {
 }
 
 function factsOf(world: CopyWorld, { voters = nodes, images = new Map() }: Setup = {}): SurvivalFacts {
-  const peer = present(demoCluster.peers[0], 'the demo has a peer');
-  const peers = voters.map((id) => ({ ...peer, id, api: 'http://127.0.0.1:1', raft: '127.0.0.1:2' }));
-  const quorum = { voters: peers.length, need: Math.floor(peers.length / 2) + 1, have: peers.length };
   return {
     ...world.facts,
     images,
-    cluster: { ...demoCluster, peers, quorum },
+    cluster: clusterWith(voters),
     spareBytesOf: (node) => world.spareBytes.get(node),
     planLoss: (node, failovers) =>
       planLoss(world.lab.state, node, {
@@ -377,18 +373,39 @@ const stoppedCache: Story = {
   seconds: 1,
 };
 
-/**
- * Known faults of the prediction. It expects no capacity for an app that continues on a cordoned node after a rival has filled the
- * others. And it expects services that share only a cache to start together, although the first may take a node that is too small for both.
- */
-function isMispredicted(story: Story, obstacles: AppView['status']['obstacles']): boolean {
-  const isDraining = story.troubles.includes('draining');
-  const isCrowdedOut = obstacles.some(({ message }) => message.startsWith('no node has capacity'));
-  if (story.rival && isCrowdedOut) return isDraining || story.troubles.includes('cordoned');
-  return (
-    story.troubles.includes('small') && !story.together && obstacles.some(({ kind }) => kind === 'cache')
-  );
-}
+const running: Story = { ...stoppedCache, isStopped: undefined };
+
+/** The first of two services that share a cache must not take a node that is too small for both. */
+const sharedCache: Story = {
+  ...running,
+  web: mounting('v0'),
+  together: false,
+  troubles: ['small', undefined],
+};
+
+/** The only node that is large enough for both has to preempt the rival. */
+const preemptingCache: Story = {
+  ...sharedCache,
+  rival: { replicas: 3, resources: { cpu: 2 }, priority: -1 },
+  seconds: 13,
+};
+
+/** The rival is about to leave the only holder. */
+const vacated: Story = {
+  ...running,
+  volumes: ['automatic'],
+  web: { replicas: 2 },
+  rival: { replicas: 2, resources: { cpu: 2 } },
+  troubles: ['draining', 'lagging'],
+};
+
+/** The rival's replica fills the open holder before the failover, which then chooses the cordoned one. */
+const overtaken: Story = {
+  ...running,
+  volumes: ['twice'],
+  rival: { replicas: 3, resources: { cpu: 2 } },
+  troubles: [undefined, 'cordoned'],
+};
 
 test(
   'an app comes up elsewhere if, and only if, that was predicted',
@@ -422,13 +439,12 @@ test(
         ifStopped('service.start');
         await world.pass(6);
         const outcome = byItself ? 'yes' : runs() ? 'manual' : 'no';
-        fc.pre(!isMispredicted(story, loss.obstacles));
         // A copy that is still to come is not counted on, but may arrive.
         if (app.status.obstacles.every(({ isPassing }) => isPassing !== true))
           expect({ ...loss, survives: outcome }).toEqual(loss);
         else expect(app.status.survives).not.toBe('yes');
       }),
-      { numRuns, examples: [[stoppedCache]] },
+      { numRuns, examples: [[stoppedCache], [sharedCache], [preemptingCache], [vacated], [overtaken]] },
     );
   },
 );

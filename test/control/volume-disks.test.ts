@@ -1,7 +1,7 @@
 // The leader's part of large volumes: named disks, keepers, reused files, and exports from holders.
 
 import { expect, test } from 'vitest';
-import { rankedBySpace } from '../../src/features/volumes/control/evacuation.ts';
+import { rankedTargets } from '../../src/features/volumes/control/evacuation.ts';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
 import { HolderPass } from '../../src/features/volumes/control/holders.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
@@ -156,7 +156,8 @@ test('a node with files to reuse needs no space, and is preferred', async () => 
   expect(holdersIn(world, 1)).toEqual([]);
   report(world, 'n3', { kept: [{ ...keptOf(world), isReusable: true }] });
   expect(holdersIn(world, 1)).toEqual(['n3']);
-  expect(rankedBySpace(['n4', 'n3'], [world.row()], world.facts)).toEqual(['n3', 'n4']);
+  world.connect('n0');
+  expect(rankedTargets(['n0', 'n3'], [world.row()], world.facts)).toEqual(['n3', 'n0']);
 });
 
 test('a holder serves a large export only after a fresh copy', async () => {

@@ -10,6 +10,7 @@ import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import { isLive } from '../../src/model/services/replica.ts';
 import { Control } from '../../src/server/control/control.ts';
 import { PluginScores, type PluginScoresOptions } from '../../src/server/control/scheduler/plugin-scores.ts';
+import { MemoryPeaks } from '../../src/server/dispatcher/memory-peaks.ts';
 import type { RowChange } from '../../src/server/state/view.ts';
 import { Lab, ownCapabilities } from '../state/lab.ts';
 
@@ -23,6 +24,7 @@ export class World {
   /** How far the leader's clock is behind the log's time. */
   clockBehindMs = 0;
   readonly lab = new Lab();
+  readonly memory = new MemoryPeaks(this.lab.state);
   readonly control: Control;
   readonly proposals: Proposal[] = [];
   readonly errors: unknown[] = [];
@@ -51,6 +53,7 @@ export class World {
   constructor() {
     this.control = new Control({
       volumes: () => volumePlanner,
+      memory: () => this.memory,
       view: this.lab.state,
       propose: (term, body) => this.propose(term, body),
       nowMs: () => this.now,
@@ -138,6 +141,12 @@ export class World {
       while (this.proposals.some(({ body }) => body.kind === 'node.state')) await this.commit();
     }
     this.connect(node);
+  }
+
+  /** The agents report that each replica of `service` uses `memory` bytes. */
+  measure(service: string, memory: number): void {
+    for (const { metadata, spec } of this.running(service))
+      this.memory.onReport(spec.node, [{ assignmentId: metadata.name, memory }], this.lab.time);
   }
 
   processesOf(node: string): Set<string> {

@@ -342,6 +342,7 @@ test.each([
   { kind: 'volume.begin', operation: 'move', name: 'data' },
   { kind: 'volume.begin', operation: 'restore', name: 'new', sources: { data: {} } },
   { kind: 'volume.startTask', task: 'copy', name: 'data' },
+  { kind: 'volume.moveCopy', name: 'data' },
   { kind: 'volume.failover', volumes: [{ name: 'data' }] },
   { kind: 'volume.accept', volumes: [{ name: 'data' }] },
   { kind: 'volume.delete', name: 'data' },

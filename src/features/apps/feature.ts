@@ -14,6 +14,7 @@ export const appFeature = {
     const parts = {
       view: peer.view,
       states: volumeFeedOf(host).states,
+      memory: usage.memory,
       spareBytesOf: (node: string) => usage.spareBytesOf(node),
       findImages: (app?: string) => {
         host.ports().recheckImages();

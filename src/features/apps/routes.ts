@@ -29,7 +29,7 @@ export const appSpec = {
   },
 } as const satisfies Spec;
 
-interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'spareBytesOf'> {
+interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'memory' | 'spareBytesOf'> {
   readonly findImages: ImageFinder;
 }
 

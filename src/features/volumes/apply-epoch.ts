@@ -70,7 +70,7 @@ export function mirrorOriginOf(
   };
 }
 
-/** `status` after its tasks have failed, and its operation has ended with `error`. */
+/** `status` after its tasks and the move of a copy have failed, and its operation has ended with `error`. */
 export function withoutWork(
   { time }: Overlay,
   status: Volume['status'],
@@ -80,7 +80,7 @@ export function withoutWork(
   const failure = 'the volume got another node or other data meanwhile';
   const idle = tasks.reduce(
     (rest, { id, kind }) => withResult(rest, { id, kind, time, error: failure }),
-    status,
+    withField(status, 'leavingHolder', undefined),
   );
   if (operation === undefined) return idle;
   return withResult(idle, {

@@ -52,7 +52,8 @@ function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.ho
   for (const one of volumes) {
     const volume = planned(overlay, one);
     if (volume === undefined) return stale(`volume "${one.name}" has changed`);
-    overlay.put('volume', { ...volume, status: withField(volume.status, 'holders', [...holders]) });
+    const status = withField(volume.status, 'leavingHolder', undefined);
+    overlay.put('volume', { ...volume, status: withField(status, 'holders', [...holders]) });
   }
   return { kind: 'done' };
 }

@@ -61,6 +61,12 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     task: 'developer',
     isScheduled: 'developer',
   },
+  'volume.moveCopy': {
+    name: volume,
+    to: ({ name }, privileges) => apps([{ name }], privileges),
+    from: 'developer',
+    id: 'developer',
+  },
   'volume.verify': { name: volume, id: 'developer' },
   'volume.delete': { name: fromLevel4(volume) },
 };

@@ -6,6 +6,7 @@ import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { acceptVolumes } from './apply-accept.ts';
+import { moveCopy } from './apply-copy-move.ts';
 import { failoverAppliers } from './apply-failover.ts';
 import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
 import { provideVolumes, recordImageOrigins } from './apply-images.ts';
@@ -30,6 +31,7 @@ export const volumeState = {
     'volume.accept': acceptVolumes,
     'volume.acknowledge': acknowledgeFence,
     'volume.delete': deleteVolume,
+    'volume.moveCopy': moveCopy,
     'volume.provide': provideVolumes,
     'volume.report': reportVolumes,
     'volume.startTask': startTask,

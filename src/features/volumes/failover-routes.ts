@@ -50,7 +50,11 @@ export const failoverRoutes = (states: VolumeStates): readonly Handler[] => [
     // The log answers a repeated request with its first result. Planning it again would find the new node up.
     const failover =
       view.operation(operation) === undefined
-        ? plan(findObject(view, 'Volume', params.name), body, { view, states })
+        ? plan(findObject(view, 'Volume', params.name), body, {
+            view,
+            states,
+            memory: context.planner.memory,
+          })
         : { to: '', volumes: [], isOwnerOutdated: false };
     await call.commit({ kind: 'volume.failover', ...failover });
     return sendObject(reply, 200, findObject(view, 'Volume', params.name));

@@ -4,11 +4,13 @@ import type { Feature } from '../../server/feature.ts';
 import type { Ports } from '../../server/ports.ts';
 import { backupListsOf } from '../volume-backups/lists.ts';
 import { VolumeController } from './control/controller.ts';
-import type { VolumeFacts } from './control/copies.ts';
 import { withLiveStatus } from './control/live-status.ts';
+import { afterPlacement } from './control/loads.ts';
 import { planVolumeLoss } from './control/loss.ts';
 import { OperationController } from './control/operation-controller.ts';
 import { volumePlanner } from './control/planner.ts';
+import { planDataMoves } from './control/rebalance.ts';
+import type { SpaceFacts } from './control/space.ts';
 import { volumeFeedOf } from './feed.ts';
 import { volumeMetrics } from './metrics.ts';
 import { volumeRoutes, volumeSpec } from './routes.ts';
@@ -17,8 +19,8 @@ export const volumeFeature = {
   spec: volumeSpec,
   start: (host) => {
     const { peer, propose, usage, clock, logError } = host;
-    const facts = { view: peer.view, states: volumeFeedOf(host).states };
     const spareBytesOf = (node: string): number | undefined => usage.spareBytesOf(node);
+    const facts = { view: peer.view, states: volumeFeedOf(host).states, memory: usage.memory, spareBytesOf };
     const common = {
       ...facts,
       propose,
@@ -26,7 +28,7 @@ export const volumeFeature = {
       onError: logError('failed to update a volume'),
     };
     return {
-      controllers: [new VolumeController({ ...common, spareBytesOf }), new OperationController(common)],
+      controllers: [new VolumeController(common), new OperationController(common)],
       routes: volumeRoutes({ ...host, states: facts.states, backups: backupListsOf(host), spareBytesOf }),
       ports: { ...volumePorts(facts), volumePlanner },
       metrics: volumeMetrics(facts, () => peer.controlTerm() !== undefined),
@@ -34,7 +36,10 @@ export const volumeFeature = {
   },
 } satisfies Feature;
 
-export const volumePorts = (facts: VolumeFacts): Pick<Ports, 'addVolumeReports' | 'planVolumeLoss'> => ({
-  addVolumeReports: (volume, view) => withLiveStatus(volume, { view, states: facts.states }),
-  planVolumeLoss: (node) => planVolumeLoss(node, facts),
+export const volumePorts = (
+  facts: SpaceFacts,
+): Pick<Ports, 'addVolumeReports' | 'planVolumeLoss' | 'planDataMoves'> => ({
+  addVolumeReports: (volume, view) => withLiveStatus(volume, { ...facts, view }),
+  planVolumeLoss: (node, earlier) => planVolumeLoss(node, afterPlacement(earlier, facts)),
+  planDataMoves: (moves) => planDataMoves(moves, facts),
 });

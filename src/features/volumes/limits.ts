@@ -37,6 +37,8 @@ export const copyLimits = {
   overdueSecondsMin: 120,
   /** The time between passes over all volumes while nothing changes. */
   passMs: 1_000,
+  /** Moves of volumes and copies in the plan of one rebalance. */
+  plannedMovesMax: 200,
   /** Commands of one pass. */
   stepsMax: 64,
   /** Deleted volumes that the leader remembers, for reports that were sent before the deletion. */

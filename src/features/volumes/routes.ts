@@ -18,6 +18,8 @@ import type { FeatureHost } from '../../server/feature.ts';
 import { assertUnprotected } from './access.ts';
 import { appVolumeRoutes } from './app-routes.ts';
 import { appVolumeSpec } from './app-spec.ts';
+import { isDiscarding } from './control/copies.ts';
+import { groupIn } from './control/groups.ts';
 import { type ConversionParts, conversionRoutes, conversionSpec } from './conversion-routes.ts';
 import { holderForExport } from './export-source.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
@@ -67,9 +69,16 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
   handleDeletion(volumeSpec.delete, 'volume.delete'),
 
   handle(volumeSpec.move, async (call) => {
-    const { reply, params } = call;
-    const { to } = await call.readBody();
-    const id = await beginOperation(call, { operation: 'move', name: params.name, to });
+    const { request, reply, view } = call;
+    const { name } = call.params;
+    const { to, copyFrom } = await call.readBody();
+    if (copyFrom === undefined)
+      return sendJson(reply, 202, { id: await beginOperation(call, { operation: 'move', name, to }) });
+    if (!call.isLeader()) return call.forward();
+    if (isDiscarding(groupIn(view, findObject(view, 'Volume', name)), to, parts.states))
+      throw new OrionError('CONFLICT', `${to} is removing an earlier copy of "${name}": try again later.`);
+    const id = originOf(request).operation;
+    await call.commit({ kind: 'volume.moveCopy', name, id, from: copyFrom, to });
     return sendJson(reply, 202, { id });
   }),
 

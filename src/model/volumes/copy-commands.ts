@@ -87,6 +87,14 @@ export type CopyCommand =
       readonly volumes: readonly { readonly name: string; readonly id: string }[];
       readonly isScheduled?: true;
     }
+  /** Makes `to` the successor of the holder `from`, and starts the task `copy`. */
+  | {
+      readonly kind: 'volume.moveCopy';
+      readonly name: string;
+      readonly id: string;
+      readonly from: string;
+      readonly to: string;
+    }
   /** Starts the task `verify` of the volume's group. */
   | { readonly kind: 'volume.verify'; readonly name: string; readonly id: string }
   /** Records the event for a notice of an agent, once for each id. */
@@ -144,6 +152,7 @@ export const copyCommandLevels = {
   'volume.startTask': 3,
   'volume.startTasks': 4,
   'volume.verify': 4,
+  'volume.moveCopy': 5,
   'volume.announce': 4,
   'volume.endTask': 3,
   'volume.holders': 3,

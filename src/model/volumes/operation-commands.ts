@@ -6,7 +6,14 @@ import type { Fenced } from '../preconditions.ts';
 import type { Converted } from './conversion-schema.ts';
 import type { DataSource, Generation, OriginalMarks } from './status-schema.ts';
 
-export const moveBodySchema = z.strictObject({ to: nameSchema.describe('The node that gets the volume.') });
+export const moveBodySchema = z.strictObject({
+  to: nameSchema.describe('The node that gets the volume.'),
+  copyFrom: nameSchema
+    .optional()
+    .describe(
+      'Moves only the copy of this holder, which keeps it until the new one is complete. No service stops.',
+    ),
+});
 
 export type OperationRequest = {
   readonly name: string;

@@ -81,6 +81,9 @@ export function usersOf(volumes: readonly Volume[], rows: OperationRows): readon
   return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
 }
 
+/** The users of the volumes of `user`, which must all run on one node. */
+export const sharersOf = (user: Service, rows: OperationRows): App => usersAsApp(volumesOf(user, rows), rows);
+
 /** Whether this is a held replica on the target, which only the end of the operation releases (X4). */
 export const preparesTarget = (replica: Assignment, to: string): boolean =>
   isHeld(replica) && replica.spec.node === to;

@@ -274,6 +274,7 @@ export const storedStatusShape = {
     .describe('With `sync`, once it is converted: the block device that has its files.'),
   mirror: mirrorSchema.optional().describe('With `device`: the second node that gets each write.'),
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
+  leavingHolder: z.string().optional().describe('The holder whose copy moves to another node.'),
   hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
   needsAdmin: z
     .literal(true)

@@ -10,7 +10,14 @@ import { timestampSchema } from '../../model/metadata.ts';
 import { serviceSpecSchema } from '../../model/objects.ts';
 import { imageIdSchema } from '../../model/services/image-pin.ts';
 import { plannedApp } from './apps.ts';
-import { objectDiff, plannedAddress, plannedQuorum, plannedReplica, plannedVolume } from './dry-run.ts';
+import {
+  objectDiff,
+  crowdedNode,
+  plannedAddress,
+  plannedQuorum,
+  plannedReplica,
+  plannedVolume,
+} from './dry-run.ts';
 import type { problemSchema } from './problem-schema.ts';
 
 export interface List<T> {
@@ -84,6 +91,11 @@ export const lossResponseSchema = z.strictObject({
     .optional()
     .describe('the volumes that it has or holds a copy of; absent: none'),
   apps: z.array(plannedApp).readonly().optional().describe('the apps that it affects; absent: not checked'),
+  crowded: z
+    .array(crowdedNode)
+    .readonly()
+    .optional()
+    .describe('the nodes that would be short of memory; absent: none'),
   continuing: z
     .array(z.string())
     .readonly()

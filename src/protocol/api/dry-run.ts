@@ -48,6 +48,14 @@ export const plannedVolume = z
 
 export type PlannedVolume = z.infer<typeof plannedVolume>;
 
+export const crowdedNode = z.strictObject({
+  node: z.string().describe('Name of the node.'),
+  neededBytes: z.number().describe('The memory that its replicas declare, or else were measured to use.'),
+  memoryBytes: z.number().describe('The memory that it has.'),
+});
+
+export type CrowdedNode = z.infer<typeof crowdedNode>;
+
 export const plannedQuorum = z.strictObject({
   outcome: z
     .enum(['holds', 'lost', 'unknown'])

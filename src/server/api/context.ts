@@ -27,6 +27,7 @@ import type {
   SecurityResponse,
 } from '../../protocol/api/machines.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { MeasuredMemory } from '../control/scheduler/load.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
 import type { Ports } from '../ports.ts';
 import type { RowChange, View } from '../state/view.ts';
@@ -68,7 +69,7 @@ export interface ApiContext {
   /** The routes of the core call these. A feature's routes get what they need from its `start`. */
   readonly ports: Pick<
     Ports,
-    'archives' | 'lastPoll' | 'addVolumeReports' | 'planVolumeLoss' | 'planAppLoss'
+    'archives' | 'lastPoll' | 'addVolumeReports' | 'planVolumeLoss' | 'planAppLoss' | 'planDataMoves'
   >;
   readonly log: Log;
   /** The TLS settings for requests to other peers; undefined in an insecure cluster. */
@@ -120,6 +121,7 @@ export interface Locking {
 
 /** Plans what the scheduler would do, a step for each turn. */
 export interface Planner {
+  readonly memory?: MeasuredMemory;
   /** Plans as if these changes were made. */
   readonly dryRun: (changes: readonly RowChange[]) => Generator<void, DryRunPlan>;
   /** Places the replicas of a node as if it were gone. `failovers` has the new node of the volumes, by service. */

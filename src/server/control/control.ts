@@ -27,7 +27,7 @@ import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
-import { usersOf } from '../../model/volumes/operations.ts';
+import { sharersOf, usersOf } from '../../model/volumes/operations.ts';
 import { Privileges } from '../state/privileged.ts';
 import { rowsOf } from '../state/rows.ts';
 import { same } from '../state/same.ts';
@@ -40,6 +40,7 @@ import { LeaseExpiry } from './lease-expiry.ts';
 import { controlLimits } from './limits.ts';
 import { Liveness } from './liveness.ts';
 import { batched, type ControlCommand } from './plan.ts';
+import type { MeasuredMemory } from './scheduler/load.ts';
 import type { PluginScores } from './scheduler/plugin-scores.ts';
 import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler/scheduler.ts';
 import { type Claim, Standings } from './scheduler/standings.ts';
@@ -66,6 +67,8 @@ export interface ControlOptions {
   readonly onError: (error: unknown) => void;
   /** Without it, `placement.plugin` has no effect. */
   readonly scores?: PluginScores;
+  /** Without it, only declared memory counts. */
+  readonly memory?: () => MeasuredMemory;
 }
 
 /** The state of one term of control; each term starts empty (K1). */
@@ -407,6 +410,8 @@ export class Control {
       claims: run.claims,
       standings: run.standings,
       scores: this.#options.scores,
+      memory: this.#options.memory?.(),
+      sharersOf: (service) => sharersOf(service, rowsOf(this.#options.view)),
       mayPreempt: Privileges.in(this.#options.view).mayPreempt,
     });
   }

@@ -23,6 +23,7 @@ import {
 import { totalOf } from '../../views/model/graph.ts';
 import type { View } from '../state/view.ts';
 import type { Agents } from './agents.ts';
+import { MemoryPeaks } from './memory-peaks.ts';
 
 type Report = Extract<AgentUp, { type: 'usage' }>;
 type History = ResultOf<typeof readUsage>;
@@ -36,6 +37,7 @@ export interface FleetUsageOptions {
 }
 
 export class FleetUsage implements UsageSource {
+  readonly memory: MemoryPeaks;
   readonly #options: FleetUsageOptions;
   readonly #reports = new Map<
     string,
@@ -47,9 +49,11 @@ export class FleetUsage implements UsageSource {
 
   constructor(options: FleetUsageOptions) {
     this.#options = options;
+    this.memory = new MemoryPeaks(options.view);
   }
 
   onReport(node: string, { disk, spareBytes, volumeDisks, gpus, replicas }: Report): void {
+    this.memory.onReport(node, replicas, this.#options.wallMs());
     this.#reports.set(node, {
       disk,
       spareBytes,

@@ -9,6 +9,7 @@ import { type DetectorOptions, FailureDetector } from '../control/failover/detec
 import { Survey } from '../control/failover/survey.ts';
 import { type Controller, runWhileLeading } from '../control/leader-loop.ts';
 import { LevelRaise } from '../control/level-raise.ts';
+import type { MeasuredMemory } from '../control/scheduler/load.ts';
 import { PluginScores } from '../control/scheduler/plugin-scores.ts';
 import type { PeerHost } from '../feature.ts';
 
@@ -18,7 +19,10 @@ export interface PeerControl {
   readonly levelRaise: LevelRaise;
 }
 
-export function createControl({ peer, propose, id, ports, clock, log, logError }: PeerHost): PeerControl {
+export function createControl(
+  { peer, propose, id, ports, clock, log, logError }: PeerHost,
+  memory: () => MeasuredMemory,
+): PeerControl {
   const scores = new PluginScores({
     view: peer.view,
     ask: (plugin, question) => ports().score(plugin, question),
@@ -27,6 +31,7 @@ export function createControl({ peer, propose, id, ports, clock, log, logError }
   });
   const control = new Control({
     scores,
+    memory,
     volumes: () => ports().volumePlanner,
     view: peer.view,
     propose,

@@ -7,6 +7,7 @@ import { handleUpgrade } from '../api/handle.ts';
 import { planDryRun } from '../control/scheduler/dry-run.ts';
 import { planLoss } from '../control/scheduler/loss.ts';
 import { planRebalance } from '../control/scheduler/rebalance.ts';
+import type { PlanningFacts } from '../control/scheduler/scheduler.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
 import type { FeatureHost } from '../feature.ts';
 import { metricsOf } from '../metrics.ts';
@@ -34,9 +35,10 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
   const { peer, bodies } = host;
   const { storage, transport, control, dispatcher, features } = parts;
   const { access, registrar, locking } = parts.security;
-  const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
+  const { memory } = dispatcher.usage;
+  const schedulingFacts = (): PlanningFacts => {
     const mayControl = peer.controlTerm() !== undefined; // Only the leader tracks sessions.
-    return { liveNodes: mayControl ? control.liveNodes : undefined, wallMs: systemClock.wallMs() };
+    return { liveNodes: mayControl ? control.liveNodes : undefined, wallMs: systemClock.wallMs(), memory };
   };
   return buildApi({
     routeTable,
@@ -59,6 +61,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     logs: dispatcher,
     usage: dispatcher.usage,
     planner: {
+      memory,
       dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),
       loss: (node, failovers) => planLoss(peer.view, node, { ...schedulingFacts(), failovers }),
       rebalance: () => planRebalance(peer.view, schedulingFacts()),

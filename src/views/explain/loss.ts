@@ -26,7 +26,7 @@ const about = (names: readonly string[], text: (names: string) => string): reado
 
 /** No: something stays down until a user acts. Mostly: everything returns by itself, but not completely. */
 export function verdictOf(plan: LossResponse): Verdict {
-  const { placement, volumes = [], continuing = [], ending = [], quorum, address } = plan;
+  const { placement, volumes = [], continuing = [], ending = [], crowded = [], quorum, address } = plan;
   const volumesThat = (outcome: PlannedVolume['outcome']): readonly string[] =>
     volumes
       .filter((one) => one.outcome === outcome && one.losesNothing !== true)
@@ -54,6 +54,10 @@ export function verdictOf(plan: LossResponse): Verdict {
   const losses = [
     ...about(volumesThat('failsOver'), (names) => `${names} would lose the writes since the last copy`),
     ...about(unplaced, (names) => `${names} would have fewer replicas`),
+    ...about(
+      crowded.map(({ node }) => node),
+      (names) => `${names} would be short of memory`,
+    ),
   ];
   if (losses.length > 0) return { answer: 'mostly', reason: losses.join('; ') };
   const interrupted = moving.filter((name) => !continuing.includes(name));

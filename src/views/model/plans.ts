@@ -41,7 +41,11 @@ export function movesText(response: Fetched<readonly PlannedMove[]>): readonly T
   if (response === undefined) return [{ text: 'planning the moves', tone: 'dim' }];
   if ('error' in response) return [{ text: response.error, tone: 'bad' }];
   const count = response.value.length;
-  if (count === 0) return [{ text: 'nodes are balanced: nothing has to move', tone: 'good' }];
+  if (count === 0)
+    return [
+      { text: 'nodes are balanced: nothing has to move', tone: 'good' },
+      { text: 'For apps with volumes, run `orion rebalance --with-data`.', tone: 'dim' },
+    ];
   return [
     { text: `${plural(count, 'replica')} will move${count > 1 ? ', one at a time' : ''}:`, tone: 'plain' },
     ...listed(response.value.map((move) => `  ${moveText(move)}`)),

@@ -2,11 +2,12 @@
 
 import { Option } from 'clipanion';
 import type { LossResponse } from '../../../protocol/api/api.ts';
+import type { CrowdedNode } from '../../../protocol/api/dry-run.ts';
 import { predicateOf } from '../../../views/apps/survival.ts';
 import { addressText, namesText, quorumText, verdictOf } from '../../../views/explain/loss.ts';
 import { isUnavailable } from '../../../views/explain/volume-text.ts';
 import { plural } from '../../../views/model/wording.ts';
-import { printable } from '../../../views/text.ts';
+import { formatBytes, printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -18,7 +19,7 @@ export class PlanCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Simulate the loss of a node, and change nothing.',
     details:
-      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. For each volume, says which writes would be lost and whether its services would wait, and for each app, whether it survives. Also checks the quorum and the shared address. The answer is `no` if something would stay down until you act, and `mostly` if recent writes or some replicas would be lost. Exits with status 1 for `no`, and if a replica would fit on no node.',
+      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. For each volume, says which writes would be lost and whether its services would wait, and for each app, whether it survives. Also checks the quorum and the shared address. The answer is `no` if something would stay down until you act, and `mostly` if recent writes or some replicas would be lost, or a node would be short of memory. Exits with status 1 for `no`, and if a replica would fit on no node.',
     examples: [['Can pi-2 be switched off?', '$0 plan --lose pi-2']] as [string, string][],
   };
 
@@ -27,7 +28,7 @@ export class PlanCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const response = await this.client().planLoss(this.lose);
     const unplaced = response.placement.filter(({ node }) => node === null).length;
-    const { volumes = [], apps = [] } = response;
+    const { volumes = [], apps = [], crowded = [] } = response;
     const unavailable = volumes.filter(isUnavailable).length;
     const summary = [
       unplaced === 0 ? 'every replica has a node' : `${unplaced} replica(s) fit no node`,
@@ -40,6 +41,7 @@ export class PlanCommand extends OutputCommand {
           ...placement.map(placeText),
           ...volumeLines,
           ...apps.map((app) => `${printable(`app/${app.name} ${predicateOf(app)}`)}\n`),
+          ...crowded.map(crowdedText),
           `without ${this.lose}, ${summary}\n`,
           answerText(this.lose, response),
         ].join(''),
@@ -49,6 +51,9 @@ export class PlanCommand extends OutputCommand {
     if (unplaced > 0 || verdictOf(response).answer === 'no') this.exitCode = exitFailed;
   }
 }
+
+const crowdedText = ({ node, neededBytes, memoryBytes }: CrowdedNode): string =>
+  `warning: ${node} would need about ${formatBytes(neededBytes)} of memory, and has ${formatBytes(memoryBytes)}\n`;
 
 /** Empty for peers of earlier releases, which plan only the placement. */
 function answerText(node: string, plan: LossResponse): string {

@@ -1,7 +1,7 @@
 // Why a unit would not run on other nodes. `misfitAfterFailover` decides whether it fits, and the scheduler's filters name the causes.
 
 import { nodeLabel } from '../../../model/data-facts.ts';
-import type { Node, Service } from '../../../model/objects.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { needsOf, sumOf } from '../../../model/scheduling/app.ts';
 import {
   capacityFilterNames,
@@ -12,7 +12,11 @@ import {
 import { shownNodeState } from '../../../model/scheduling/node.ts';
 import { isUnreported, unmetPaths, unmetPathText, withoutAppPaths } from '../../../model/scheduling/paths.ts';
 import { normalPath } from '../../../model/services/binding.ts';
-import { misfitAfterFailover, rivalsAfterFailover } from '../../../model/volumes/operations.ts';
+import {
+  misfitAfterFailover,
+  misfitOfUsers,
+  rivalsAfterFailover,
+} from '../../../model/volumes/operations.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { protectHint } from '../../../views/apps/survival.ts';
@@ -59,6 +63,18 @@ export function awaitedPath({ members }: Unit, name: string, { view }: SurvivalF
   return path && pending(`${name} ${unmetPathText(path)}`);
 }
 
+/** Whether its replacement already runs on another node. */
+function isDeparting({ spec }: Assignment, { view }: SurvivalFacts): boolean {
+  const successor = view.assignments.get(spec.successor ?? '');
+  return successor?.status.state === 'running' && successor.spec.node !== spec.node;
+}
+
+/** A temporary obstacle if a replica is about to free capacity on the node, as in a drain. */
+export function awaitedDeparture(name: string, facts: SurvivalFacts): Obstacle | undefined {
+  const replica = facts.view.assignmentsOfNode(name).find((one) => isDeparting(one, facts));
+  return replica && pending(`${replica.spec.service} has not left ${name} yet`);
+}
+
 /** Empty if the unit runs on one of `sites`. Otherwise the obstacles on the one that has the fewest. */
 export function misfitsOn(unit: Unit, sites: readonly string[], facts: SurvivalFacts): readonly Obstacle[] {
   let fewest: readonly Obstacle[] | undefined;
@@ -95,8 +111,13 @@ function obstaclesOn(unit: Unit, node: Node, facts: SurvivalFacts): readonly Obs
   const images = members.flatMap((member) => imageObstacle(member, name, facts) ?? []);
   const misfit = misfitAfterFailover(unit, name, rows);
   if (misfit === undefined) return images;
+  const rivals = rivalsAfterFailover(unit, name, rows);
+  const staying = rivals.filter((one) => !isDeparting(one, facts));
+  const departure = awaitedDeparture(name, facts);
+  if (departure !== undefined && misfitOfUsers(unit, name, rows, staying) === undefined)
+    return [departure, ...images];
   const open = { ...node, spec: { ...node.spec, schedulable: true } };
-  const free = freeCapacityOf(open, rivalsAfterFailover(unit, name, rows));
+  const free = freeCapacityOf(open, rivals);
   const failed = (asking: Service, isCapacity: boolean): readonly FitVerdict[] =>
     checkFit(asking, open, free).filter(
       ({ filter, passed }) => !passed && capacityFilterNames.has(filter) === isCapacity,

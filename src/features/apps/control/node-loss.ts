@@ -12,13 +12,14 @@ import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
 import { isDown } from '../../volumes/control/copies.ts';
 import type { HolderPass } from '../../volumes/control/holders.ts';
+import { afterPlacement } from '../../volumes/control/loads.ts';
 import { unreportedNodes } from '../../volumes/control/survivors.ts';
 import { directoryObstacles } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { type Forecast, forecastFailover } from './failover.ts';
 import { unfetchedImages } from './fetched-images.ts';
 import { pending } from './hints.ts';
-import { awaitedPath, misfitsOn, openNodes } from './misfits.ts';
+import { awaitedDeparture, awaitedPath, misfitsOn, openNodes } from './misfits.ts';
 import { isRunning, isWanted, replicasOf, type Unit } from './units.ts';
 
 export interface Outcome {
@@ -34,9 +35,11 @@ export function* planNodeLoss(
   holders: HolderPass,
   facts: SurvivalFacts,
 ): Generator<void, ReadonlyMap<Unit, Outcome>> {
+  const earlier = yield* facts.planLoss(node, new Map());
+  const atFailover = afterPlacement(earlier, facts);
   const forecasts = new Map<Unit, Forecast>();
   for (const unit of units) {
-    forecasts.set(unit, forecastAlone(unit, node, holders, facts)); // L1
+    forecasts.set(unit, forecastAlone(unit, node, holders, atFailover)); // L1
     yield;
   }
   const failingOver = [...forecasts].filter(
@@ -44,7 +47,7 @@ export function* planNodeLoss(
   );
   const first = failingOver.filter(([, forecast]) => isAutomatic(forecast));
   const later = failingOver.filter(([, forecast]) => !isAutomatic(forecast));
-  const automatic = yield* facts.planLoss(node, failoversOf(first));
+  const automatic = first.length === 0 ? earlier : yield* facts.planLoss(node, failoversOf(first));
   const complete =
     later.length === 0 ? automatic : yield* facts.planLoss(node, failoversOf([...first, ...later])); // L2
   for (const { service } of automatic) {
@@ -149,7 +152,13 @@ function outcomeOf(
       ...planned.flatMap((one) => one.node ?? []),
     ];
     if (planned[0] !== undefined && nodes.length === 0)
-      return { to: [], obstacles: [...obstacles, unplaced(planned[0], { node, unit }, facts)] };
+      return {
+        to: [],
+        obstacles: [
+          ...obstacles,
+          awaitedDeparture(forecast.to ?? '', facts) ?? unplaced(planned[0], { node, unit }, facts),
+        ],
+      };
     for (const one of nodes) to.add(one);
   }
   return { to: [...to], obstacles: [...obstacles, ...unfetchedImages(unit, [...to], facts.view)] };

@@ -106,7 +106,7 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
 }
 
 function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
-  const { view, states, spareBytesOf } = facts;
+  const { view, spareBytesOf } = facts;
   const members = membersIn(view);
   const units = new Map<string, Unit>();
   for (const member of members) {
@@ -141,7 +141,7 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
     units,
     homes,
     unplaced,
-    holders: new HolderPass(groupsIn(view), { view, states }, spareBytesOf),
+    holders: new HolderPass(groupsIn(view), facts, spareBytesOf),
   };
 }
 
@@ -149,12 +149,13 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
 function forecastHome(
   unit: Unit,
   fitting: readonly string[],
-  { view, states }: SurvivalFacts,
+  { view, states, memory }: SurvivalFacts,
 ): readonly string[] {
   const pass = new SchedulingPass({
     view,
     liveNodes: new Set(fitting),
     reservations: [],
+    memory,
     wallMs: states.wallMs(),
   });
   const decision = chooseNode(asStarted(unit), pass.sitesFor(unit));

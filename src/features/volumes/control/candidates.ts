@@ -5,7 +5,9 @@ import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
+import { plus, stepOf } from '../../../server/control/scheduler/load.ts';
 import { canRun, volumeEpoch, isMissing, type VolumeFacts } from './copies.ts';
+import { loadOfGroup, loadOfNode } from './loads.ts';
 import { mirrorAsCopy } from './mirror-facts.ts';
 import { copyIn } from './states.ts';
 import { laterData, survivorsOf } from './survivors.ts';
@@ -16,7 +18,7 @@ export interface Candidate extends Pick<Failover, 'to' | 'volumes'> {
   readonly time: string;
 }
 
-/** A1. The newest first; among equals, those that can run the users, and then those that are not cordoned. */
+/** A1. The newest first; among equals, those that can run the users, then those that are not cordoned, then the emptiest. */
 export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly Candidate[] {
   const { view, states } = facts;
   const uids = group.volumes.map((volume) => survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid);
@@ -34,10 +36,15 @@ export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly C
   });
   const fitness = ({ to }: Candidate): number =>
     2 * Number(canRun(group, to, view)) + Number(view.nodes.get(to)?.spec.schedulable !== false);
+  const fullness = ({ to }: Candidate): number => {
+    const node = view.nodes.get(to);
+    return node === undefined ? 0 : stepOf(node, plus(loadOfNode(to, facts), loadOfGroup(group, facts)));
+  };
   return candidates.sort(
     (a, b) =>
       newerFirst(a, b) ||
       fitness(b) - fitness(a) ||
+      fullness(a) - fullness(b) ||
       Date.parse(b.time) - Date.parse(a.time) ||
       (a.to < b.to ? -1 : 1),
   );

@@ -1,14 +1,15 @@
 // Facts about groups and their copies that several decisions share.
 
 import { agentSupports } from '../../../model/capabilities.ts';
-import type { Node, Volume } from '../../../model/objects.ts';
+import type { Assignment, Node, Volume } from '../../../model/objects.ts';
 import type { Fenced } from '../../../model/preconditions.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
 import { assumingPaths } from '../../../model/scheduling/paths.ts';
 import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
 import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
-import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
+import type { MeasuredMemory } from '../../../server/control/scheduler/load.ts';
 import type { View } from '../../../server/state/view.ts';
 import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 
@@ -16,6 +17,10 @@ import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 export interface VolumeFacts {
   readonly view: View;
   readonly states: VolumeStates;
+  /** Without it, only declared memory counts. */
+  readonly memory?: MeasuredMemory | undefined;
+  /** Only in a forecast, by node: the replicas that will have moved there by then. */
+  readonly arrivals?: ReadonlyMap<string, readonly Assignment[]>;
 }
 
 type Unfenced<Command> = Command extends Fenced ? Omit<Command, 'fence'> : never;
@@ -74,3 +79,11 @@ export function hasCurrentCopy({ volumes }: VolumeGroup, node: string, states: V
     .filter(isCopied)
     .every(({ metadata, status }) => copyIn(state, metadata)?.epoch === status.epoch);
 }
+
+/** Whether `node` has a copy that it is about to give up, and that must not count as a new one (H4 of holders.ts). */
+export const isDiscarding = (group: VolumeGroup, node: string, states: VolumeStates): boolean =>
+  group.volumes.some(isCopied) && !holdersOf(group).includes(node) && hasCurrentCopy(group, node, states);
+
+/** Ranks a node by its advantages, of which each outweighs all later ones. */
+export const meritOf = (advantages: readonly boolean[]): number =>
+  advantages.reduce((sum, one) => sum * 2 + Number(one), 0);

@@ -1,12 +1,13 @@
 // Where the volumes of a draining node can go, or why they stay. Pure.
 //
-// E1. The mirror comes first; then a holder, because it needs only the latest changes; then a node with files to reuse; then one of the same
-//     architecture; then the least used one. A node whose named disk lacks space comes last.
+// E1. The mirror comes first, unless it lacks memory. Nodes that lack space come last, and before them those of another architecture
+//     without a copy. Of the rest, the emptiest come first, so that the apps spread. Among those, a holder wins, because it needs only the
+//     latest changes, and then a node with files to reuse.
 // E2. Like the drain itself, a move waits for attempts of jobs to end.
 // E3. Only a move of running users checks that the target can run them. After that check has failed, the volumes do not leave
 //     without it, such as when the deadline has stopped the users.
 
-import type { Assignment, Node, Volume } from '../../../model/objects.ts';
+import type { Assignment, Node } from '../../../model/objects.ts';
 import { runsOnce } from '../../../model/scheduling/app.ts';
 import { holdsSlot, isEnded } from '../../../model/services/replica.ts';
 import { holdersOf } from '../../../model/volumes/groups.ts';
@@ -14,15 +15,16 @@ import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/vo
 import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
 import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
 import type { Moving } from '../../../server/control/drains.ts';
+import { isCrowded, isWorthMoving, plus, pressureOf } from '../../../server/control/scheduler/load.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
-import { canCopy, copiesWanted, type VolumeFacts } from './copies.ts';
-import { groupsIn } from './groups.ts';
+import { canCopy, copiesWanted, meritOf } from './copies.ts';
+import { groupIn, groupsIn } from './groups.ts';
+import { loadOfGroup, loadOfNode } from './loads.ts';
 import { notPrepared } from './operation-steps.ts';
-import { lacksSpace, reusesFiles } from './space.ts';
+import { lacksSpace, reusesFiles, type SpaceFacts } from './space.ts';
 
 type Outlook =
-  /** The best first. */
   | { readonly kind: 'movable'; readonly targets: readonly string[] }
   | { readonly kind: 'blocked'; readonly obstacle: string };
 
@@ -61,7 +63,6 @@ export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
   if (obstacle !== undefined) return { kind: 'blocked', obstacle };
   const others = [...view.nodes.values()]
     .filter((node) => node !== source)
-    .sort(byPreference(volumes[0], source))
     .map(({ metadata: { name: to } }) => ({
       to,
       reason: obstacleToBegin({ kind: 'move', to, volumes }, rows),
@@ -80,28 +81,39 @@ function uncheckedMove(volumes: Moving, source: Node, replicas: readonly Assignm
   return `only \`orion volume move\` moves it while its services are stopped, because ${error}`;
 }
 
-const useOf = ({ status }: Node): number => status.allocated.memory / Math.max(1, status.capacity.memory);
-
 /** Sorts the targets of a move, the best first (E1). */
-function byPreference({ status: { holders = [] } }: Volume, source: Node): (a: Node, b: Node) => number {
-  const rank = ({ metadata, status }: Node): number =>
-    (holders.includes(metadata.name) ? 0 : 2) + (status.arch === source.status.arch ? 0 : 1);
-  return (a, b) => rank(a) - rank(b) || useOf(a) - useOf(b);
-}
-
-/** The part of E1 that needs the reports of agents. */
-export function rankedBySpace(
-  targets: readonly string[],
+export function rankedTargets(
+  names: readonly string[],
   volumes: Moving,
-  facts: VolumeFacts,
+  facts: SpaceFacts,
 ): readonly string[] {
-  const rank = (node: string): number => {
-    if (volumes.some(({ status }) => status.mirror?.node === node)) return -1;
-    if (lacksSpace(volumes, node, facts)) return 3;
-    if (holdersOf({ volumes }).includes(node)) return 0;
-    return reusesFiles(volumes, node, facts) ? 1 : 2;
+  const { view } = facts;
+  const group = groupIn(view, volumes[0]);
+  const moved = loadOfGroup(group, facts);
+  const targets = names
+    .flatMap((name) => view.nodes.get(name) ?? [])
+    .map((node) => {
+      const { name } = node.metadata;
+      const load = loadOfNode(name, facts);
+      const after = plus(load, moved);
+      const isHolder = holdersOf(group).includes(name);
+      const isMirror = volumes.some(({ status }) => status.mirror?.node === name);
+      const merit = meritOf([
+        isMirror && !isCrowded(node, after),
+        isMirror || !lacksSpace(volumes, name, facts),
+        isHolder || node.status.arch === view.nodes.get(group.node)?.status.arch,
+      ]);
+      return { name, node, load, after, isHolder, merit };
+    })
+    .sort((a, b) => pressureOf(a.node, a.after) - pressureOf(b.node, b.after));
+  const convenienceOf = ({ name, node, after, isHolder, merit }: (typeof targets)[number]): number => {
+    const emptiest = targets.find((one) => one.merit === merit);
+    if (emptiest !== undefined && isWorthMoving(moved, { node, load: after }, emptiest)) return -1;
+    return meritOf([isHolder, reusesFiles(volumes, name, facts)]);
   };
-  return targets.toSorted((a, b) => rank(a) - rank(b));
+  return targets
+    .toSorted((a, b) => b.merit - a.merit || convenienceOf(b) - convenienceOf(a))
+    .map(({ name }) => name);
 }
 
 /** The last move of the volumes, if it failed during the drain of `source`. */

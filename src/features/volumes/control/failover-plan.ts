@@ -20,6 +20,7 @@ import { groupIn } from './groups.ts';
 import { copyIn } from './states.ts';
 import { laterData } from './survivors.ts';
 import {
+  byFitness,
   type Fitness,
   fitnessOf,
   type HintContext,
@@ -99,7 +100,7 @@ function optionsOf(
     };
     return usableNodes(facts)
       .map((node) => unlessCordoned(optionOn(node)))
-      .sort((a, b) => a.rank - b.rank || isOwner(a) - isOwner(b) || images(b) - images(a));
+      .sort((a, b) => byFitness(a, b) || isOwner(a) - isOwner(b) || images(b) - images(a));
   }
   const usable = usableNodes(facts);
   const candidates = candidatesOf({ ...group, volumes: copied }, facts).filter(({ to }) =>
@@ -116,7 +117,7 @@ function optionsOf(
     .map(optionWith)
     .sort(
       (a, b) =>
-        a.rank - b.rank ||
+        byFitness(a, b) ||
         isAhead(b) - isAhead(a) ||
         newerFirst(a.candidate, b.candidate) ||
         Number(b.isHome) - Number(a.isHome) ||

@@ -4,12 +4,23 @@
 //     has a current copy.
 // H3. Nothing changes while the owner is not up, because no new copy can be made then.
 // H4. A node that has orders to discard its copy becomes a holder only afterwards. That copy would otherwise count for H2.
+// H5. A new holder is the node that would be the least full after the loss of the owner. Measurements replace a holder only if the group
+//     alone has outgrown its memory, and only by a larger node, so copies never move back and forth.
+// H6. A holder whose copy a user moves leaves as in H2. It stays if its successor turns out to be unfit.
 
 import type { Node } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { obstacleToSync } from '../../../model/volumes/mirrors.ts';
 import { defaultPlace, disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
+import {
+  isCrowded,
+  type Load,
+  plus,
+  shareOf,
+  stepOf,
+  withoutEstimates,
+} from '../../../server/control/scheduler/load.ts';
 import { same } from '../../../server/state/same.ts';
 import { copyLimits } from '../limits.ts';
 import {
@@ -20,25 +31,28 @@ import {
   hasCurrentCopy,
   isDown,
   isServed,
+  meritOf,
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
+import { loadOfGroup, loadOfNode } from './loads.ts';
 import { isMixed } from './mirror-facts.ts';
-import { bytesToSend, reusesFiles, spareBytesOn, volumesOn } from './space.ts';
+import { bytesToSend, placesOf, reusesFiles, spareBytesOn, volumesOn } from './space.ts';
 
 /** What copies may still take on a node; negative if it refuses them. Undefined if it has not reported that. */
 export type SpareBytesOf = (node: string) => number | undefined;
 
-const placesOf = ({ volumes }: VolumeGroup): readonly string[] => [
-  ...new Set(volumes.map(({ spec }) => spec.disk ?? defaultPlace)),
-];
+/** While a holder is being replaced, a larger node wins over one of whose memory the group needs more than this share (H5). */
+const ampleShare = 0.5;
 
 /** One pass over all groups. It counts its own choices, so that they spread. */
 export class HolderPass {
   readonly #facts: VolumeFacts;
   readonly #spareBytesOf: SpareBytesOf;
   /** By node: the groups that it holds, and by place the size of those whose copy has yet to arrive. */
-  readonly #loads = new Map<string, { groups: number; comingBytes: Map<string, number> }>();
+  readonly #loads = new Map<string, { groups: VolumeGroup[]; comingBytes: Map<string, number> }>();
+  /** By node: the load of its own replicas. */
+  readonly #ownLoads = new Map<string, Load>();
 
   constructor(groups: readonly VolumeGroup[], facts: VolumeFacts, spareBytesOf: SpareBytesOf) {
     this.#facts = facts;
@@ -54,7 +68,12 @@ export class HolderPass {
     if (volumes.some((one) => one.status.operation !== undefined || isUnconfirmed(one, view.clusterId)))
       return [];
     const holders = this.#choose(group, owner).toSorted();
-    if (volumes.every(({ status }) => same(status.holders?.toSorted() ?? [], holders))) return [];
+    // A rise of `copies` ends the move of a copy without changing the holders.
+    const isMoveOver =
+      holders.length <= copiesWanted(group) &&
+      volumes.some(({ status }) => status.leavingHolder !== undefined);
+    if (!isMoveOver && volumes.every(({ status }) => same(status.holders?.toSorted() ?? [], holders)))
+      return [];
     return [{ kind: 'volume.holders', volumes: volumes.map(volumeEpoch), holders }];
   }
 
@@ -87,9 +106,27 @@ export class HolderPass {
     const hasCopy = (node: string): boolean => hasCurrentCopy(group, node, states);
     const fits = (node: string): boolean => this.#fits(group, node);
     const isOutranked = (node: string): boolean => !fits(node) && this.#ranked(group, owner, []).some(fits);
+    const isLeaving = (node: string): boolean =>
+      group.volumes.some(({ status }) => status.leavingHolder === node);
+    const tightness = (name: string): number => {
+      const node = this.#facts.view.nodes.get(name);
+      return Math.max(ampleShare, node === undefined ? 0 : shareOf(node, this.#measuredLoadOf(group)));
+    };
+    // The holder of a mixed group is also its mirror, which a replacement would interrupt.
+    const isOutgrown = (node: string): boolean => {
+      if (isMixed(group) || !this.#isTooSmall(group, node)) return false;
+      const [best] = this.#ranked(group, owner, present);
+      return best !== undefined && fits(best) && !this.#isTooSmall(group, best);
+    };
+    const outgrown = present.find(isOutgrown); // H5
     const staying = present
-      .filter((node) => this.#mayStay(group, node) && !isOutranked(node)) // H1
-      .toSorted((a, b) => Number(hasCopy(b)) - Number(hasCopy(a)))
+      .filter((node) => this.#mayStay(group, node) && !isOutranked(node) && node !== outgrown) // H1
+      .toSorted(
+        (a, b) =>
+          Number(isLeaving(a)) - Number(isLeaving(b)) ||
+          tightness(a) - tightness(b) ||
+          Number(hasCopy(b)) - Number(hasCopy(a)),
+      )
       .slice(0, wanted);
     const added =
       staying.length < wanted ? this.#ranked(group, owner, present).slice(0, wanted - staying.length) : [];
@@ -105,6 +142,23 @@ export class HolderPass {
     return isMixed(group)
       ? obstacleToSync(node) === undefined
       : group.volumes.every(({ status }) => status.mirror?.node !== name);
+  }
+
+  #measuredLoadOf(group: VolumeGroup): Load {
+    return loadOfGroup(group, { ...this.#facts, memory: withoutEstimates(this.#facts.memory) });
+  }
+
+  #isTooSmall(group: VolumeGroup, name: string): boolean {
+    const node = this.#facts.view.nodes.get(name);
+    return node !== undefined && isCrowded(node, this.#measuredLoadOf(group));
+  }
+
+  /** The load of `node` once `group`, and the others of its owner that the node holds, have failed over to it (H5). */
+  #loadAfterFailover(group: VolumeGroup, node: string): Load {
+    const own = this.#ownLoads.get(node) ?? loadOfNode(node, this.#facts);
+    this.#ownLoads.set(node, own);
+    const held = this.#loads.get(node)?.groups.filter((one) => one.node === group.node) ?? [];
+    return [...new Set([...held, group])].reduce((sum, one) => plus(sum, loadOfGroup(one, this.#facts)), own);
   }
 
   #mayStay(group: VolumeGroup, name: string): boolean {
@@ -140,28 +194,33 @@ export class HolderPass {
         ({ spec, status }) => status.state === 'ready' && status.leaving !== true && spec.drain === undefined,
       )
       .filter((node) => node !== owner && canCopy(node) && !holders.includes(node.metadata.name))
-      .flatMap(({ metadata: { name }, status }) => {
-        const { groups = 0, comingBytes } = this.#loads.get(name) ?? {};
+      .flatMap((node) => {
+        const { name } = node.metadata;
+        const { groups = [], comingBytes } = this.#loads.get(name) ?? {};
         if (!this.#hasSpace(group, name, (place) => comingBytes?.get(place) ?? 0)) return [];
+        const load = this.#loadAfterFailover(group, name);
         const merits = [
           this.#fits(group, name),
           canRun(group, name, view),
-          status.arch === owner.status.arch,
+          node.status.arch === owner.status.arch,
+          !this.#isTooSmall(group, name),
+          !isCrowded(node, load),
           hasCurrentCopy(group, name, states),
           reusesFiles(group.volumes, name, this.#facts),
         ];
-        return { name, groups, merit: merits.reduce((sum, one) => sum * 2 + Number(one), 0) };
+        return { name, groups: groups.length, step: stepOf(node, load), merit: meritOf(merits) };
       })
-      .sort((a, b) => b.merit - a.merit || a.groups - b.groups)
+      .sort((a, b) => b.merit - a.merit || a.step - b.step || a.groups - b.groups)
       .map(({ name }) => name);
   }
 
   #count(group: VolumeGroup, node: string): void {
-    const { groups = 0, comingBytes = new Map<string, number>() } = this.#loads.get(node) ?? {};
+    const { groups = [], comingBytes = new Map<string, number>() } = this.#loads.get(node) ?? {};
     for (const place of placesOf(group)) {
       const bytes = bytesToSend(volumesOn(place, group.volumes), node, this.#facts);
       comingBytes.set(place, (comingBytes.get(place) ?? 0) + bytes);
     }
-    this.#loads.set(node, { groups: groups + 1, comingBytes });
+    groups.push(group);
+    this.#loads.set(node, { groups, comingBytes });
   }
 }

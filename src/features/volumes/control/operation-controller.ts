@@ -17,13 +17,11 @@ import type { Controller, Propose } from '../../../server/control/leader-loop.ts
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { RowChange, View } from '../../../server/state/view.ts';
 import { operationLimits } from '../limits.ts';
-import { failedMoveOf, groupsOn, outlookOf, rankedBySpace } from './evacuation.ts';
+import { failedMoveOf, groupsOn, outlookOf, rankedTargets } from './evacuation.ts';
 import { type Observed, progressOf, type Running, stepOfOperation } from './operation-steps.ts';
-import type { VolumeStates } from './states.ts';
+import type { SpaceFacts } from './space.ts';
 
-export interface OperationControllerOptions {
-  readonly view: View;
-  readonly states: VolumeStates;
+export interface OperationControllerOptions extends SpaceFacts {
   readonly propose: Propose;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
@@ -155,7 +153,7 @@ export class OperationController implements Controller {
       const { failures = 0, untilMs = -Infinity } = this.#backoffOf(run, volumes, node) ?? {};
       const outlook = untilMs > nowMs() ? undefined : outlookOf(volumes, node, view);
       if (outlook?.kind !== 'movable') continue;
-      const to = rankedBySpace(outlook.targets, volumes, { view, states })[failures % outlook.targets.length];
+      const to = rankedTargets(outlook.targets, volumes, this.#options)[failures % outlook.targets.length];
       if (to === undefined) continue;
       return void this.#propose(run, name, { kind: 'volume.evacuate', name: volumes[0].metadata.name, to });
     }

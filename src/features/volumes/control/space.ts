@@ -2,7 +2,7 @@
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { defaultPlace, disksOf } from '../../../model/volumes/places.ts';
+import { defaultPlace } from '../../../model/volumes/places.ts';
 import type { VolumeFacts } from './copies.ts';
 import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 
@@ -36,10 +36,19 @@ export const bytesToSend = (volumes: readonly Volume[], node: string, facts: Vol
 export const spareBytesOn = (disk: string, node: string, { current }: VolumeStates): number | undefined =>
   current.get(node)?.space?.find((one) => one.disk === disk)?.spareBytes;
 
-/** Whether a named disk of `node` is too full for its share of `volumes`. */
-export const lacksSpace = (volumes: readonly Volume[], node: string, facts: VolumeFacts): boolean =>
-  disksOf(volumes).some(
-    (disk) =>
-      (spareBytesOn(disk, node, facts.states) ?? Infinity) <
-      bytesToSend(volumesOn(disk, volumes), node, facts),
-  );
+export interface SpaceFacts extends VolumeFacts {
+  /** What copies may still take in the agent's own directory. Without it, only named disks are checked. */
+  readonly spareBytesOf?: (node: string) => number | undefined;
+}
+
+/** Whether a disk of `node` is too full for its share of `volumes`. */
+export const lacksSpace = (volumes: readonly Volume[], node: string, facts: SpaceFacts): boolean =>
+  placesOf({ volumes }).some((place) => {
+    const spareBytes =
+      place === defaultPlace ? facts.spareBytesOf?.(node) : spareBytesOn(place, node, facts.states);
+    return (spareBytes ?? Infinity) < bytesToSend(volumesOn(place, volumes), node, facts);
+  });
+
+export const placesOf = ({ volumes }: { readonly volumes: readonly Volume[] }): readonly string[] => [
+  ...new Set(volumes.map(({ spec }) => spec.disk ?? defaultPlace)),
+];

@@ -17,15 +17,21 @@ import {
 } from '../../../model/volumes/operations.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { VolumeFacts } from './copies.ts';
+import { assignmentsOn } from './loads.ts';
 
 /** How well the users of a group can run on a node after a failover. */
 export interface Fitness {
   /** 0: they can. 1: after the step in `obstacle`. 2: they do not fit. */
   readonly rank: number;
+  /** They fit now, but no longer next to the arrivals of a forecast. */
+  readonly isOvertaken?: boolean;
   /** Their other volumes are there. */
   readonly isHome: boolean;
   readonly obstacle?: string;
 }
+
+export const byFitness = (a: Fitness, b: Fitness): number =>
+  a.rank - b.rank || Number(a.isOvertaken === true) - Number(b.isOvertaken === true);
 
 const noFitHint =
   'no node can run its services, so add one that can, free capacity, or change their requirements';
@@ -49,7 +55,9 @@ export function fitnessOf(group: VolumeGroup, to: string, context: HintContext, 
   const misfit = misfitAfterFailover(app, to, rows);
   if (misfit === undefined) {
     const obstacle = stepBeforeFailover(app, to, rows, facts.states.wallMs());
-    return obstacle === undefined ? { rank: 0, isHome } : { rank: 1, isHome, obstacle };
+    const later = { ...rows, assignmentsOfNode: (node: string) => assignmentsOn(node, facts) };
+    const isOvertaken = facts.arrivals?.has(to) === true && misfitAfterFailover(app, to, later) !== undefined;
+    return obstacle === undefined ? { rank: 0, isHome, isOvertaken } : { rank: 1, isHome, obstacle };
   }
   return { rank: 2, isHome, obstacle: `${misfit}: ${misfitHint(app, group, context, facts)}` };
 }

@@ -3,6 +3,7 @@
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
 import { addressWithout, quorumWithout, servicesWithout } from '../../control/machine-loss.ts';
+import { crowdedNodes } from '../../control/scheduler/crowding.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { nodeSpec } from '../spec/objects.ts';
@@ -20,12 +21,17 @@ export const nodeRoutes: readonly Handler[] = [
     if (tables.some((table) => needsLeader(context, request, table))) return call.forward();
     const cluster = await readLeaderView(context, call.readQuery().consistency);
     const quorum = cluster && quorumWithout(node, [...view.nodes.values()], cluster);
-    const { volumes, failovers } = context.ports.planVolumeLoss(name);
-    const placement = await context.turns.run(context.planner.loss(name, failovers));
+    const { planner, ports, turns } = context;
+    const earlier = await turns.run(planner.loss(name, new Map()));
+    const { volumes, failovers } = ports.planVolumeLoss(name, earlier);
+    const placement = failovers.size === 0 ? earlier : await turns.run(planner.loss(name, failovers));
+    const apps = call.isLeader() ? await ports.planAppLoss(name, context) : undefined;
+    const crowded = crowdedNodes(view, { placement, apps }, planner.memory);
     const response: LossResponse = {
       placement,
       ...(volumes.length > 0 && { volumes }),
-      ...(call.isLeader() && { apps: await context.ports.planAppLoss(name, context) }),
+      apps,
+      ...(crowded.length > 0 && { crowded }),
       ...servicesWithout(name, view, { placement, quorum }),
       quorum,
       address: addressWithout(name, view),
@@ -49,9 +55,15 @@ export const nodeRoutes: readonly Handler[] = [
     return write({ kind: 'node.label', labels, ...target });
   }),
 
-  handle(nodeSpec.rebalance, async ({ context, reply, readView }) => {
+  handle(nodeSpec.rebalance, async ({ context, request, reply, readView, isLeader, forward }) => {
     await readView();
-    const response: RebalanceResponse = { moves: await context.turns.run(context.planner.rebalance()) };
+    if (needsLeader(context, request, 'service')) return forward();
+    const { planner, ports, turns } = context;
+    const moves = await turns.run(planner.rebalance());
+    const response: RebalanceResponse = {
+      moves,
+      ...(isLeader() && (await turns.run(ports.planDataMoves(moves)))),
+    };
     return sendJson(reply, 200, response);
   }),
 ];

@@ -7,7 +7,7 @@
 //     serves. Each node is tried once.
 // P4. An app prefers the node of its running replicas, then that of its released data, then one whose engine has the
 //     networks that it joins, then, while it is down, one that has its images,
-//     then the least used one; with `binpack` in any member, the most used one.
+//     then the least used one; with `binpack` in any member, the most used one (D14 of scheduler.ts).
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
 // P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
 //     One that has vanished, or is not reported yet, stops nothing.
@@ -58,6 +58,7 @@ import {
   trialsOn,
 } from '../../../model/services/trials.ts';
 import { placeProblem } from '../../../model/volumes/places.ts';
+import { type Load, memoryRankOf } from './load.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
@@ -65,6 +66,8 @@ export interface Site {
   readonly node: Node;
   readonly free: FreeCapacity;
   readonly use: Use;
+  /** This alone includes the app. Undefined if no memory has been measured. */
+  readonly load: Load | undefined;
   readonly assignments: readonly Assignment[];
   readonly hasSession: boolean;
 }
@@ -272,11 +275,13 @@ export function chooseNode(
 const count = (nodes: readonly string[], { node }: Site): number =>
   nodes.filter((name) => name === node.metadata.name).length;
 
+const failedRank = 3;
+
 /** P7. The lowest is the best: prepared, being prepared, untried, failed. */
 function rankByTrials(replicas: readonly Assignment[]): (site: Site) => number {
   const failed = new Set(replicas.filter(isFailedTrial).map(({ spec }) => spec.node));
   return ({ node: { metadata } }) => {
-    if (failed.has(metadata.name)) return 3;
+    if (failed.has(metadata.name)) return failedRank;
     const trials = trialsOn(metadata.name, replicas);
     if (trials.length === 0) return failed.size < limits.nodesAvoidedMax ? 2 : 4;
     return trials.every(isDoneTrial) ? 0 : 1;
@@ -296,12 +301,18 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const images = ({ node }: Site): number =>
     running.length > 0 ? 0 : countPrefetched(members, node.metadata.name);
   const rank = rankByTrials(replicas);
+  // A failed trial is reported in a condition, which must not change with the measurements.
+  const memoryRank = (site: Site): number =>
+    site.load === undefined || rank(site) === failedRank
+      ? 0
+      : memoryRankOf(site.node, site.load, direction < 0);
   return (a, b) =>
     rank(a) - rank(b) ||
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
     joinable(b) - joinable(a) ||
     images(b) - images(a) ||
+    memoryRank(a) - memoryRank(b) ||
     direction * byUse(a.use, b.use) ||
     Number(b.hasSession) - Number(a.hasSession);
 }
@@ -311,5 +322,5 @@ export function claimOfApp(app: App, node: string): Claim | undefined {
   const isThere = (one: Assignment): boolean => isActiveReplica(one) && one.spec.node === node;
   const missing = needsOf(app).filter(({ replicas }) => !replicas.some(isThere));
   const service: Service | undefined = missing.length === 0 ? undefined : sumOf(app, missing);
-  return service && { service, node, appReplicas: missing.length };
+  return service && { service, node, appReplicas: missing.map(({ member }) => member) };
 }

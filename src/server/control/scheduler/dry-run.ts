@@ -22,20 +22,16 @@ import { type Slot, slotsOf } from '../services/slots.ts';
 import { claimOfApp } from './app-placement.ts';
 import { type Forecast, forecastApp } from './forecast.ts';
 import { preempt } from './preemption.ts';
-import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
+import { type Placement, type PlanningFacts, SchedulingPass, type SchedulingView } from './scheduler.ts';
 import type { Claim } from './standings.ts';
 
 /** Node evaluations per step. */
 const stepNodes = 1_000;
 
-/**
- * `liveNodes`: names of nodes with a session. Undefined on a follower, which has no sessions and treats all
- * ready nodes as live. `wallMs`: milliseconds since 1970.
- */
 export function* planDryRun(
   view: View,
   changes: readonly RowChange[],
-  { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
+  { liveNodes, wallMs, memory }: PlanningFacts,
 ): Generator<void, DryRunPlan> {
   const hypothetical = withChanges(view, changes);
   const claims = new Map<string, Claim>();
@@ -45,6 +41,7 @@ export function* planDryRun(
     reservations: [],
     claims,
     wallMs,
+    memory,
     mayPreempt: Privileges.in(view).mayPreempt,
   });
   const placement: PlannedReplica[] = [];

@@ -17,7 +17,7 @@ import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { type Forecast, forecastApp } from './forecast.ts';
 import { preempt } from './preemption.ts';
-import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
+import { type PlanningFacts, type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
 
 /** Node evaluations per step. */
 const stepNodes = 1_000;
@@ -27,10 +27,7 @@ interface Displaced {
   readonly assignment: Assignment;
 }
 
-interface LossOptions {
-  /** As in a dry run, undefined on a follower, which treats all ready nodes as live. */
-  readonly liveNodes: ReadonlySet<string> | undefined;
-  readonly wallMs: number;
+interface LossOptions extends PlanningFacts {
   /** L5. The new node, by service. */
   readonly failovers?: ReadonlyMap<string, string>;
 }
@@ -38,7 +35,7 @@ interface LossOptions {
 export function* planLoss(
   view: View,
   node: string,
-  { liveNodes, wallMs, failovers = new Map() }: LossOptions,
+  { liveNodes, wallMs, memory, failovers = new Map() }: LossOptions,
 ): Generator<void, readonly PlannedReplica[]> {
   const gone = new Set(view.assignmentsOfNode(node).filter((one) => !isEnded(one)));
   const left = without(failedOver(view, failovers), node, gone);
@@ -47,7 +44,7 @@ export function* planLoss(
   const placed: Reservation[] = [];
   const { mayPreempt } = Privileges.in(view);
   const newPass = (): SchedulingPass =>
-    new SchedulingPass({ view: left, liveNodes: live, reservations: placed, wallMs, mayPreempt });
+    new SchedulingPass({ view: left, liveNodes: live, reservations: placed, wallMs, memory, mayPreempt });
   const planned: PlannedReplica[] = [];
   let pass = newPass();
   let evaluated = 0;

@@ -1,7 +1,8 @@
-// Ranks the nodes that fit a replica, by the strategy of its service. The rules are D2, D7 and D10 of
+// Ranks the nodes that fit a replica, by the strategy of its service. The rules are D2, D7, D10 and D14 of
 // scheduler.ts.
 
 import { present, unreachable } from '../../../lib/assert.ts';
+import { rememberLast } from '../../../lib/remember-last.ts';
 import type { Node, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Score } from './plugin-scores.ts';
 import { byUse, putInOrder, type Rank, type Standing, type Use } from './standings.ts';
@@ -20,21 +21,29 @@ export function choose<T extends Ranked>(
   fitting: readonly T[],
   service: Service,
   index: number,
+  memoryRankOf: (place: T) => number = () => 0,
 ): T | undefined {
   const { strategy } = service.spec.placement;
   // Before usage, because fetching a named file takes minutes.
   const byFiles = (a: T, b: T): number =>
     filesOn(b.candidate.standing.node, service.spec) - filesOn(a.candidate.standing.node, service.spec);
+  const rankOfBest = rememberLast(memoryRankOf);
+  const byMemory = (place: T, best: T): number => memoryRankOf(place) - rankOfBest(best);
   switch (strategy) {
     case 'spread':
       return first(
         fitting,
-        (a, b) => bySpread(a, b) || byFiles(a, b) || byUse(a.candidate.use, b.candidate.use),
+        (a, b) =>
+          bySpread(a, b) || byFiles(a, b) || byMemory(a, b) || byUse(a.candidate.use, b.candidate.use),
       );
     case 'binpack':
       return first(
         fitting,
-        (a, b) => a.value.own - b.value.own || byFiles(a, b) || byUse(b.candidate.use, a.candidate.use),
+        (a, b) =>
+          a.value.own - b.value.own ||
+          byFiles(a, b) ||
+          byMemory(a, b) ||
+          byUse(b.candidate.use, a.candidate.use),
       );
     case 'roundRobin': {
       const fewest = fitting.reduce((least, { value }) => Math.min(least, value.own), Infinity);

@@ -1,7 +1,7 @@
 // Plans moves that balance the nodes, without making them. Pure: each move is planned on the result of the
 // previous one.
 // B1. Replicas move to where their service has fewer: by the values of `spreadBy`, then by nodes. When all
-//     services are balanced, they move from nodes with more replicas to nodes with fewer.
+//     services are balanced, they move from fuller nodes to emptier ones (load.ts).
 // B2. Each move improves one of these measures and worsens no earlier one, so planning terminates.
 // B3. Only settled services move, and only replicas that the scheduler may place freely and run next to a
 //     replacement.
@@ -34,25 +34,36 @@ import { isLive, isReady, isReserving, isTrial } from '../../../model/services/r
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
+import { isWorthMoving, type Load, loadOf, type MeasuredMemory, minus, plus, pressureOf } from './load.ts';
+import type { PlanningFacts } from './scheduler.ts';
 
 interface Place {
   readonly node: Node;
   free: FreeCapacity;
-  /** Replicas of all services. */
-  total: number;
+  load: Load;
+}
+
+interface Cluster {
+  readonly places: readonly Place[];
+  /** The places that may get replicas. */
+  readonly targets: readonly Place[];
+  readonly memory: MeasuredMemory | undefined;
 }
 
 /** How full a node is for a service, the most important measure first (B1). */
-type Fullness = readonly [value: number, own: number, total: number];
+type Fullness = readonly [value: number, own: number, pressure: number];
 
-/** `liveNodes` is undefined on a follower, which treats all ready nodes as live. */
 export function* planRebalance(
   view: View,
-  { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
+  { liveNodes, wallMs, memory }: PlanningFacts,
 ): Generator<void, readonly PlannedMove[]> {
   const places = [...view.nodes.values()].map((node): Place => {
     const assignments = view.assignmentsOfNode(node.metadata.name);
-    return { node, free: freeCapacityOf(node, assignments), total: assignments.filter(isReserving).length };
+    return {
+      node,
+      free: freeCapacityOf(node, assignments),
+      load: loadOf(assignments.filter(isReserving), memory),
+    };
   });
   const usable = places.filter(({ node }) => liveNodes?.has(node.metadata.name) ?? true);
   const services = [...view.services.values()].filter((service) => mayMove(service, view));
@@ -60,13 +71,13 @@ export function* planRebalance(
     services.map((service) => [service, view.assignmentsOfService(service.metadata.name)]),
   );
   const moves: PlannedMove[] = [];
-  for (let isByTotal = false; ;) {
+  for (let isByLoad = false; ;) {
     const movedBefore = moves.length;
     for (const [service, rows] of standing) {
       yield;
       const avoided = avoidedNodes(service, wallMs);
       const targets = usable.filter(({ node }) => !avoided.has(node.metadata.name));
-      const next = nextMove(service, rows, { places, targets, isByTotal });
+      const next = nextMove(service, rows, { places, targets, memory }, isByLoad);
       if (next === undefined) continue;
       const { row, from, to } = next;
       standing.set(
@@ -74,35 +85,33 @@ export function* planRebalance(
         rows.map((one) => (one === row ? moved(row, to.node) : one)),
       );
       from.free = freeWithout(from.free, row);
-      from.total -= 1;
+      from.load = minus(from.load, loadOf([row], memory));
       to.free = freeWith(to.free, service);
-      to.total += 1;
+      to.load = plus(to.load, loadOf([row], memory));
       const { service: name, index } = row.spec;
       const names = { from: from.node.metadata.name, to: to.node.metadata.name };
       moves.push({ service: name, index, assignment: row.metadata.name, ...names });
       if (moves.length === controlLimits.dryRunReplicasMax) return moves;
     }
     if (moves.length > movedBefore) continue;
-    if (isByTotal) break;
-    isByTotal = true; // B1
+    if (isByLoad) break;
+    isByLoad = true; // B1
   }
   for (const name of new Set([...view.services.values()].flatMap(({ spec }) => spec.app ?? []))) {
     yield;
-    moves.push(...moveOfApp(appOf(name, view), { places, targets: usable }));
+    moves.push(...moveOfApp(appOf(name, view), { places, targets: usable, memory }));
   }
   return moves.slice(0, controlLimits.dryRunReplicasMax);
 }
 
-const isMovable = (member: Service): boolean =>
+/** Whether a member of an app is settled, and may be placed freely. */
+export const isMovable = (member: Service): boolean =>
   member.spec.placement.strategy === 'spread' &&
   member.status.bindings === undefined &&
   (isJobMember(member) || member.spec.stopped === true || resultOf(member.status.conditions) === 'complete');
 
 /** B4. Updates the places. */
-function moveOfApp(
-  app: App,
-  { places, targets }: { readonly places: readonly Place[]; readonly targets: readonly Place[] },
-): readonly PlannedMove[] {
+function moveOfApp(app: App, { places, targets, memory }: Cluster): readonly PlannedMove[] {
   const rows = app.replicas.filter(isReserving);
   const from = places.find(({ node }) => node.metadata.name === nodeOfApp(app));
   const [first] = rows;
@@ -111,15 +120,16 @@ function moveOfApp(
   if (!app.members.every(isMovable) || !rows.every((row) => isReady(row) && !runsOnce(row))) return [];
   const avoided = new Set(app.members.flatMap(({ status }) => status.appNode?.avoided ?? []));
   const needs = needsOf(app, true);
+  const load = loadOf(rows, memory);
   const [to] = targets
-    .filter(({ node, total }) => total + rows.length < from.total && !avoided.has(node.metadata.name)) // B2
+    .filter((place) => isWorthMoving(load, from, place) && !avoided.has(place.node.metadata.name)) // B2
     .filter(({ node, free }) => misfitOfApp(app, needs, node, free) === undefined)
-    .sort((a, b) => a.total - b.total);
+    .sort((a, b) => pressureOf(a.node, plus(a.load, load)) - pressureOf(b.node, plus(b.load, load)));
   if (to === undefined) return [];
   from.free = rows.reduce(freeWithout, from.free);
-  from.total -= rows.length;
+  from.load = minus(from.load, load);
   to.free = freeBeside(to.free, rows);
-  to.total += rows.length;
+  to.load = plus(to.load, load);
   const { service, index, node } = first.spec;
   return [
     { service, index, assignment: first.metadata.name, from: node, to: to.node.metadata.name, app: app.name },
@@ -148,11 +158,8 @@ const moved = (row: Assignment, node: Node): Assignment => ({
 function nextMove(
   service: Service,
   rows: readonly Assignment[],
-  {
-    places,
-    targets,
-    isByTotal,
-  }: { readonly places: readonly Place[]; readonly targets: readonly Place[]; readonly isByTotal: boolean },
+  { places, targets, memory }: Cluster,
+  isByLoad: boolean,
 ): { readonly row: Assignment; readonly from: Place; readonly to: Place } | undefined {
   const { spreadBy } = service.spec.placement;
   const valueOf = ({ metadata }: Node): string | undefined =>
@@ -168,11 +175,13 @@ function nextMove(
     const place = placeOf.get(spec.node);
     if (place !== undefined) count(place.node, 1);
   }
-  const fullness = ({ node, total }: Place, more = 0): Fullness => [
+  const fullness = ({ node, load }: Place): Fullness => [
     values.get(valueOf(node)) ?? 0,
     own.get(node.metadata.name) ?? 0,
-    total + more,
+    pressureOf(node, load),
   ];
+  const replica = loadOf([service], memory);
+  const asTarget = (place: Place): Fullness => fullness({ ...place, load: plus(place.load, replica) });
   const fitting = targets.filter(({ node, free }) => misfit(service, node, free) === undefined);
   // The fullest node of each value: if none of its replicas gains by a move, no other one there does.
   const fullest = new Map<string | undefined, Place>();
@@ -186,15 +195,17 @@ function nextMove(
     count(from.node, -1);
     let to: Place | undefined;
     for (const place of fitting) {
-      if (place !== from && (to === undefined || compare(fullness(place), fullness(to)) < 0)) to = place;
+      if (place !== from && (to === undefined || compare(asTarget(place), asTarget(to)) < 0)) to = place;
     }
-    const gain = to === undefined ? 0 : compare(fullness(to), fullness(from, -1), isByTotal); // B2
+    const spread = to === undefined ? 0 : bySpread(fullness(to), fullness(from));
     count(from.node, 1);
     const row = rows.find(({ spec }) => spec.node === from.node.metadata.name);
-    if (gain < 0 && to !== undefined && row !== undefined) return { row, from, to };
+    if (to === undefined || row === undefined || spread > 0) continue;
+    if (spread < 0 || (isByLoad && isWorthMoving(replica, from, to))) return { row, from, to }; // B2
   }
   return undefined;
 }
 
-const compare = (a: Fullness, b: Fullness, isByTotal = true): number =>
-  a[0] - b[0] || a[1] - b[1] || (isByTotal ? a[2] - b[2] : 0);
+const bySpread = (a: Fullness, b: Fullness): number => a[0] - b[0] || a[1] - b[1];
+
+const compare = (a: Fullness, b: Fullness): number => bySpread(a, b) || a[2] - b[2];

@@ -27,13 +27,18 @@
 // D12. A replica of an app goes only to the node of the app (app-placement.ts). The capacity that an app still needs there is
 //      given only to a higher priority. So is that of a service that an operation of its volume has stopped.
 // D13. The first replica of a service that is down goes to a node that has fetched its image, if one fits.
+// D14. Once memory has been measured, the share of its memory that a node would use (load.ts) ranks it before its reservations.
+// D15. The first replica of a new volume prefers a node that also fits the other services that mount it.
 
 import { groupBy } from '../../../lib/group-by.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import {
   type App,
   appOf,
+  effectivePriority,
   leadOf,
+  misfitOfApp,
+  needsOf,
   nodeOfApp,
   obstacleInApp,
   rivalsOf,
@@ -54,16 +59,17 @@ import {
 } from '../../../model/scheduling/fit.ts';
 import { bindingOf, boundNode, returnHint, splitData, unbindHint } from '../../../model/services/binding.ts';
 import { hasPrefetched } from '../../../model/services/prefetched.ts';
-import { isLive, priorityOf } from '../../../model/services/replica.ts';
+import { isActiveReplica, isLive, priorityOf } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { View } from '../../state/view.ts';
 import { isLeaving } from '../services/slots.ts';
 import { type AppDecision, waitText, decideApp, type Site, type Sites } from './app-placement.ts';
 import { type Candidate, Candidates } from './candidates.ts';
+import { type Load, loadOf, type MeasuredMemory, memoryRankOf, minus, plus } from './load.ts';
 import type { PluginScores } from './plugin-scores.ts';
 import { byScore, bySpread, choose, highestScored } from './ranking.ts';
 import { isOpen, type Place, type Reason, Search } from './search.ts';
-import { type Claim, Standings, useOf } from './standings.ts';
+import { type Claim, replicasOfClaim, Standings, useOf } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
 
@@ -112,6 +118,15 @@ export interface FullNode {
   readonly assignments: readonly Assignment[];
 }
 
+/** What a plan that changes nothing knows beyond the state. */
+export interface PlanningFacts {
+  /** Names of the nodes with a session. Undefined on a follower, which has no sessions and treats all ready nodes as live. */
+  readonly liveNodes: ReadonlySet<string> | undefined;
+  /** Milliseconds since 1970. */
+  readonly wallMs: number;
+  readonly memory?: MeasuredMemory | undefined;
+}
+
 export interface SchedulingOptions {
   readonly view: SchedulingView;
   /** Names of the nodes with a live session. The set never changes. */
@@ -125,6 +140,10 @@ export interface SchedulingOptions {
   readonly standings?: Standings;
   /** D10. Default: the strategy decides alone. */
   readonly scores?: Pick<PluginScores, 'of'> | undefined;
+  /** D14. Default: reservations decide alone. */
+  readonly memory?: MeasuredMemory | undefined;
+  /** D15. Default: each service is placed alone. */
+  readonly sharersOf?: (service: Service) => App;
   /** P6 of preemption.ts. Default: priorities decide alone. */
   readonly mayPreempt?: (preemptor: Service, victim: Service | undefined) => boolean;
 }
@@ -140,6 +159,8 @@ export class SchedulingPass {
   /** The node that each new volume got in this pass, by its name (D11). */
   readonly #volumeNodes = new Map<string, string>();
   readonly #decisions = new Map<string, AppDecision>();
+  /** By node: the load of the replicas in the view. */
+  readonly #loads = new Map<string, Load>();
   #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
 
   constructor(options: SchedulingOptions) {
@@ -263,6 +284,7 @@ export class SchedulingPass {
 
   /** The nodes as they would be without `app`. */
   sitesFor(app: App): Sites {
+    const needed = needsOf(app, true).map(({ member }) => member);
     const on = (name: string): Site | undefined => {
       const candidate = this.#all().on(name);
       if (candidate === undefined) return undefined;
@@ -275,13 +297,24 @@ export class SchedulingPass {
         freeCapacityOf(node, assignments),
       );
       const replicas = claims.reduce(
-        (sum, { appReplicas = 1 }) => sum + appReplicas,
+        (sum, claim) => sum + replicasOfClaim(claim).length,
         placed.length + assignments.filter(isLive).length,
       );
       return {
         node,
         free,
         use: useOf(node, free, replicas),
+        load:
+          this.#memory &&
+          loadOf(
+            [
+              ...assignments.filter(isActiveReplica),
+              ...placed,
+              ...claims.flatMap(replicasOfClaim),
+              ...needed,
+            ],
+            this.#memory,
+          ),
         assignments,
         hasSession: this.#options.liveNodes.has(name),
       };
@@ -312,7 +345,12 @@ export class SchedulingPass {
   }
 
   #permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
-    if (service.spec.app === undefined) return permitted(places, service, index);
+    if (service.spec.app === undefined) {
+      const shared = this.#nodesForSharers(service, index);
+      return shared.size === 0
+        ? permitted(places, service, index)
+        : places.filter((place) => shared.has(nameOf(place)));
+    }
     const node = this.#nodeInApp(service.spec.app);
     return places.filter((place) => nameOf(place) === node);
   }
@@ -341,16 +379,14 @@ export class SchedulingPass {
   }
 
   #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
-    const { placement, everyNode, namedFiles } = service.spec;
+    const { placement, everyNode, namedFiles, volumes } = service.spec;
     const isScored = this.#options.scores?.of(service) !== undefined;
     const hasNode =
       everyNode === true ||
       (service.spec.app ?? service.status.volumes ?? bindingOf(service, wanted.index)) !== undefined;
-    return placement.strategy !== 'spread' ||
-      hasNode ||
-      isScored ||
-      namedFiles !== undefined ||
-      prefersImage(search, service)
+    const hasPreference =
+      isScored || prefersImage(search, service) || (namedFiles ?? volumes ?? this.#memory) !== undefined;
+    return placement.strategy !== 'spread' || hasNode || hasPreference
       ? this.#best(search, search.usable(), service, wanted)
       : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
   }
@@ -364,8 +400,77 @@ export class SchedulingPass {
       ? places.filter((one) => hasPrefetched(service, nameOf(one)))
       : [];
     return this.#withoutReplaced(search, service, wanted, () =>
-      choose(highestScored(withImage.length > 0 ? withImage : places, score), service, index),
+      choose(
+        highestScored(withImage.length > 0 ? withImage : places, score),
+        service,
+        index,
+        this.#memoryRanks(service, wanted),
+      ),
     );
+  }
+
+  /** D15. Empty if the rule does not apply, or no node fits them all. Preemption counts only if no node fits without it. */
+  #nodesForSharers(service: Service, index: number): ReadonlySet<string> {
+    const { view, sharersOf } = this.#options;
+    const isNew =
+      service.spec.volumes !== undefined &&
+      (service.status.volumes ?? bindingOf(service, index)) === undefined;
+    const sharers = isNew ? sharersOf?.(service) : undefined;
+    if (sharers === undefined || sharers.members.length < 2) return new Set();
+    const needs = needsOf(sharers, true);
+    const yields = ({ spec }: Assignment): boolean => {
+      const victim = view.services.get(spec.service);
+      const outranks = (one: Service): boolean =>
+        priorityOf(one) > effectivePriority(victim, view) && this.mayPreempt(one, victim);
+      return spec.workload.restart !== 'never' && sharers.members.every(outranks);
+    };
+    const sites = this.sitesFor(sharers)
+      .all()
+      .filter(({ node }) => !this.#troubledNodes(service).has(node.metadata.name));
+    const fitting = (freeOn: (site: Site) => FreeCapacity): ReadonlySet<string> =>
+      new Set(
+        sites
+          .filter((site) => misfitOfApp(sharers, needs, site.node, freeOn(site)) === undefined)
+          .map(({ node }) => node.metadata.name),
+      );
+    const now = fitting(({ free }) => free);
+    return now.size > 0
+      ? now
+      : fitting(({ free, assignments }) => assignments.filter(yields).reduce(freeWithout, free));
+  }
+
+  /** Undefined until something has been measured (D14). */
+  get #memory(): MeasuredMemory | undefined {
+    const { memory } = this.#options;
+    return memory?.averageBytes === 0 ? undefined : memory;
+  }
+
+  /** Ranks a place by its load with one more replica of `service` (D14). */
+  #memoryRanks(service: Service, { replaced }: Wanted): ((place: Place) => number) | undefined {
+    const memory = this.#memory;
+    if (memory === undefined) return undefined;
+    const { app, placement } = service.spec;
+    const leaving = byNode(replaced.filter(isActiveReplica));
+    return ({
+      candidate: {
+        standing: { name, node },
+        placed,
+      },
+    }) => {
+      const stored =
+        this.#loads.get(name) ??
+        loadOf(this.#options.view.assignmentsOfNode(name).filter(isActiveReplica), memory);
+      this.#loads.set(name, stored);
+      const claimed = this.#claimsAgainst(name, { app, priority: priorityOf(service) }).flatMap(
+        replicasOfClaim,
+      );
+      const staying = minus(stored, loadOf(leaving.get(name) ?? [], memory));
+      return memoryRankOf(
+        node,
+        plus(staying, loadOf([...placed, ...claimed, service], memory)),
+        placement.strategy === 'binpack',
+      );
+    };
   }
 
   /** D4: while `evaluate` runs, replicas that are to be replaced do not count. */

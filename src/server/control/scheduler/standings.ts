@@ -148,6 +148,9 @@ export function useOf({ status: { capacity } }: Node, free: FreeCapacity, replic
 export interface Claim {
   readonly service: Service;
   readonly node: string;
-  /** Present in the claim of an app (D12 of scheduler.ts): `service` is the sum of this many replicas. */
-  readonly appReplicas?: number;
+  /** Present in the claim of an app (D12 of scheduler.ts): `service` is the sum of one replica of each of these. */
+  readonly appReplicas?: readonly Service[];
 }
+
+export const replicasOfClaim = ({ service, appReplicas }: Claim): readonly Service[] =>
+  appReplicas ?? [service];
