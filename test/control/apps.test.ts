@@ -1,11 +1,13 @@
 // An app (`together: true`) is placed, moved and preempted as one.
 
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
+import { controlLimits } from '../../src/server/control/limits.ts';
 import { rolloutKey } from '../../src/server/control/plan.ts';
 import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
+import { SchedulingPass } from '../../src/server/control/scheduler/scheduler.ts';
 import { hasAppMoved } from '../../src/views/explain/move-progress.ts';
 import { type Why, whyOf } from '../../src/views/explain/why.ts';
 import { applyingApp, AppWorld, type Members } from './app-world.ts';
@@ -409,4 +411,22 @@ test('a dry run plans the whole app, and warns of a move', async () => {
   expect(plan({ web: cpu(5) })).toMatchObject({
     placement: [{ node: null, reason: expect.stringContaining('app shop') }],
   });
+});
+
+test('members start although planning their apps takes longer than a turn', async () => {
+  const world = new AppWorld();
+  const decisions = vi.spyOn(SchedulingPass.prototype, 'decisionOn');
+  onTestFinished(() => {
+    world.control.stop();
+    decisions.mockRestore();
+  });
+  let nowMs = world.now;
+  const plannedMs = (): number => decisions.mock.calls.length * controlLimits.controlTurnMs;
+  Object.defineProperty(world, 'now', {
+    get: () => nowMs + plannedMs(),
+    set: (ms: number) => void (nowMs = ms - plannedMs()),
+  });
+  for (const name of ['a', 'b']) world.run(applyingApp({ [name]: {} }, { name }));
+  await world.settle();
+  expect(world.created).toHaveLength(2);
 });

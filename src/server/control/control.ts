@@ -331,19 +331,29 @@ export class Control {
 
   #enqueueAll(run: Run): void {
     const { view } = this.#options;
-    for (const { metadata } of view.services.values()) run.queue.add(metadata.name);
+    this.#enqueue(
+      run,
+      Array.from(view.services.values(), ({ metadata }) => metadata.name),
+    );
     this.#enqueueJobs(run);
   }
 
   #enqueueJobs(run: Run): void {
     const { view, wallMs, nowMs } = this.#options;
     run.clockOffsetMs = wallMs() - nowMs();
-    for (const { metadata } of view.table('job').values()) run.queue.add(serviceNameOf(metadata.name));
-    this.#wake(run);
+    this.#enqueue(
+      run,
+      Array.from(view.table('job').values(), ({ metadata }) => serviceNameOf(metadata.name)),
+    );
   }
 
   #enqueue(run: Run, names: Iterable<string>): void {
-    for (const name of names) run.queue.add(name);
+    for (const name of names) {
+      run.queue.add(name);
+      // K11. If each turn added the apps again, many of them would leave no time for their members.
+      const app = this.#appOf(name);
+      if (app !== undefined) run.queue.add(keyOfApp(app));
+    }
     this.#wake(run);
   }
 
@@ -359,10 +369,6 @@ export class Control {
 
   #work(run: Run): void {
     if (run.commandsInFlight > controlLimits.controlCommandsMax / 2) return; // K4: resumes when a command settles
-    for (const name of run.queue) {
-      const app = this.#appOf(name);
-      if (app !== undefined) run.queue.add(keyOfApp(app)); // K11
-    }
     const names = this.#byPriority(run);
     const endMs = this.#options.nowMs() + controlLimits.controlTurnMs;
     const pass = this.#schedulingPass(run);
