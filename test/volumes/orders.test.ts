@@ -192,6 +192,25 @@ test('with automatic failover, a node acknowledges the fence only for replicas t
   await owner.leader.status('second', { reason: 'COMPLETED' });
 });
 
+test('a replica that crashes during an outage restarts within its long lease', async () => {
+  const [owner] = await withData();
+  const program = script(
+    `require('fs').appendFileSync(process.env.ORION_VOLUME_DB + '/rows', 'y'); setInterval(() => {}, 1e6)`,
+    { volumes: [{ volume: 'db' }] },
+  );
+  owner.leader.desire({ ...owner.replica('long', program), onIsolation: 'stop', leaseSeconds: 300 });
+  order(owner, { ...group, fence: 'fence-1' });
+  const { pid } = await owner.leader.status('long', { state: 'running' });
+  await reported(owner, 'the fence', ({ fences }) => fences.includes('fence-1'));
+  await until('it has written', () => rowsIn(owner.data) === 'xy');
+  const { length } = owner.leader.hellos;
+  owner.leader.greet = (socket) => socket.close();
+  owner.leader.drop();
+  await until('the session has ended', () => owner.leader.hellos.length > length);
+  process.kill(pid!, 'SIGKILL');
+  await until('it has started again', () => rowsIn(owner.data) === 'xyy');
+});
+
 test('a new owner without its disk reports the volume as missing, and promotes its copy once the disk is back', async () => {
   const holder = await withCopy();
   const [link, disk] = [join(holder.dataDir, 'volumes'), temporaryDirectory()];

@@ -5,6 +5,7 @@
 // C2. Copies and promotions go on from saved orders. Tasks wait for a leader's, since theirs may have ended.
 // C3. Nothing starts on a volume that the orders call outdated, or whose workloads a move, restore or import has stopped.
 // C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
+//     But a replica that was running on a long lease when the session ended may restart, since any successor waits for that lease.
 // C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
 // C6. The files decide over the orders: a volume with a fault neither runs nor is copied (places/faults.ts).
 
@@ -82,6 +83,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #source: 'disk' | 'earlier' | 'session' = 'disk';
   /** When the last assignments came from a leader that sends orders. */
   #assignmentsMs = -Infinity;
+  /** Between two sessions: the uids of the volumes on which replicas may restart (C4). */
+  #leased: readonly string[] = [];
   #witnesses: readonly Witness[] = [];
   #diskErrors = 0;
   #phase: 'new' | 'running' | 'closed' = 'new';
@@ -220,12 +223,19 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   }
 
   onWelcome(): void {
+    this.#leased = [];
     this.#reporter.reset();
     this.onChange();
   }
 
   onSessionEnd(): void {
-    if (this.#source === 'session') this.#source = 'earlier';
+    if (this.#source !== 'session') return;
+    this.#source = 'earlier';
+    this.#leased = this.#options
+      .supervisor()
+      .running.flatMap(({ assigned: { leaseSeconds, volumes = [] } }) =>
+        leaseSeconds === undefined ? [] : volumes.map(({ uid }) => uid),
+      );
   }
 
   onAssignments(): void {
@@ -374,7 +384,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     // The first orders of a session may name a copy that is ahead.
     const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces(this.#options));
     const isInDoubt = ownership.has(claim)
-      ? ownership.isHandedOver(name) || (needsOrders && this.#source !== 'session')
+      ? ownership.isHandedOver(name) ||
+        (needsOrders && this.#source !== 'session' && !this.#leased.includes(uid))
       : volume === undefined && mayGetOrders;
     return isInDoubt ? `the leader to confirm that its volume ${name} is on this node` : undefined;
   }

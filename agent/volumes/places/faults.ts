@@ -4,7 +4,7 @@
 // F2. A disk that has only turned read-only is still copied, once more after the replicas have ended. So a failover loses nothing.
 // F3. After the agent's start, or the return of the place, nothing starts until the copier has asked the holders what they have.
 //     That needs no leader. The wait is bounded, since a holder may be down.
-// F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer than a lease: by then
+// F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer than the short lease: by then
 //     the leader has the new report, or the node counts as cut off.
 
 import { isDeepStrictEqual } from 'node:util';
