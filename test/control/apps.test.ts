@@ -424,7 +424,9 @@ test('members start although planning their apps takes longer than a turn', asyn
   const plannedMs = (): number => decisions.mock.calls.length * controlLimits.controlTurnMs;
   Object.defineProperty(world, 'now', {
     get: () => nowMs + plannedMs(),
-    set: (ms: number) => void (nowMs = ms - plannedMs()),
+    set: (ms: number) => {
+      nowMs = ms - plannedMs();
+    },
   });
   for (const name of ['a', 'b']) world.run(applyingApp({ [name]: {} }, { name }));
   await world.settle();
