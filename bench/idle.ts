@@ -76,10 +76,14 @@ async function start(cluster: Cluster, build: string): Promise<void> {
   await cluster.ready();
 }
 
-/** Takes the variables of a systemd unit, except those that describe an installation. */
 export function applyUnit(program: Program, path: string): void {
+  program.env = variablesOfUnit(path);
+}
+
+/** The variables of a systemd unit, except those that describe an installation. */
+export function variablesOfUnit(path: string): Record<string, string> {
   const lines = readFileSync(path, 'utf8').matchAll(/^Environment="?(?!ORION_)(\w+)=([^"\n]*)/gm);
-  program.env = Object.fromEntries([...lines].map((line) => line.slice(1)));
+  return Object.fromEntries([...lines].map((line) => line.slice(1)));
 }
 
 async function measure(cluster: Cluster, build: string): Promise<object[]> {

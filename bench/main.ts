@@ -12,6 +12,7 @@ import { benchCost } from './cost/cost.ts';
 import { benchCrossing } from './crossing.ts';
 import { benchFailover } from './failover.ts';
 import { benchFlood } from './flood.ts';
+import { benchHomelab } from './homelab/homelab.ts';
 import { benchIdle } from './idle.ts';
 import { benchLocked } from './locked.ts';
 import { benchLostBox } from './lost-box.ts';
@@ -69,6 +70,10 @@ const benches: Readonly<
   crossing: { usage: 'crossing', run: benchCrossing },
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
+  homelab: {
+    usage: 'homelab [rest] [boot] [plug] [--apps COUNT] [--seconds SECONDS] | homelab slow',
+    run: () => benchHomelab(process.argv.slice(3)),
+  },
   idle: { usage: 'idle [SECONDS] [BUILD...]', run: () => benchIdle(count(120), process.argv.slice(4)) },
   locked: { usage: 'locked [PAIRS] [FAILOVERS]', run: () => benchLocked(count(5), count(20, 4)) },
   loss: {

@@ -28,6 +28,16 @@ mount --bind -o ro /proc/sys/kernel /proc/sys/kernel
 for directory in /opt /usr/local /etc/docker; do [ ! -d $directory ] || mount -t tmpfs none $directory; done
 exec dockerd "$@"`;
 
+export const dockerdCommand = [
+  'unshare',
+  '--mount',
+  '--propagation=slave',
+  'sh',
+  '-ec',
+  startScript,
+  packages,
+] as const;
+
 export class TestDocker {
   readonly directory: string;
   readonly socket: string;
@@ -36,11 +46,9 @@ export class TestDocker {
   private constructor(box: Box, usesContainerdStore: boolean) {
     this.directory = fs.mkdtempSync(join(box.directory, 'orion-docker-'));
     this.socket = join(this.directory, 'socket');
-    const shell = [...box.prefix, 'unshare', '--mount', '--propagation=slave', 'sh', '-ec'];
     const [program, ...args] = [
-      ...shell,
-      startScript,
-      packages,
+      ...box.prefix,
+      ...dockerdCommand,
       `--host=unix://${this.socket}`,
       `--data-root=${join(this.directory, 'root')}`,
       `--feature=containerd-snapshotter=${usesContainerdStore}`,

@@ -56,9 +56,14 @@ export class Registry {
   asksForLogin = true;
 
   /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. */
-  static async open(tar: string, options: ImageOptions = {}, port = 0): Promise<Registry> {
+  static async open(
+    tar: string,
+    options: ImageOptions = {},
+    port = 0,
+    host = '127.0.0.1',
+  ): Promise<Registry> {
     const registry = new Registry(tar, options);
-    registry.#server.listen(port, '127.0.0.1');
+    registry.#server.listen(port, host);
     await once(registry.#server, 'listening');
     return registry;
   }
