@@ -257,8 +257,7 @@ export class ContainerRuntime implements Runtime {
 
   signal(assigned: Assigned, handle: Handle, asked: NodeJS.Signals): boolean {
     if (!isAlive(handle)) return false;
-    const live = this.#live.get(assigned.assignmentId);
-    if (live !== undefined) live.isStopping = true;
+    this.#live.get(assigned.assignmentId)?.onSignal();
     const ofImage =
       asked === 'SIGTERM' ? this.#containers.useOf(assigned.assignmentId)?.stopSignal : undefined;
     const signal = ofImage ?? asked;

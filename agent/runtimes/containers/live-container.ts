@@ -12,10 +12,11 @@ import { wasKilledByMachine } from '../oom-log.ts';
 import { isAlive } from '../process/process-table.ts';
 import type { Handle } from '../runtime.ts';
 import { type ContainerEnd, type ContainerRun, memoryKills, writeRun } from './container-run.ts';
+import { ExitPoll } from './exit-poll.ts';
 import { wasInterrupted } from './interruption.ts';
 import type { LogCopy } from './log-copy.ts';
 
-/** Interval for polling the process. */
+/** Interval for polling the engine. */
 const pollMs = 50;
 /** How long an OOM-killed process may linger. */
 const dyingMs = 2_000;
@@ -61,8 +62,8 @@ export class LiveContainer {
   readonly #options: LiveOptions;
   /** Resolves when its exit status and all its output are known, or cannot be found out. */
   readonly over: Promise<void>;
-  /** It was asked to stop. */
-  isStopping = false;
+  readonly #poll = new ExitPoll();
+  #isStopping = false;
   #isOver = false;
   #end: ContainerEnd | undefined;
   #isDropped = false;
@@ -76,8 +77,18 @@ export class LiveContainer {
     this.handle = options.handle;
     this.#options = options;
     this.#memoryKills = options.run.memoryKills ?? 0;
-    options.logs.follow();
+    options.logs.follow(() => this.#poll.hurry());
     this.over = this.#watch();
+  }
+
+  /** It was asked to stop. */
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
+  onSignal(): void {
+    this.#isStopping = true;
+    this.#poll.hurry();
   }
 
   get isOver(): boolean {
@@ -103,7 +114,7 @@ export class LiveContainer {
         this.#memoryKills = latest.kills;
         latest = { atMs: performance.now(), kills: memoryKills() };
       }
-      await sleep(pollMs, undefined, { ref: false });
+      await this.#poll.next();
     }
     const exit = await this.#retry(() => this.#askEnd());
     await this.#retry(async () => {

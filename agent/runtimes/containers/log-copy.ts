@@ -35,9 +35,9 @@ export class LogCopy {
     this.#file = new LogPositionFile(options.positionFile);
   }
 
-  /** Copies the output while the container runs (L1). */
-  follow(): void {
-    this.#followed = this.#follow();
+  /** Copies the output while the container runs (L1). `onEnd` is called when the engine ends its stream. */
+  follow(onEnd: () => void): void {
+    this.#followed = this.#follow(onEnd);
   }
 
   stop(): void {
@@ -54,11 +54,12 @@ export class LogCopy {
     await this.#read(false);
   }
 
-  async #follow(): Promise<void> {
+  async #follow(onEnd: () => void): Promise<void> {
     const { signal } = this.#following;
     while (!signal.aborted) {
       try {
         await this.#read(true);
+        onEnd();
       } catch (error) {
         if (isStatus(error, 404)) return; // The container was removed externally.
       }

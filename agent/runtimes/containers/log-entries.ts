@@ -96,11 +96,23 @@ export async function* entriesOfFile(
         if (signal === undefined || signal.aborted) return;
         if (isReplaced) break; // The old file was read to its end after the new one appeared.
         isReplaced = statSync(path).ino !== inode;
-        if (!isReplaced) await sleep(pollMs, undefined, { signal, ref: false });
+        if (!isReplaced) await untilChanged(path, { inode, offset: offset + bytesRead }, signal);
       }
     } finally {
       await file.close();
     }
+  }
+}
+
+/**
+ * Resolves when the file no longer ends at `end`. A poll needs no thread, and those of all containers share one wake-up of the agent,
+ * so a quiet container costs little.
+ */
+async function untilChanged(path: string, end: FilePlace, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await sleep(pollMs - (Date.now() % pollMs), undefined, { signal, ref: false });
+    const { ino, size } = statSync(path);
+    if (ino !== end.inode || size !== end.offset) return;
   }
 }
 
