@@ -17,6 +17,15 @@ const logBytesMax = 16 * 1024 ** 2;
 const logCheckMs = 10_000;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
+/** These save memory, as they do in the systemd units. The user's own variables override them. */
+export function daemonVariables(
+  id: 'peer' | 'agent',
+  { MALLOC_ARENA_MAX = '1', NODE_OPTIONS = '' }: NodeJS.ProcessEnv,
+): Record<string, string> {
+  const flags = id === 'peer' ? '--v8-pool-size=1' : '--v8-pool-size=1 --max-semi-space-size=1';
+  return { MALLOC_ARENA_MAX, NODE_OPTIONS: `${flags} ${NODE_OPTIONS}`.trim() };
+}
+
 export interface TerminalOptions {
   readonly directory: string;
   /** The file that node runs as `orion`. */
@@ -86,6 +95,7 @@ export class Terminal implements Runner {
       id,
       mainFile,
       args,
+      env: daemonVariables(id, process.env),
       dataDir: join(directory, id),
       logFile,
       onExit: (how) => this.#onExit(child, how),
