@@ -24,6 +24,10 @@ export const agentLimits = {
   namesCommandMs: 20_000,
   /** A container that has made its hosts file larger gets no further names. */
   hostsFileBytesMax: 4 * MiB,
+  /** Containers that start at once. */
+  containerStartsMax: 4,
+  /** A start that takes longer no longer counts towards these. */
+  startTurnMs: 10_000,
   /** An unused cgroup of this age belongs to no start. */
   abandonedGroupMs: 60_000,
   /** From the leader's last contact with a node until its replicas with `onIsolation: stop` are asked to stop. */

@@ -20,6 +20,7 @@ import { outputRemovalStep } from './output.ts';
 import { portStep } from './port-step.ts';
 import type { PortBook } from './ports.ts';
 import { recordRemovalStep, recordStep } from './record-step.ts';
+import { StartQueue } from './start-queue.ts';
 import type { ReplicaStep } from './step.ts';
 
 export function replicaSteps(
@@ -50,6 +51,7 @@ export function replicaSteps(
     filesStep(runtimes),
     mounts,
     hookStep(hooks, records),
+    new StartQueue().step,
     pausing.step,
     // Synchronous from here on: a replica that has its run file counts as started.
     deadlineStep,

@@ -234,6 +234,7 @@ export class Supervisor {
       addImageMounts(unit, assigned);
       release(unit, assigned);
       changeDependencies(unit, assigned);
+      changePriority(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -931,6 +932,11 @@ function changeDependencies(unit: Unit, { dependencies, desired }: Assigned): vo
   if (isDeepStrictEqual(before, dependencies) || (desired === 'stopped' && dependencies === undefined))
     return;
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...(dependencies && { dependencies }) } };
+}
+
+function changePriority(unit: Unit, { priority }: Assigned): void {
+  const { assigned } = unit.replica;
+  if (assigned.priority !== priority) unit.replica = { ...unit.replica, assigned: { ...assigned, priority } };
 }
 
 /** The leader's response to `asksForVolumes`: the one change of a workload within an assignment. */

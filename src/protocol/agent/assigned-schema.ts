@@ -49,6 +49,8 @@ export const assignedSchema = z.strictObject({
   urls: z.record(z.string(), z.string()).optional(),
   /** The services that stop after it. Absent if its service is deleted, and below level 4. Older agents ignore it. */
   dependencies: z.array(z.string()).optional(),
+  /** Containers with a higher one start first. Absent if it is 0, and below level 5. Older agents ignore it. */
+  priority: z.number().optional(),
   /** Its service is in the row of shared networks, which may arrive later. Older agents ignore it. */
   isShared: z.literal(true).optional(),
   /** Only to agents with `level3`. */

@@ -50,6 +50,7 @@ import { dispatcherLimits } from './limits.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
 import type { GatewayRow } from './network.ts';
+import { reprioritizedBy } from './priorities.ts';
 import { Relay, type Upgrade } from './relay.ts';
 import { removedAttempts } from './run-logs.ts';
 import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
@@ -332,7 +333,9 @@ export class Dispatcher implements LogSource, SessionHost {
     }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
     if (this.#sessions.size === 0) return;
-    for (const [node, assigned] of changesByNode(changes, reorderedBy(changes, this.controlPlane.view))) {
+    const { view } = this.controlPlane;
+    const resent = [...reorderedBy(changes, view), ...reprioritizedBy(changes, view)];
+    for (const [node, assigned] of changesByNode(changes, resent)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
     }
     for (const [node, assignmentIds] of removedAttempts(changes))

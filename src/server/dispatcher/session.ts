@@ -46,6 +46,7 @@ import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts
 import { dispatcherLimits } from './limits.ts';
 import { LogStreams } from './log-streams.ts';
 import { withNetworking } from './network.ts';
+import { withPriority } from './priorities.ts';
 import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
@@ -535,7 +536,8 @@ export class Session implements AgentSession {
     if (!mayReceive(this.capabilities, assigned)) return [];
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
     const { view } = this.#host.controlPlane;
-    return [this.capabilities.has('level2') ? withDependencies(withNetworking(report, view), view) : report];
+    if (!this.capabilities.has('level2')) return [report];
+    return [withPriority(withDependencies(withNetworking(report, view), view), view)];
   }
 
   #sendAssignments(
