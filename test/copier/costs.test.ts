@@ -3,14 +3,17 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Hasher } from '../../agent/volumes/copier/blocks.ts';
+import { Hasher, newKey } from '../../agent/volumes/copier/blocks.ts';
+import { capture } from '../../agent/volumes/copier/capture.ts';
 import { Copies } from '../../agent/volumes/copier/copies.ts';
 import { Sender } from '../../agent/volumes/copier/sender.ts';
+import { Work } from '../../agent/volumes/copier/work.ts';
 import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
+import { OrionError } from '../../src/lib/errors.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
-import { canMount, type Disk, mountDisk } from './disks.ts';
+import { canMount, type Disk, mountDisk, stopFileSystem } from './disks.ts';
 import {
   ageStamps,
   awaitTick,
@@ -162,6 +165,37 @@ test.skipIf(!canMount('ext4'))('a large file is read once, whether it comes to r
   expect([await readings(), await readings()]).toEqual([3, 2]);
 });
 
+test.skipIf(!canMount('ext4'))(
+  'a pause without a draft is not repeated once its pass has begun',
+  async () => {
+    const rig = new Rig(mountDisk('ext4').path);
+    const { data } = rig.volume('db', { db: Buffer.alloc(32 * MiB, 1) });
+    const source = {
+      data,
+      scratch: rig.place(),
+      exclude: [],
+      key: newKey(),
+      index: undefined,
+      destinations: [],
+    };
+    const options = {
+      pausing: { writers: rig.writers, pauseMs: 600_000 },
+      work: new Work(rig.root, { reserveBytes: 0 }),
+    };
+    const [index] = (await capture([source], options)).indexes;
+    onTestFinished(watchLookups(() => overwrite(join(data, 'db'), 0, randomBytes(8))));
+    const take = vi.fn<() => Promise<never>>().mockRejectedValue(new OrionError('DISK_FULL', 'no space'));
+    await expect(
+      capture([{ ...source, scratch: rig.place(), index, destinations: [{ base: index, take }] }], {
+        ...options,
+        isPatient: true,
+        pauseLengths: { undrafted: 600_000 },
+      }),
+    ).rejects.toThrow('no space');
+    expect([rig.writers.pauses, take.mock.calls.length]).toEqual([1, 1]);
+  },
+);
+
 /** Returns the function that moves the date on. */
 function calendar(): (days: number) => void {
   let nowMs = Date.now();
@@ -197,6 +231,44 @@ describe.skipIf(!canCompare)('a regular verification', () => {
       ]);
     },
   );
+
+  for (const type of ['ext4', 'xfs', 'btrfs', 'mergerfs'] as const) {
+    test.skipIf(!canMount(type))(`finds within a week that a named disk with ${type} has died`, async () => {
+      const [rig, hdd, pass] = [newRig(), mountDisk(type), calendar()];
+      createIdentity(hdd.path);
+      findIdentity(hdd.path);
+      const volume = rig.volume('library', { film: '' });
+      fs.truncateSync(join(volume.data, 'film'), 16 * MiB);
+      const main = { disk: undefined, directory: rig.place(), kept: rig.place() };
+      const named = { disk: 'hdd', directory: join(hdd.path, 'copies'), kept: join(hdd.path, 'kept') };
+      const shelves = { main, absent: [], others: () => [named], of: () => named };
+      const copies = await Copies.open({ directory: main.directory, shelves, reserveBytes: 0 });
+      await rig.push([volume], [new TestHolder('holder', named.directory, copies)]);
+      const wholeAfter = async (days: number): Promise<number> => {
+        pass(days);
+        await copies.rounds.probe();
+        return copies.list().length;
+      };
+      expect([await wholeAfter(0), await wholeAfter(7)]).toEqual([1, 1]);
+      // With nothing left to write, the file system does not notice that its device fails.
+      for (const point of [hdd.path, ...hdd.branches]) execFileSync('sync', ['-f', point]);
+      stopFileSystem(dirname(hdd.images[0] ?? ''));
+      expect([await wholeAfter(6), await wholeAfter(1)]).toEqual([1, 0]);
+    });
+  }
+
+  test('comes once if its notes cannot be written', async () => {
+    const [rig, pass] = [newRig(), calendar()];
+    const [volume, holder] = [rig.volume('db', { file: 'text' }), await rig.holder()];
+    await rig.push([volume], [holder]);
+    fs.symlinkSync(rig.place(), `${holder.directory}.notes`);
+    const { copies } = holder;
+    expect(await copies.rounds.due()).toEqual([]);
+    pass(30);
+    expect(await copies.rounds.due()).toHaveLength(1);
+    await copies.verify(volume.uid, { isRegular: true });
+    expect(await copies.rounds.due()).toEqual([]);
+  });
 
   test('continues after a restart, with the damage that it had found', async () => {
     const [rig, pass] = [newRig(), calendar()];

@@ -203,6 +203,16 @@ test.skipIf(!canMount('xfs'))(
   },
 );
 
+test.skipIf(!canMount('ext4'))('a duplicated file inherits no default ACL from its holder', async () => {
+  const rig = new Rig(mountDisk('ext4').path);
+  const [volume, holder] = [rig.volume('db', { photo: Buffer.alloc(200_000, 1) }), await rig.holder()];
+  execFileSync('setfacl', ['-m', 'd:u:1234:rw', holder.directory]);
+  await rig.push([volume], [holder]);
+  fs.copyFileSync(join(volume.data, 'photo'), join(volume.data, 'twin'));
+  await rig.push([volume], [holder]);
+  expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
+});
+
 describe.skipIf(!canMount('btrfs'))('on btrfs', () => {
   test('a nested subvolume is copied with reflinks, and a file without copy-on-write with a spool', async () => {
     const rig = new Rig(mountDisk('btrfs').path);

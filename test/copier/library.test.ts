@@ -184,6 +184,8 @@ test('a returning node gets only the differences, and keeps the writes that only
   expect(await push()).toBeLessThan(132 * KiB);
   expect([usedMiB(holder), ...differences(volume.data, holder.dataOf(volume))]).toEqual([20]);
   expect(fs.readFileSync(join(entry, 'changed/upload/lost.jpg'), 'utf8')).toBe('only here');
+  await holder.restart();
+  expect(await holder.copies.rounds.due(), 'its verification').toHaveLength(1);
   await expectKept(holder, before);
 });
 

@@ -161,6 +161,8 @@ class Capture {
   /** With the number of volumes for which it was made. */
   #choice: (Choice & { readonly volumes: number }) | undefined;
   #isCloneRefused = false;
+  /** It stays set if a delivery fails: the destinations are then in the middle of a pass, and can take no other. */
+  #isDelivering = false;
 
   constructor(sources: readonly Source[], options: CaptureOptions) {
     this.#options = options;
@@ -199,6 +201,7 @@ class Capture {
         pauseLengths.undrafted = maxMs;
         return moment;
       } catch (error) {
+        if (this.#isDelivering) throw error;
         if (!isOrionError(error, 'TIMEOUT') && !isOrionError(error, 'DISK_FULL')) throw error;
       }
     }
@@ -429,7 +432,9 @@ class Capture {
         return gather([...targets, { base, send: counting, refuse, takesMoves, pageSums }]);
       });
     };
+    this.#isDelivering = true;
     volume.index = { ...(await gather([])), ...next };
+    this.#isDelivering = false;
     volume.isSent = true;
     volume.hasPasses = true;
   }

@@ -269,6 +269,7 @@ export class Copies {
       if ((this.#store.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
       await this.#store.remove(uid);
       const files = filesOf(this.#store.directoryOf(uid), uid);
+      this.#store.notes.noteUnread(uid);
       this.#store.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
         link(file, files.index);
         syncDirectory(files.home);

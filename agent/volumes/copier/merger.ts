@@ -67,7 +67,8 @@ export class Merger {
     const hashes = Buffer.alloc(blockCountOf(entry.size) * hashBytes);
     const source = from === undefined ? known : await this.#take({ ...entry, path: from });
     source?.hashes.copy(hashes);
-    this.isPlain &&= entry.attributes === '' && (source?.attributes ?? '') === '';
+    // A moved file may be duplicated, and then inherits a default ACL.
+    this.isPlain &&= from === undefined && entry.attributes === '' && (known?.attributes ?? '') === '';
     this.#open = { entry: { ...entry, hashes }, isKept };
     return undefined;
   }

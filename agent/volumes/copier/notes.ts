@@ -5,6 +5,7 @@
 //
 // O1. A time counts only for exactly the record that it was noted for. So a new record ends it, also one that release 0.4.0 writes,
 //     and so does the rollback of a disk.
+// O2. A reading that cannot be written, as on a full disk, still holds for this process.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -22,6 +23,8 @@ const readingSchema = z.object({
   timeMs: z.number(),
   digest: z.string(),
   isLarge: z.boolean().optional(),
+  /** When its disk last answered a probe. Default: `timeMs`. */
+  probedMs: z.number().optional(),
   /** Of a verification that has not ended: the first path that it has not read, and those before that have differed. */
   position: z.object({ path: z.string(), suspects: z.array(z.string()) }).optional(),
 });
@@ -35,6 +38,8 @@ export const withTime = (record: CopyRecord, time: string): CopyRecord => ({
 
 export class Notes {
   readonly #directory: string;
+  /** O2. By uid. */
+  readonly #readings = new Map<string, Reading>();
 
   /** `main`: the directory of the main shelf. */
   constructor(main: string) {
@@ -52,14 +57,25 @@ export class Notes {
   }
 
   readingOf(uid: string): Reading | undefined {
-    return this.#read(`${uid}.reading`, readingSchema);
+    return this.#readings.get(uid) ?? this.#read(`${uid}.reading`, readingSchema);
   }
 
   noteReading(uid: string, reading: Reading): void {
-    this.#write(`${uid}.reading`, reading);
+    this.#readings.set(uid, reading);
+    try {
+      this.#write(`${uid}.reading`, reading);
+    } catch {
+      // O2
+    }
+  }
+
+  /** Before files that were not read become a whole copy. It is then due until a verification has ended. */
+  noteUnread(uid: string): void {
+    this.noteReading(uid, { timeMs: Date.now(), digest: '', position: { path: '', suspects: [] } });
   }
 
   remove(uid: string): void {
+    this.#readings.delete(uid);
     for (const kind of ['time', 'reading'])
       fs.rmSync(join(this.#directory, `${uid}.${kind}`), { force: true });
   }

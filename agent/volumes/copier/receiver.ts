@@ -167,6 +167,7 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   // With an index, it was whole until its record was lost.
   const hasData = isDirectory(data) && fs.existsSync(index);
   if (record === undefined) store.add({ name, uid, epoch, ...(hasData && { isDamaged: true }) });
+  if (record?.reused !== undefined) store.notes.noteUnread(uid);
   await store.keeper.expire(uid);
   if (!isDirectory(data)) {
     await createDataDirectory(data);

@@ -3,20 +3,27 @@
 // V1. A small copy that has changed is read daily, and any other monthly.
 // V2. When a disk has to wake for a monthly reading, it also gets those that are half due. So they come to form one stretch.
 // V3. A restart neither repeats nor postpones a reading. An interrupted one continues at the file that it has noted last.
+// V4. Nothing else reaches a named disk whose copies do not change. So they are probed weekly, all at once (probe.ts).
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { CopyStore } from './copy-store.ts';
 import type { Reading } from './notes.ts';
+import { isUnreadable } from './probe.ts';
 import { isIndexWithin } from './sizes.ts';
 import type { Bookmark } from './verify.ts';
 import { Work } from './work.ts';
 
 const dayMs = 86_400_000;
+const weekMs = 7 * dayMs;
 const monthMs = 30 * dayMs;
 const notePositionMs = 60_000;
 
 /** A date in the future shows that the clock was set. */
-const ageOf = ({ timeMs }: Reading): number => Math.abs(Date.now() - timeMs);
+const ageOf = ({ timeMs }: Pick<Reading, 'timeMs'>): number => Math.abs(Date.now() - timeMs);
+
+const probedMsOf = ({ timeMs, probedMs }: Reading): number => probedMs ?? timeMs;
+
+type Held = VolumeId & { readonly digest: string; readonly last: Reading };
 
 export class Rounds {
   readonly #store: CopyStore;
@@ -27,17 +34,8 @@ export class Rounds {
 
   /** The copies to read now, disk by disk. */
   async due(): Promise<VolumeId[]> {
-    const disks = new Map<string, (VolumeId & { digest: string; last: Reading })[]>();
-    for (const { name, uid, whole } of this.#store.records.values()) {
-      if (whole === undefined) continue;
-      const disk = this.#store.directoryOf(uid);
-      disks.set(disk, [
-        ...(disks.get(disk) ?? []),
-        { name, uid, digest: whole.digest, last: this.#lastOf(uid) },
-      ]);
-    }
     const due: VolumeId[] = [];
-    for (const copies of disks.values()) {
+    for (const copies of this.#byDisk().values()) {
       const wakes = copies.some(({ last }) => ageOf(last) >= monthMs || last.position !== undefined);
       for (const { name, uid, digest, last } of copies) {
         const isMonthly = last.position !== undefined || (wakes && ageOf(last) >= monthMs / 2);
@@ -46,6 +44,27 @@ export class Rounds {
       }
     }
     return due;
+  }
+
+  /** V4. Marks the copies that their disk cannot read as damaged, and returns their uids. */
+  async probe(): Promise<string[]> {
+    const lost: string[] = [];
+    for (const [disk, copies] of this.#byDisk()) {
+      const isDue = copies.some(({ last }) => ageOf({ timeMs: probedMsOf(last) }) >= weekMs);
+      if (!isDue || disk === this.#store.shelves.main.directory) continue;
+      for (const { uid } of copies) {
+        if (await isUnreadable(this.#store.baseOf(uid).index)) lost.push(uid);
+        else this.#note(uid, { ...this.#lastOf(uid), probedMs: Date.now() });
+      }
+    }
+    for (const uid of lost) {
+      try {
+        this.#store.markDamaged(uid);
+      } catch {
+        // A dead disk takes no record. The mark holds in memory, and after a restart the probe is still due.
+      }
+    }
+    return lost;
   }
 
   /** V3. For one verification. */
@@ -60,8 +79,22 @@ export class Rounds {
         notedMs = Date.now();
         this.#note(uid, { ...last, position: { path, suspects: [...suspects] } });
       },
-      end: () => this.#note(uid, { timeMs: Date.now(), digest }),
+      end: () => this.#note(uid, { timeMs: Date.now(), digest, probedMs: probedMsOf(last) }),
     };
+  }
+
+  /** The whole copies, by the directory of their shelf. */
+  #byDisk(): Map<string, Held[]> {
+    const disks = new Map<string, Held[]>();
+    for (const { name, uid, whole } of this.#store.records.values()) {
+      if (whole === undefined) continue;
+      const disk = this.#store.directoryOf(uid);
+      disks.set(disk, [
+        ...(disks.get(disk) ?? []),
+        { name, uid, digest: whole.digest, last: this.#lastOf(uid) },
+      ]);
+    }
+    return disks;
   }
 
   /** A copy without a note has just arrived, or release 0.4.0 has read it daily. */
@@ -82,10 +115,6 @@ export class Rounds {
   }
 
   #note(uid: string, reading: Reading): void {
-    try {
-      if (this.#store.records.has(uid)) this.#store.notes.noteReading(uid, reading);
-    } catch {
-      // A full disk must not end a verification.
-    }
+    if (this.#store.records.has(uid)) this.#store.notes.noteReading(uid, reading);
   }
 }

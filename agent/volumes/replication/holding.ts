@@ -48,6 +48,7 @@ export class Holding {
   #held: CopierConfig['held'] = [];
   #unready: readonly string[] = [];
   readonly #loans = new Map<AbortController, readonly string[]>();
+  readonly #verifying = new Set<string>();
   readonly #discarding = new Set<string>();
   /** By uid: the last damage. It stays after its repair, so that the leader gets to see it. */
   readonly #damage = new Map<string, { readonly id: string; readonly text: string }>();
@@ -227,14 +228,17 @@ export class Holding {
     await this.#options.copies.discard(uid).finally(this.#options.onChange);
   }
 
-  /** Reads a copy in the background, while transfers go on. Never rejects. */
-  async verify({ name, uid }: VolumeId, isRegular = false): Promise<void> {
+  /** Reads a copy in the background, while transfers go on. A later round continues it if it is interrupted. Never rejects. */
+  async verify({ name, uid }: VolumeId): Promise<void> {
     const { copies, log } = this.#options;
+    if (this.#verifying.has(uid)) return;
+    this.#verifying.add(uid);
     try {
-      this.#noteDamage(uid, await copies.verify(uid, { ...verification, isRegular }));
+      this.#noteDamage(uid, await copies.verify(uid, { ...verification, isRegular: true }));
     } catch (error) {
       log({ volume: name, error: messageOf(error) }, 'failed to verify a copy');
     }
+    this.#verifying.delete(uid);
   }
 
   async #lend<Result>(
@@ -313,7 +317,10 @@ export class Holding {
   }
 
   async #verifyRegularly(): Promise<void> {
-    for (await sleep(verification.firstMs); ; await sleep(verification.everyMs))
-      for (const copy of await this.#options.copies.rounds.due()) await this.verify(copy, true);
+    const { rounds } = this.#options.copies;
+    for (await sleep(verification.firstMs); ; await sleep(verification.everyMs)) {
+      for (const uid of await rounds.probe()) this.#noteDamage(uid, 'its disk cannot read it');
+      for (const copy of await rounds.due()) await this.verify(copy);
+    }
   }
 }

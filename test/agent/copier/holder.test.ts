@@ -100,6 +100,8 @@ describe.skipIf(!canCompare)('a holder', () => {
     const last = await push();
     expect(await former.copies.adopt(earlier, volume.data, rig.sender)).toBe(false);
     expect(await former.copies.adopt(last, volume.data, rig.newSender())).toBe(true);
+    await former.restart();
+    expect(await former.copies.rounds.due()).toHaveLength(1);
     await rig.sender.forget(volume.uid);
     await former.restart();
     expect(holder.copies.list()).toMatchObject(former.copies.list());
