@@ -173,6 +173,7 @@ const spawners = new Set([
   'agent/network/proxy-process.ts',
   'agent/runtimes/static/host.ts',
   'agent/runtimes/wasm/http/wasmtime.ts',
+  'agent/shares/sentinel.ts',
   'agent/upgrades/switch-main.ts',
   'agent/volumes/copier/tracking/inotify.ts',
   'agent/volumes/devices/tunnel.ts',
@@ -217,7 +218,6 @@ const beforeOrion = /^src\/(tooling\/|features\/releases\/install-script\.ts)/;
 /** Files that call rmdir: the one that removes trees, and those that remove a single, empty directory. */
 const directoryRemovers = new Set([
   'src/platform/fs/remove-tree.ts',
-  'agent/mounts/guard.ts',
   'agent/runtimes/containers/mounted-files.ts',
   'agent/runtimes/process/cgroups.ts',
   'agent/trials/overlays.ts',
@@ -256,6 +256,18 @@ test.each([
 const directCallers = /^agent\/volumes\/(devices\/|copier\/applier|files\/install|conversion\/originals)/;
 
 const bans: readonly Ban[] = [
+  {
+    where: (file) => /^agent\/(mounts|paths|volumes\/(orders\/|space|places\/named-disks))/.test(file),
+    pattern: /\breadDiskSpace(Sync)?\(/,
+    instead: 'the path may be on a share that hangs: use `spaceOf` of agent/shares/shares.ts',
+  },
+  {
+    where: (file) =>
+      /^agent\/(checks|hooks|mounts|replicas|runtimes|usage)\//.test(file) &&
+      file !== 'agent/mounts/guard.ts',
+    pattern: /(Sync|promises\.\w+)\((\w+\.)*(workload\.path|mount\.source)\b/,
+    instead: "a user's path may be on a share that hangs: see agent/shares/shares.ts",
+  },
   {
     where: (file) => /^agent\/(volumes|volume-backups|trials)\//.test(file) && !directCallers.test(file),
     pattern: /'sync', '(-f|--file-system)'|\b(fsyncDirectorySync|writeDurably|renameSync|linkSync)\(/,

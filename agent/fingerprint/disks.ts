@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
+import { isOnShare } from '../shares/shares.ts';
 
 type Disk = MachineFacts['disks'][number];
 
@@ -22,7 +23,7 @@ export async function findDisks(root = '/'): Promise<Disk[]> {
     const [device = '', path = '', type] = line.split(' ').map(unescaped);
     // Skip network file systems, which may hang.
     const isDisk = device.startsWith('/dev/') && !/^\/dev\/(loop|ram|zram|fuse)/.test(device);
-    if (isDisk && !paths.has(device)) paths.set(device, path);
+    if (isDisk && !paths.has(device) && !isOnShare(path)) paths.set(device, path);
     if (type !== 'zfs' || device.includes('@')) continue; // Snapshots are mounted on demand.
     const [pool = ''] = device.split('/');
     const datasets = pools.get(pool) ?? new Map<string, string>();

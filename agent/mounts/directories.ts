@@ -9,6 +9,8 @@ import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { locate, networkTimeoutMs } from '../paths/locate.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
+import { callApart } from '../shares/apart.ts';
+import { isOnShare } from '../shares/shares.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
 
 export interface Owner {
@@ -28,7 +30,9 @@ export async function prepareMounts(
   { hasStarted, create }: MountOptions,
 ): Promise<string | undefined> {
   const { workload, knownData } = assigned;
-  const missing = (workload.mounts ?? []).filter(({ source }) => !fs.existsSync(source));
+  const { mounts = [] } = workload;
+  const areMissing = await Promise.all(mounts.map(({ source }) => isMissing(source)));
+  const missing = mounts.filter((_, at) => areMissing[at]);
   for (const mount of missing) {
     const { source } = mount;
     const problem = `the mount source ${source} does not exist on this node`;
@@ -48,8 +52,19 @@ export async function prepareMounts(
   return undefined;
 }
 
+const isMissing = async (path: string): Promise<boolean> =>
+  isOnShare(path)
+    ? (await locate(path, { timeoutMs: networkTimeoutMs })).kind === 'missing'
+    : !fs.existsSync(path);
+
 /** Why the replica cannot start, if a file system hangs or a `remote` source is local. Call it before checks that could block. */
-export async function findUnreachable({ workload: { mounts = [] } }: Assigned): Promise<string | undefined> {
+export async function findUnreachable({
+  workload: { runtime, path, mounts = [] },
+}: Assigned): Promise<string | undefined> {
+  if (runtime !== 'container' && isOnShare(path)) {
+    const { kind } = await locate(path, { timeoutMs: networkTimeoutMs });
+    if (kind === 'unresponsive') return `the file system of the working directory ${path} does not respond`;
+  }
   for (const { source, remote } of mounts) {
     const location = await locate(source, { timeoutMs: networkTimeoutMs });
     if (location.kind === 'unresponsive')
@@ -68,7 +83,11 @@ export async function createDirectoryAs(user: SystemUser | undefined, path: stri
 }
 
 /** Only root can give it to an `owner`. It never blocks the agent, which may have to thaw the device (D1 of volumes/devices/device.ts). */
-export async function createDirectory(path: string, owner: Owner | undefined): Promise<void> {
+export const createDirectory = (path: string, owner: Owner | undefined): Promise<void> =>
+  callApart([path], 'createDirectoryHere', createDirectoryHere, path, owner);
+
+/** Like {@link createDirectory}, but always in this process. */
+export async function createDirectoryHere(path: string, owner: Owner | undefined): Promise<void> {
   if (process.getuid?.() === 0 && hasProc) await createAsRoot(path, owner);
   else await fs.promises.mkdir(path, { recursive: true });
 }

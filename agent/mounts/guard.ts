@@ -14,8 +14,11 @@ import { join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { isWithin, mountsSetting, outermostOf } from '../../src/model/security/privileges.ts';
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
-import { quickTool, runSync } from '../../src/platform/process/run.ts';
+import { bulkTool, quickTool, run, runSync } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { callApart } from '../shares/apart.ts';
+import { hangs, reach } from '../shares/shares.ts';
+import { Turns } from '../turns.ts';
 import { overlaps, realDataOf, realPathOf } from '../volumes/paths.ts';
 
 /** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
@@ -24,8 +27,17 @@ const pathOnly = 0o1000_0000;
 const linksMax = 40;
 const mountTool = { ...quickTool, timeoutMs: 10_000 };
 
+/** G3. A pin turns private first, or its unmount would spread to the mounts below its source. */
+const releaseScript = `for pin in "$0"/*; do
+  mount --no-canonicalize --make-rprivate "$pin" && umount --no-canonicalize --internal-only --lazy "$pin"
+  rmdir "$pin" || rm -f "$pin"
+done
+rmdir "$0"`;
+
 export class MountGuard {
   readonly #directory: string;
+  /** By assignment. */
+  readonly #turns = new Turns();
 
   constructor(agentId: string, directory = '/run/orion-mounts') {
     this.#directory = join(directory, agentId);
@@ -35,51 +47,70 @@ export class MountGuard {
    * The mounts to give to the engine. Throws if one leaves the permitted directories. `engineSocket`: only an engine that runs as root
    * needs pins, and can reach them.
    */
-  mountsOf(assigned: Assigned, engineSocket: string, diskRoots: readonly string[] = []): readonly Mount[] {
-    const verified = (mount: Mount): Mount => {
-      const verify = verifierOf(mount, assigned, diskRoots);
-      if (verify === undefined) return mount;
-      const file = fs.openSync(mount.source, pathOnly); // G1
-      try {
-        const resolved = fs.readlinkSync(`/proc/self/fd/${file}`);
-        verify(resolved);
-        const needsPin = canPin() && fs.statSync(engineSocket).uid === 0;
-        return { ...mount, source: needsPin ? this.#pin(assigned.assignmentId, file) : resolved };
-      } finally {
-        fs.closeSync(file);
-      }
-    };
-    return (assigned.workload.mounts ?? []).map(verified);
+  mountsOf(
+    assigned: Assigned,
+    engineSocket: string,
+    diskRoots: readonly string[] = [],
+  ): Promise<readonly Mount[]> {
+    const pins = join(this.#directory, assigned.assignmentId);
+    return this.#turns.take([assigned.assignmentId], () =>
+      callApart(
+        sourcesOf(assigned),
+        'verifiedMounts',
+        verifiedMounts,
+        assigned,
+        pins,
+        engineSocket,
+        diskRoots,
+      ),
+    );
   }
 
-  /** G3. Removes the pins of a replica that has no container any more. */
-  release(assignmentId: string): void {
-    const directory = join(this.#directory, assignmentId);
-    if (!fs.existsSync(directory)) return;
-    for (const name of fs.readdirSync(directory)) {
-      const pin = join(directory, name);
-      if (isPinned(pin, name)) {
-        runSync(['mount', '--make-rprivate', pin], mountTool); // Or the unmount would spread to mounts below the source.
-        runSync(['umount', '--lazy', pin], mountTool);
-      }
-      if (fs.lstatSync(pin).isDirectory()) fs.rmdirSync(pin);
-      else fs.unlinkSync(pin);
+  /** Removes the pins of a replica that has no container any more. A pin may show a share that hangs, so only a shell accesses it. */
+  release(assignmentId: string): Promise<void> {
+    const pins = join(this.#directory, assignmentId);
+    return this.#turns.take([assignmentId], async () => {
+      if (fs.existsSync(pins)) await run(['sh', '-c', releaseScript, pins], bulkTool);
+    });
+  }
+}
+
+export const sourcesOf = ({ workload: { mounts = [] } }: Assigned): string[] =>
+  mounts.map(({ source }) => source);
+
+/** The work of {@link MountGuard.mountsOf}. `pins`: the replica's directory for them. */
+export function verifiedMounts(
+  assigned: Assigned,
+  pins: string,
+  engineSocket: string,
+  diskRoots: readonly string[],
+): readonly Mount[] {
+  const verified = (mount: Mount): Mount => {
+    const verify = verifierOf(mount, assigned, diskRoots);
+    if (verify === undefined) return mount;
+    const file = fs.openSync(mount.source, pathOnly); // G1
+    try {
+      const resolved = fs.readlinkSync(`/proc/self/fd/${file}`);
+      verify(resolved);
+      const needsPin = canPin() && fs.statSync(engineSocket).uid === 0;
+      return { ...mount, source: needsPin ? pinIn(pins, file) : resolved };
+    } finally {
+      fs.closeSync(file);
     }
-    fs.rmdirSync(directory);
-  }
+  };
+  return (assigned.workload.mounts ?? []).map(verified);
+}
 
-  /** G2. A pin is named after its inode, so restarts and hooks share it. */
-  #pin(assignmentId: string, file: number): string {
-    const stats = fs.fstatSync(file, { bigint: true });
-    const directory = join(this.#directory, assignmentId);
-    const pin = join(directory, inodeOf(stats));
-    if (isPinned(pin, inodeOf(stats))) return pin;
-    fs.mkdirSync(stats.isDirectory() ? pin : directory, { recursive: true, mode: 0o700 });
-    if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));
-    const bind = ['mount', '--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin];
-    runSync(bind, { ...mountTool, descriptors: [file] });
-    return pin;
-  }
+/** G2. A pin is named after its inode, so restarts and hooks share it. */
+function pinIn(directory: string, file: number): string {
+  const stats = fs.fstatSync(file, { bigint: true });
+  const pin = join(directory, inodeOf(stats));
+  if (isPinned(pin, inodeOf(stats))) return pin;
+  fs.mkdirSync(stats.isDirectory() ? pin : directory, { recursive: true, mode: 0o700 });
+  if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));
+  const bind = ['mount', '--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin];
+  runSync(bind, { ...mountTool, descriptors: [file] });
+  return pin;
 }
 
 /** Why {@link MountGuard.mountsOf} would refuse the replica now. Lets a rollout fail before the old replica stops. */
@@ -142,7 +173,10 @@ function verifierOf(
 
 function assertPermitted(source: string, resolved: string, { directories, inherited }: MountRules): void {
   const outermost = outermostOf(directories);
-  const roots = outermost.filter((one) => fs.existsSync(one)).map((one) => fs.realpathSync(one));
+  if (isWithin(resolved, outermost.map(reach))) return; // Any of the others may be a share.
+  const roots = outermost
+    .filter((one) => !hangs(one) && fs.existsSync(one))
+    .map((one) => fs.realpathSync(one));
   if (isWithin(resolved, roots)) return;
   if (inherited?.sources.includes(source) && followOldLinks(source, Date.parse(inherited.at)) === resolved)
     return;

@@ -6,10 +6,11 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Records } from '../replicas/records.ts';
 import { failure, failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
+import { callApart } from '../shares/apart.ts';
 import { diskRootsOf } from '../volumes/places/disk-records.ts';
 import { findUnreachable, prepareMounts } from './directories.ts';
 import { findUnmounted } from './expected-mounts.ts';
-import { diskProblem, mountProblem } from './guard.ts';
+import { diskProblem, mountProblem, sourcesOf } from './guard.ts';
 import { withoutSupplied } from './supplied.ts';
 
 export const mountStep = (directory: string, records: Records, runtimes: Runtimes): ReplicaStep => ({
@@ -18,7 +19,7 @@ export const mountStep = (directory: string, records: Records, runtimes: Runtime
     const assigned = withoutSupplied(replica.assigned);
     const problem =
       (await findUnreachable(assigned)) ??
-      diskProblem(assigned, diskRootsOf(directory)) ??
+      (await callApart(sourcesOf(assigned), 'diskProblem', diskProblem, assigned, diskRootsOf(directory))) ??
       (await prepareMounts(assigned, {
         hasStarted: records.hasStarted(assigned.assignmentId),
         create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
@@ -26,7 +27,13 @@ export const mountStep = (directory: string, records: Records, runtimes: Runtime
     return failureIf(
       'SPAWN_FAILED',
       problem ??
-        mountProblem(assigned, diskRootsOf(directory)) ??
+        (await callApart(
+          sourcesOf(assigned),
+          'mountProblem',
+          mountProblem,
+          assigned,
+          diskRootsOf(directory),
+        )) ??
         (await findUnmounted(directory, assigned.workload)),
     );
   },

@@ -5,6 +5,7 @@ import { dataMountsOf } from '../../src/model/services/binding.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
+import { isOnShare } from '../shares/shares.ts';
 import { withoutSupplied } from './supplied.ts';
 
 /** Undefined for a workload that has neither mounts nor an image. */
@@ -19,6 +20,7 @@ export function dataOf(assigned: Assigned, runtime: Runtime): ReplicaData | unde
 
 /** False for sockets, devices and pipes. A path that cannot be inspected counts as data. */
 function mayHoldData(path: string): boolean {
+  if (isOnShare(path)) return true;
   try {
     const stats = statSync(path);
     return stats.isDirectory() || stats.isFile();

@@ -7,7 +7,7 @@
 // S3. Hook and health check commands belong to the service, and get its variables in the same way.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Workload } from '../../src/model/objects.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
@@ -15,6 +15,7 @@ import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import { makePrivate } from '../private-directory.ts';
+import { hangs } from '../shares/shares.ts';
 import { giveDirectory, takeTree } from '../users/ownership.ts';
 import { performNowAs } from '../users/user-files.ts';
 import type { SystemUser } from '../users/users.ts';
@@ -94,7 +95,9 @@ export class SecretOpening {
   release({ assignmentId, workload }: Assigned): void {
     if (workload.usedSecrets === undefined) return;
     const directory = this.filesOf(assignmentId);
-    const files = { path: workload.path, files: workload.usedSecrets.files };
+    // A link on a share that hangs stays, and leads nowhere.
+    const reachable = workload.usedSecrets.files.filter(({ path }) => !hangs(resolve(workload.path, path)));
+    const files = { path: workload.path, files: reachable };
     if (this.#user === undefined) unlinkSecretFiles(directory, files);
     else if (workload.image === undefined && fs.existsSync(directory)) {
       performNowAs(this.#user, { kind: 'unlinkSecrets', directory, files });

@@ -19,6 +19,7 @@ import { filesDirectoryOf } from '../llm/paths.ts';
 import { shareOutputDirectory } from '../replicas/output.ts';
 import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
+import { hangs, hangsAt, reach } from '../shares/shares.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from '../volumes/paths.ts';
 import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
 import { commandAs, type SystemUser } from './users.ts';
@@ -59,8 +60,10 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
   for (const entry of take(filesDirectoryOf(path), { mode: 0o710, gid: user.gid })) takeTree(entry);
   // Without their disk, only the replicas with volumes fail. A link of another user is replaced, wherever it leads.
   const volumes = volumesDirectoryOf(path);
-  const isAway = isDiskMissing(volumes) && fs.lstatSync(volumes).uid === 0;
+  const isAway =
+    (hangs(volumes) && owner === 0) || (isDiskMissing(volumes) && fs.lstatSync(volumes).uid === 0);
   for (const entry of isAway ? [] : take(volumes, { mode: 0o710, gid: user.gid })) {
+    if (hangsAt(reach(entry))) continue;
     if (!isDirectory(entry)) takeTree(entry, 0o600);
     else {
       takeDirectory(entry, { mode: fs.lstatSync(entry).mode & 0o711 }); // The mode says whether processes use it.

@@ -6,6 +6,7 @@
 import { quote } from '../../src/lib/shell.ts';
 import { shellNames } from '../../src/model/manifest/rules.ts';
 import { dropProtection } from '../protection.ts';
+import { isOnShare } from '../shares/shares.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
 export interface Surroundings {
@@ -40,12 +41,12 @@ export function shellVariablesOf(environment: Surroundings['environment']): read
 /** Opening /dev/stderr by name checks the owner of the pipe or terminal, which root created. */
 const shareOutputScript = 'if [ -p /dev/stderr ] || [ -t 2 ]; then chown "$0" /dev/stderr; fi; exec "$@"';
 
-/** Without a user, the prefix is empty and nothing changes. */
+/** Without a user, only a directory on a share needs a prefix: `spawn` blocks until its child has entered `cwd`. */
 export function invocationAs(user: SystemUser | undefined, options: InvocationOptions): Invocation {
   const { cwd, environment, secretNames = [], reportFile } = options;
-  if (user === undefined) return { prefix: [], cwd, environment };
+  if (user === undefined && !isOnShare(cwd)) return { prefix: [], cwd, environment };
   const variables = Object.entries(environment).filter(([name]) => !shellNames.test(name));
-  const names = [...variables.map(([name]) => name), ...secretNames];
+  const names = user === undefined ? [] : [...variables.map(([name]) => name), ...secretNames];
   const invalid = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (invalid !== undefined) throw new Error(`"${invalid}" is not a valid variable name`);
   const script = [
@@ -62,6 +63,7 @@ export function invocationAs(user: SystemUser | undefined, options: InvocationOp
     'exec "$@"',
   ].join('\n');
   const asUser = commandAs(user, ['/bin/sh', '-c', script, 'orion', cwd, ...shellVariablesOf(environment)]);
+  if (user === undefined) return { prefix: asUser, cwd: '/', environment };
   return {
     prefix: ['/bin/sh', '-c', dropProtection() + shareOutputScript, String(user.uid), ...asUser],
     cwd: '/',

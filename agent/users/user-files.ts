@@ -2,6 +2,7 @@
 // link that a service made leads only to files that the service can reach anyway.
 
 import { once } from 'node:events';
+import { resolve } from 'node:path';
 import { finished, Readable } from 'node:stream';
 import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
@@ -11,6 +12,7 @@ import type { ArchiveLimits } from '../../src/platform/tar/entry-filter.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
 import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
 import { type SecretFiles, unlinkSecretFiles } from '../secrets/secret-files.ts';
+import { isOnShare, reach, sharesWithin } from '../shares/shares.ts';
 import * as copying from '../tunnels/directory-files.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
@@ -61,7 +63,7 @@ export async function performAs(
   operation: FileOperation,
   input: Readable = Readable.from([]),
 ): Promise<Readable> {
-  if (user === undefined) return perform(operation, input);
+  if (user === undefined && !mayAccessShare(operation)) return perform(operation, input);
   const brokenInput = new AbortController();
   finished(input, { writable: false }, (error) => void (error && brokenInput.abort(error)));
   const output = streamHelper('userFiles', operation, {
@@ -76,6 +78,15 @@ export async function performAs(
   output.once('close', () => void (brokenInput.signal.aborted || input.destroy()));
   await once(output, 'readable');
   return output;
+}
+
+function mayAccessShare(operation: FileOperation): boolean {
+  if (operation.kind === 'writeSettings') {
+    const { path, files = [] } = operation.files.workload;
+    return [path, ...files.map((one) => resolve(path, one.path))].some(isOnShare);
+  }
+  const top = resolve(operation.directory, 'path' in operation ? operation.path : '');
+  return isOnShare(top) || sharesWithin(reach(top)).length > 0;
 }
 
 /** The output of an operation that has little, when it has ended. */

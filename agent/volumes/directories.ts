@@ -18,6 +18,7 @@ import { type LeftMounts, removeTree, removeTreeSync } from '../../src/platform/
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { rename, syncDirectory, writeFile } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
+import { hangs, hangsAt, sharesAround, sharesWithin, silenceOf } from '../shares/shares.ts';
 import { dataName, doubtName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';
@@ -32,8 +33,17 @@ export class VolumeDirectories {
 
   /** D4. Why no volume can be created or removed now, or not the one with this name. */
   obstacle(name?: string): string | undefined {
-    const site = name === undefined ? undefined : this.#sites.ofName(name);
-    return this.#sites.own.obstacle() ?? (site?.disk === undefined ? undefined : site.obstacle());
+    const ofAll = this.#sites.own.obstacle();
+    if (ofAll !== undefined || name === undefined) return ofAll;
+    const site = this.#sites.ofName(name);
+    const hung = [join(site.root, name), join(site.root, name, dataName)].find(hangsAt);
+    return (site.disk === undefined ? undefined : site.obstacle()) ?? (hung && silenceOf(hung));
+  }
+
+  /** The mount points of the shares that have files of the volume. */
+  sharesOf(name: string): string[] {
+    const path = this.pathOf(name);
+    return [...new Set([...sharesAround(path), ...sharesWithin(path)])];
   }
 
   /** Without links. */
@@ -51,7 +61,8 @@ export class VolumeDirectories {
 
   /** Whether `data` is only the mount point for the files of a synchronous volume. */
   isOnDevice(name: string): boolean {
-    return fs.existsSync(join(this.pathOf(name), onDeviceName));
+    const path = this.pathOf(name);
+    return !hangs(path) && fs.existsSync(join(path, onDeviceName));
   }
 
   /** Throws CONFIG_INVALID if it is damaged. */

@@ -8,6 +8,7 @@ import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
 import { volumeVariableOf } from '../../src/model/services/volumes.ts';
 import { diskDirectory } from '../../src/model/volumes/places.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { hangs, reach } from '../shares/shares.ts';
 import { diskRootsOf } from './places/disk-records.ts';
 
 export const volumesDirectoryOf = (agentDirectory: string): string => join(agentDirectory, 'volumes');
@@ -18,6 +19,7 @@ export const isDiskMissing = (volumes: string): boolean =>
 
 /** Follows the links in the part that exists. */
 export function realPathOf(path: string): string {
+  if (hangs(path)) return reach(path);
   try {
     return realpathSync(path);
   } catch {

@@ -1,15 +1,15 @@
 // The capacity of this node for copies, by which the leader chooses holders, and how full the disks of its volumes are.
 
 import { dirname } from 'node:path';
-import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
 import { type Disk, volumeDisksMax } from '../../src/protocol/agent/usage.ts';
+import { spaceOf } from '../shares/shares.ts';
 import { copierLimits } from './copier/limits.ts';
 import type { Place } from './places/place.ts';
 
 /** The free bytes of the place's disk, less the reserve that the copier keeps. Negative: it refuses copies. */
 export async function spareBytesIn(place: Pick<Place, 'root' | 'problem'>): Promise<number> {
   if (process.platform !== 'linux' || place.problem !== undefined) return -1;
-  return spareBytesOf(await readDiskSpace(place.root).catch(() => readDiskSpace(dirname(place.root))));
+  return spareBytesOf(await spaceOf(place.root).catch(() => spaceOf(dirname(place.root))));
 }
 
 export function spareBytesOf({
@@ -22,7 +22,7 @@ export function spareBytesOf({
 
 /** The fullest first. */
 export async function usageOf(paths: readonly string[]): Promise<Disk[]> {
-  const found = await Promise.all(paths.map((path) => readDiskSpace(path).catch(() => undefined)));
+  const found = await Promise.all(paths.map((path) => spaceOf(path).catch(() => undefined)));
   return found
     .flatMap((one) =>
       one === undefined || one.sizeBytes === 0 ? [] : { used: one.usedBytes, size: one.sizeBytes },

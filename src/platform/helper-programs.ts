@@ -30,6 +30,7 @@ export const helperPrograms = {
   secretMasker: 'agent/secrets/masker-main.js',
   secretOpener: 'agent/secrets/opener-main.js',
   sentRecorder: 'agent/runtimes/process/sent-recorder.cjs',
+  shareCall: 'agent/shares/apart-main.js',
   staticHost: 'agent/runtimes/static/host-main.js',
   staticSite: 'agent/runtimes/static/main.js',
   terminal: 'agent/tunnels/terminal-main.js',

@@ -24,7 +24,8 @@ async function node(engine: 'root' | 'rootless' = 'rootless') {
     ...assigned('web-0', { ...script(''), mounts: [{ source: at(source), target: '/data' }] }),
     mountRules: { directories: [at('srv')], ...rules },
   });
-  const sourceOf = (one: Assigned): string => guard.mountsOf(one, at('socket'))[0]?.source ?? '';
+  const sourceOf = async (one: Assigned): Promise<string> =>
+    (await guard.mountsOf(one, at('socket')))[0]?.source ?? '';
   return { at, guard, replica, sourceOf };
 }
 
@@ -32,16 +33,16 @@ test('a mount may follow links within the permitted directories, and none that l
   const { at, replica, sourceOf } = await node();
   fs.symlinkSync('data', at('srv/app/current'));
   fs.symlinkSync('../../etc', at('srv/app/out'));
-  expect(sourceOf(replica('srv/app/current'))).toBe(at('disk/app/data'));
+  expect(await sourceOf(replica('srv/app/current'))).toBe(at('disk/app/data'));
   for (const source of ['srv/app/out', 'srv/app/out/keys'])
-    expect(() => sourceOf(replica(source))).toThrow(`link to ${at('etc')}`);
+    await expect(sourceOf(replica(source))).rejects.toThrow(`link to ${at('etc')}`);
   expect(mountProblem(replica('srv/app/current'))).toBeUndefined();
   expect(mountProblem(replica('srv/app/out'))).toContain('symbolic link');
   const nested = { directories: [at('srv'), at('srv/app/out')] };
-  expect(() => sourceOf(replica('srv/app/out', nested))).toThrow('symbolic link');
-  expect(sourceOf(replica('etc'))).toBe(at('etc'));
+  await expect(sourceOf(replica('srv/app/out', nested))).rejects.toThrow('symbolic link');
+  expect(await sourceOf(replica('etc'))).toBe(at('etc'));
   const { mountRules: _rules, ...unchecked } = replica('srv/app/out');
-  expect(sourceOf(unchecked)).toBe(at('srv/app/out'));
+  expect(await sourceOf(unchecked)).toBe(at('srv/app/out'));
 });
 
 test('an inherited mount follows only links that are older than the rules', async () => {
@@ -51,9 +52,9 @@ test('an inherited mount follows only links that are older than the rules', asyn
   const since = (ms: number): Partial<MountRules> => ({
     inherited: { at: new Date(ms).toISOString(), sources: [at('srv/app/out')] },
   });
-  expect(sourceOf(replica('srv/app/out', since(linkedMs + 2)))).toBe(at('etc'));
-  expect(() => sourceOf(replica('srv/app/out/keys', since(linkedMs + 2)))).toThrow('symbolic link');
-  expect(() => sourceOf(replica('srv/app/out', since(linkedMs - 2)))).toThrow('symbolic link');
+  expect(await sourceOf(replica('srv/app/out', since(linkedMs + 2)))).toBe(at('etc'));
+  await expect(sourceOf(replica('srv/app/out/keys', since(linkedMs + 2)))).rejects.toThrow('symbolic link');
+  await expect(sourceOf(replica('srv/app/out', since(linkedMs - 2)))).rejects.toThrow('symbolic link');
 });
 
 test.skipIf(!canMount)(
@@ -63,13 +64,13 @@ test.skipIf(!canMount)(
     fs.writeFileSync(at('srv/app/data/row'), 'kept');
     const [directory, file] = [replica('srv/app/data'), replica('srv/app/data/row')];
     onTestFinished(() => guard.release(directory.assignmentId));
-    const [pin, filePin] = [sourceOf(directory), sourceOf(file)];
-    expect(sourceOf(directory)).toBe(pin);
+    const [pin, filePin] = [await sourceOf(directory), await sourceOf(file)];
+    expect(await sourceOf(directory)).toBe(pin);
     fs.renameSync(at('srv/app/data'), at('srv/app/moved'));
     fs.symlinkSync(at('etc'), at('srv/app/data'));
     expect(fs.readdirSync(pin)).toEqual(['row']);
     expect(fs.readFileSync(filePin, 'utf8')).toBe('kept');
-    guard.release(directory.assignmentId);
+    await guard.release(directory.assignmentId);
     expect(fs.readdirSync(at('pins/agent'))).toEqual([]);
     expect(fs.readFileSync(at('srv/app/moved/row'), 'utf8')).toBe('kept');
   },

@@ -365,7 +365,7 @@ export class Containers {
   }
 
   removeFiles(assignmentId: string): void {
-    this.#mountGuard.release(assignmentId);
+    this.#mountGuard.release(assignmentId).catch(() => {}); // A pin that is left ends with the next boot.
     removeTreeSync(this.#directoryOf(assignmentId));
     removeTreeSync(archiveDirectoryOf(this.#options.runFileOf(assignmentId)));
     fs.rmSync(this.positionFileOf(assignmentId), { force: true });
@@ -561,7 +561,11 @@ export class Containers {
       serviceHosts:
         this.#options.names?.extraHosts(workload.renamed, options.isLive && assigned.service) ?? [],
       ulimits,
-      mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket, diskRootsOf(this.#options.directory)),
+      mounts: await this.#mountGuard.mountsOf(
+        assigned,
+        this.#engine.socket,
+        diskRootsOf(this.#options.directory),
+      ),
       files: mounted,
       command,
     });

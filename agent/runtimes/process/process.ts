@@ -17,6 +17,7 @@ import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-tab
 import type { Machine } from '../../fingerprint/machine.ts';
 import { urlVariablesOf } from '../../network/url-variables.ts';
 import { inputOf } from '../../replicas/attempt.ts';
+import { hangs, isOnShare, silenceOf } from '../../shares/shares.ts';
 import { createFileFor } from '../../users/ownership.ts';
 import { invocationAs, noDirectoryStatus } from '../../users/unprivileged.ts';
 import { expand } from '../placeholders.ts';
@@ -119,7 +120,9 @@ function missingScript({ path, entry, command = [] }: Workload): string | undefi
   const script = entry ?? (interpreters.test(program) && /^[^-].*\./.test(first) ? first : undefined);
   if (script === undefined) return undefined;
   const file = resolve(path, script);
-  return scriptSuffixes.some((suffix) => fs.existsSync(`${file}${suffix}`)) ? undefined : file;
+  return isOnShare(file) || scriptSuffixes.some((suffix) => fs.existsSync(`${file}${suffix}`))
+    ? undefined
+    : file;
 }
 
 /** The script is an unlinked file, because it holds the environment and arguments are visible to all users. */
@@ -165,7 +168,7 @@ export function endOfRun(
   if (run?.end === undefined) return undefined;
   const { kind, code } = run.end;
   if (run.unopened !== undefined) return { kind: 'notExecuted', message: run.unopened };
-  if (kind === 'notExecuted' && code === noDirectoryStatus && fs.existsSync(workload.path)) {
+  if (kind === 'notExecuted' && code === noDirectoryStatus && isThere(workload.path)) {
     return { kind, message: `the user of services may not enter the working directory ${workload.path}` };
   }
   if (kind === 'notExecuted') {
@@ -238,6 +241,8 @@ function inheritedEnvironment(): Record<string, string> {
 
 /** ENOENT may refer to the program, the interpreter after `#!`, or the working directory. */
 function explain(error: unknown, { path }: Workload, [program = '']: readonly string[]): string {
+  const hung = [path, resolve(path, program)].find(hangs);
+  if (hung !== undefined) return silenceOf(hung);
   if (!fs.existsSync(path)) return `the working directory ${path} does not exist on this node`;
   if (!canEnter(path)) return `the working directory ${path} may not be entered on this node`;
   if (isErrno(error, 'ENOENT') && program.includes('/') && fs.existsSync(resolve(path, program))) {
@@ -251,6 +256,8 @@ function explain(error: unknown, { path }: Workload, [program = '']: readonly st
   }
   return `the program ${program} could not be started: ${messageOf(error)}`;
 }
+
+const isThere = (path: string): boolean => !hangs(path) && fs.existsSync(path);
 
 function canEnter(path: string): boolean {
   try {

@@ -2,8 +2,10 @@
 // killed with the replica.
 
 import { spawn, type ChildProcess } from 'node:child_process';
+import { resolve } from 'node:path';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { signalLiveGroup } from '../../../src/platform/process/signals.ts';
+import { isOnShare } from '../../shares/shares.ts';
 import type { BesideEnd } from '../runtime.ts';
 
 export const outputBytesMax = 2_048;
@@ -20,7 +22,11 @@ export function runProgram(
   { argv, cwd, environment }: ProgramOptions,
   onEnd: (end: BesideEnd) => void,
 ): () => void {
-  const [program = '', ...args] = argv;
+  // `spawn` blocks until its child has loaded the program.
+  const mayBlock = [argv[0] ?? '', ...(environment['PATH'] ?? '').split(':')].some((path) =>
+    isOnShare(resolve(cwd, path)),
+  );
+  const [program = '', ...args] = mayBlock ? ['/bin/sh', '-c', 'exec "$@"', 'orion', ...argv] : argv;
   let isOver = false;
   let written = Buffer.alloc(0);
   const settle = (words: string, hasSucceeded = false): void => {

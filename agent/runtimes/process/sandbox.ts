@@ -14,6 +14,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import { builtPath } from '../../../src/platform/helper-programs.ts';
+import { hangs } from '../../shares/shares.ts';
 
 export interface SandboxOptions {
   /** An empty directory, for the mounts. */
@@ -146,7 +147,7 @@ export async function openSandbox({
 function mountPointsOf(paths: readonly string[]): readonly string[] {
   const programs = [process.execPath, builtPath('.'), ...(process.env['PATH'] ?? '').split(delimiter)];
   const needed = [...systemPaths, ...programs, ...paths]
-    .filter((path) => isAbsolute(path) && fs.existsSync(path))
+    .filter((path) => isAbsolute(path) && !hangs(path) && fs.existsSync(path))
     .map((path) => fs.realpathSync(path));
   const points = fs
     .readFileSync('/proc/self/mountinfo', 'utf8')

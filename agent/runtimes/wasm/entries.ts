@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import type { Workload } from '../../../src/model/objects.ts';
 import { isComponent } from '../../../src/model/services/runtime-names.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
+import { isOnShare } from '../../shares/shares.ts';
 import type { Entries } from '../entries.ts';
 import { cacheKeyVariable, type HostOptions } from './http/host.ts';
 
@@ -29,7 +30,7 @@ export const wasmEntries = (home: string | undefined): Entries => ({
   variables: (workload) => (isComponent(workload) ? { [cacheKeyVariable]: cacheKey } : {}),
   isInstalled: () => true,
   obstacle({ mounts = [] }: Workload): string | undefined {
-    const missing = mounts.find(({ source }) => !isDirectory(source));
+    const missing = mounts.find(({ source }) => !isOnShare(source) && !isDirectory(source));
     return missing && `the directory ${missing.source} of its mounts does not exist on this node`;
   },
   command(workload: Workload): readonly string[] {

@@ -100,7 +100,7 @@ export class Surveyor {
       const target = this.#volumes.layout.sites.named(asked.disk);
       const { root } = target;
       const isUsable = asked.disk === undefined || target.obstacle() === undefined;
-      const site = fs.existsSync(root) ? root : this.#surroundings.agentDirectory;
+      const site = isUsable && fs.existsSync(root) ? root : this.#surroundings.agentDirectory;
       return {
         ...found,
         ...(bytes !== undefined && hardLinked !== undefined && { bytes, hardLinked }),

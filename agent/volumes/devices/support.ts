@@ -7,6 +7,7 @@ import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-tab
 import { findExecutable } from '../../../src/platform/process/find-executable.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
+import { reach } from '../../shares/shares.ts';
 
 const packages = { drbdsetup: 'drbd-utils', losetup: 'mount', resize2fs: 'e2fsprogs' } as const;
 
@@ -58,11 +59,7 @@ export async function findWeakness(
   const [major = 0, minor = 0] = kernel.split('.', 2).map((part) => Number.parseInt(part, 10));
   if (major < 6 || (major === 6 && minor < 1))
     return `it runs Linux ${major}.${minor}; upgrade to 6.1 or later`;
-  const {
-    id,
-    type = 'unknown',
-    source = '',
-  } = fileSystemOf(await resolved(path), readMountTable(mountInfo)) ?? {};
+  const { id, type = 'unknown', source = '' } = fileSystemOf(reach(path), readMountTable(mountInfo)) ?? {};
   if (!['ext4', 'xfs', 'btrfs'].includes(type)) return `its file system is ${type}; use ext4, XFS or btrfs`;
   if (new RegExp(`^${id} .*,(nobarrier|barrier=0)(,|$)`, 'm').test(mountInfo))
     return 'its file system is mounted without barriers; remove that option';

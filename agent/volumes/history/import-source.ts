@@ -9,6 +9,7 @@ import { isErrno } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
+import { hangs, silenceOf } from '../../shares/shares.ts';
 import { overlaps, volumesDirectoryOf } from '../paths.ts';
 import { diskRootsOf } from '../places/disk-records.ts';
 
@@ -53,6 +54,7 @@ export async function pathOf(
   { engine, agentDirectory }: ImportSurroundings,
 ): Promise<string> {
   const named = source.kind === 'path' ? source.path : await mountpointOf(source.volume, engine);
+  if (hangs(named)) throw new Error(silenceOf(named));
   const path = resolved(named);
   if (path === undefined && isHidden(named))
     throw new Error(`the agent may not read ${named}: run it as root`);
@@ -115,6 +117,7 @@ function isHidden(path: string): boolean {
 }
 
 export function resolved(path: string): string | undefined {
+  if (hangs(path)) return undefined;
   try {
     return fs.realpathSync(path);
   } catch (error) {
@@ -149,7 +152,9 @@ function subdirectoriesOf(path: string): string[] {
     for (let count = 0; count < entriesMax; count += 1) {
       const entry = directory.readSync();
       if (entry === null) break;
-      if (entry.isDirectory() && fs.existsSync(join(path, entry.name))) found.push(join(path, entry.name));
+      const inner = join(path, entry.name);
+      if (entry.isDirectory() && hangs(inner)) throw new Error(silenceOf(inner));
+      if (entry.isDirectory() && fs.existsSync(inner)) found.push(inner);
     }
   } finally {
     directory.closeSync();

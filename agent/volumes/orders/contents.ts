@@ -23,6 +23,11 @@ export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 
 export function readContents(parts: VolumeParts, nodeId: string): Contents {
   const { place, disks, layout, orders, ownership } = parts;
   const { missing, warnings } = ownership.state();
+  const hung = ownership.owned.flatMap((group) => {
+    const hang = parts.faults.hangOf(group);
+    const message = `on ${nodeId}, ${hang}, so the volume is not copied`;
+    return hang === undefined ? [] : group.volumes.map(({ uid }) => ({ uid, message }));
+  });
   const directories = readDirectories(parts);
   const kept = readKept(parts);
   const steady = orders.current.groups.filter((group) =>
@@ -31,7 +36,8 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
   return {
     places: [place, ...disks.places].map((one) => one.report()),
     directories,
-    missing,
+    // The leader would take the replicas of a missing volume for stopped ones.
+    missing: missing.filter(({ uid }) => hung.every((one) => one.uid !== uid)),
     copies: new Map(
       // A copy on a disk that fails can be neither promoted nor restored.
       (place.problem === undefined ? layout.entriesOf('copies') : [])
@@ -41,6 +47,7 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
     kept,
     warnings: [
       ...warnings,
+      ...hung,
       ...readPlaceWarnings(parts, nodeId),
       ...exposureWarnings(kept.filter(({ uid }) => ownership.groupOf(uid) !== undefined)),
     ],

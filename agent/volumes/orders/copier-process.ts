@@ -3,6 +3,7 @@
 // P1. It runs while it is wanted or a call is in flight, and for `idleMs` after that.
 // P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has not.
 // P3. One that dies or cannot start is replaced, with back-off. Its calls reject.
+// P4. A killed copier that has a file on a share that hangs cannot exit. It runs no code any more, so the next one does not wait for it.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
@@ -15,6 +16,7 @@ import { trySignal } from '../../../src/platform/process/signals.ts';
 import { readLock } from '../../lock.ts';
 import { identify, isAlive } from '../../runtimes/process/process-table.ts';
 import type { SharedParts } from '../../shared-parts.ts';
+import { isAnyShareLate } from '../../shares/shares.ts';
 import type { NamedDisks } from '../places/named-disks.ts';
 import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
@@ -26,6 +28,8 @@ const restartBackoff = { baseMs: 200, maxMs: 30_000 };
 /** A copier that has run for this long resets the back-off. */
 const stableMs = 60_000;
 const exitPollMs = 20;
+/** P4. By then, its last calls to the other disks have ended. */
+const exitMs = 3_000;
 /** The end of its standard error that is logged when it dies. */
 const errorCharsMax = 2_000;
 
@@ -177,7 +181,13 @@ export class CopierProcess {
     if (running === undefined && problem === undefined) return this.#review();
     this.#running = undefined;
     this.#starting = undefined;
-    running?.child.kill('SIGKILL');
+    if (running?.child.kill('SIGKILL') === true && problem === undefined) {
+      const { child } = running;
+      this.#turn = Promise.race([
+        this.#turn,
+        untilEnded(() => child.exitCode === null && child.signalCode === null),
+      ]);
+    }
     running?.link.close(new Error(problem ?? 'the copier was stopped'));
     this.#options.onExit(problem);
     this.#review();
@@ -197,6 +207,12 @@ export class CopierProcess {
     const previous = readLock(this.#identityFile);
     if (previous === undefined || !isAlive(previous)) return;
     trySignal(previous.pid, 'SIGKILL');
-    while (isAlive(previous)) await sleep(exitPollMs);
+    await untilEnded(() => isAlive(previous));
   }
+}
+
+/** Waits for a copier that was killed (P2, P4). */
+async function untilEnded(exists: () => boolean): Promise<void> {
+  const untilMs = performance.now() + exitMs;
+  while (exists() && (performance.now() < untilMs || !isAnyShareLate())) await sleep(exitPollMs);
 }

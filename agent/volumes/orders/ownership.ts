@@ -20,6 +20,7 @@ import type { Generation, Origin } from '../../../src/model/volumes/status-schem
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
+import { hangs, hangsAt } from '../../shares/shares.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { writeSeal } from '../copier/seals.ts';
 import { readImageRecord, stageMountPoint } from '../devices/record.ts';
@@ -172,6 +173,7 @@ export class Ownership {
     return (
       !this.#promoting.has(uid) &&
       !isUsed(name) &&
+      !directories.sharesOf(name).some(hangsAt) &&
       (origin?.kind === 'directory' || !directories.isOnDevice(name))
     ); // W5
   }
@@ -183,7 +185,8 @@ export class Ownership {
       const image = readImageRecord(this.#options.layout.pathOf('devices', uid));
       return image?.isWhole === true && image.id === origin.device;
     }
-    if (!hasStagedData(this.#sourceOf(volume))) return false;
+    const source = this.#sourceOf(volume);
+    if (hangs(source) || !hasStagedData(source)) return false;
     const copies = this.#options.copies();
     if (!isFromCopy(volume) || copies === undefined) return true;
     return isRecent(copies.find((copy) => copy.uid === uid)?.generation, volume);
@@ -269,6 +272,7 @@ export class Ownership {
     const volume = this.ordered(directory.uid);
     if (volume === undefined || volume.epoch <= directory.epoch || isUsed(directory.name)) return;
     if (this.#adoptions.get(keyOf(directory)) === 'running' || directories.isOnDevice(directory.name)) return; // W5
+    if (directories.sharesOf(directory.name).some(hangsAt)) return;
     const group = orders().groups.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
     if (group?.owner === this.#options.nodeId) return;
     const awaitsCopy =

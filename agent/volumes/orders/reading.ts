@@ -17,6 +17,8 @@ export function assertReadable(
   place.use();
   faults.review();
   for (const group of volumes.flatMap(({ uid }) => ownership.groupOf(uid) ?? [])) {
+    const hang = faults.hangOf(group);
+    if (hang !== undefined) throw new OrionError('CONFLICT', `${hang}: retry when it is back`);
     const fault = faults.faultOf(group);
     if (fault !== undefined && (mustWrite || faults.stampsOf(group) === undefined))
       throw new OrionError('CONFLICT', `${fault.message}: see \`orion describe volume ${fault.name}\``);

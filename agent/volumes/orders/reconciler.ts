@@ -444,6 +444,12 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       for (const place of [this.place, ...this.namedDisks.places]) place.suspect();
     this.#diskErrors = diskErrors;
     this.#faults.followPlace();
+    if (this.#faults.isPostponed) {
+      this.#isReviewDue = true;
+      clearTimeout(this.#retry);
+      this.#retry = setTimeout(() => this.#review(), retryMs);
+      return;
+    }
     if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
     this.#faults.review(isConfirmed);
     this.synchronous.review();

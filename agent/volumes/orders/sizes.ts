@@ -3,8 +3,8 @@
 // A walk may wake a disk. So none is made while the file system has as many bytes in use as at the last one.
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
-import { readDiskSpace } from '../../../src/platform/fs/disk-space.ts';
 import { bulkTool, tryRun } from '../../../src/platform/process/run.ts';
+import { spaceOf } from '../../shares/shares.ts';
 import type { VolumeDirectories } from '../directories.ts';
 
 /** A new volume has its first files by then. */
@@ -25,11 +25,10 @@ interface Measured {
 export class Sizes {
   readonly #directories: VolumeDirectories;
   readonly #onChange: () => void;
-  readonly #closing = new AbortController();
   /** By uid. */
   #volumes = new Map<string, Measured>();
   #timer: NodeJS.Timeout | undefined;
-  #isMeasuring = false;
+  #running: { readonly volume: Measured; readonly stop: AbortController } | undefined;
 
   constructor(directories: VolumeDirectories, onChange: () => void) {
     this.#directories = directories;
@@ -39,6 +38,9 @@ export class Sizes {
   want(volumes: readonly VolumeId[]): void {
     const dueMs = performance.now() + firstMs;
     this.#volumes = new Map(volumes.map(({ name, uid }) => [uid, this.#volumes.get(uid) ?? { name, dueMs }]));
+    // A walk of a share that hangs must not keep the others waiting.
+    if (this.#running && ![...this.#volumes.values()].includes(this.#running.volume))
+      this.#running.stop.abort();
     this.#schedule();
   }
 
@@ -48,30 +50,29 @@ export class Sizes {
   }
 
   close(): void {
-    this.#closing.abort();
-    clearTimeout(this.#timer);
+    this.want([]);
   }
 
   #schedule(): void {
     clearTimeout(this.#timer);
     const [next] = [...this.#volumes.values()].toSorted((a, b) => a.dueMs - b.dueMs);
-    if (next === undefined || this.#isMeasuring || this.#closing.signal.aborted) return;
+    if (next === undefined || this.#running !== undefined) return;
     this.#timer = setTimeout(() => void this.#measure(next), Math.max(0, next.dueMs - performance.now()));
   }
 
   async #measure(volume: Measured): Promise<void> {
-    this.#isMeasuring = true;
+    const { stop } = (this.#running = { volume, stop: new AbortController() });
     const { last, sizeBytes } = volume;
     const isSame = last?.usedBytes !== undefined && last.usedBytes === (await usedBytesAt(last.data));
-    const restMs = isSame ? intervalMs : await this.#walk(volume).catch(() => intervalMs);
+    const restMs = isSame ? intervalMs : await this.#walk(volume, stop.signal).catch(() => intervalMs);
     volume.dueMs = performance.now() + restMs;
-    this.#isMeasuring = false;
+    this.#running = undefined;
     this.#schedule();
     if (sizeBytes === undefined || volume.sizeBytes !== sizeBytes) this.#onChange();
   }
 
   /** Returns the time until the next walk. */
-  async #walk(volume: Measured): Promise<number> {
+  async #walk(volume: Measured, signal: AbortSignal): Promise<number> {
     const { last } = volume;
     const startMs = performance.now();
     const data = this.#directories.dataOf(volume.name);
@@ -79,7 +80,7 @@ export class Sizes {
     // du fails if a file vanishes meanwhile, and still prints the sum.
     const { stdout } = await tryRun(['nice', 'du', '-skx', data], {
       ...bulkTool,
-      signal: this.#closing.signal,
+      signal,
     });
     const sizeBytes = Number.parseInt(stdout, 10) * 1_024;
     const restMs =
@@ -92,4 +93,4 @@ export class Sizes {
 }
 
 const usedBytesAt = async (path: string): Promise<number | undefined> =>
-  (await readDiskSpace(path).catch(() => undefined))?.usedBytes;
+  (await spaceOf(path).catch(() => undefined))?.usedBytes;

@@ -2,11 +2,17 @@
 //
 // Each look costs the same for any number of volumes: it covers the places and the mounts in them, and the volumes take turns.
 // That is enough, because each start and each copy checks its own volumes. It writes nothing, and reads only what the kernel has cached.
+// A place or a volume with a share is left to its sentinel while it is intact, or hangs (H2 of shares/shares.ts).
 
 import { join } from 'node:path';
 import { unescaped } from '../../../src/platform/fs/mount-table.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
-import { entriesIn } from '../directories.ts';
+import { identityName, marksName } from '../../file-systems/branch-marks.ts';
+import { onBranch, poolPathOf } from '../../file-systems/pools.ts';
+import { traitsOf } from '../../file-systems/traits.ts';
+import { hangs, isOnShare, observe, reach, sharesAround, sharesWithin } from '../../shares/shares.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { dataName, markerName } from '../paths.ts';
 import type { Place } from '../places/place.ts';
 import type { Contents } from './contents.ts';
 import type { VolumeParts } from './parts.ts';
@@ -31,6 +37,8 @@ export class Watch {
   /** The names of the volumes that take turns, and of those that each look inspects. */
   #steady: readonly string[] = [];
   #unsteady: readonly string[] = [];
+  /** What each sentinel observes, by the mount point of its share. */
+  readonly #observed = new Map<string, readonly string[]>();
   #turn = 0;
   #seen = { places: '', space: '' };
   #timer: NodeJS.Timeout | undefined;
@@ -42,18 +50,40 @@ export class Watch {
 
   /** Follows each review. A node that has never had volumes gets no timer. */
   follow({ places, steady }: Contents): void {
-    const { place, disks, layout, ownership } = this.#parts;
-    const names = ownership.owned.flatMap(({ volumes }) => volumes.map(({ name }) => name));
-    this.#places = [place, ...disks.places];
-    this.#roots = [layout.sites.own, ...disks.places].map(({ root }) => root);
-    this.#steady = names.filter((name) => steady.has(name));
+    const { place, disks, directories, ownership, faults } = this.#parts;
+    const all = [place, ...disks.places];
+    const names = ownership.owned
+      .filter((group) => faults.hangOf(group) === undefined)
+      .flatMap(({ volumes }) => volumes.map(({ name }) => name));
+    this.#places = all.filter((one) => !isOnShare(one.root) || (one.problem !== undefined && !one.hangs()));
+    this.#roots = all.map(({ root }) => reach(root));
+    this.#steady = names.filter((name) => steady.has(name) && directories.sharesOf(name).length === 0);
     this.#unsteady = names.filter((name) => !steady.has(name));
+    this.#observed.clear();
+    for (const root of this.#roots) this.#observeSharesOf(root);
     if (places.some(({ id, problem }) => (id ?? problem) !== undefined))
       this.#timer ??= setInterval(() => this.#look(), lookMs);
   }
 
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  #observeSharesOf(root: string): void {
+    const add = (point: string, paths: readonly string[]): void =>
+      void this.#observed.set(point, [...(this.#observed.get(point) ?? []), ...paths]);
+    for (const point of sharesAround(root)) {
+      add(
+        point,
+        listedAreas.map((area) => join(root, area, '/')),
+      );
+      for (const part of withBranches(root))
+        add(point, [part, join(part, identityName), join(part, marksName, '/')]);
+    }
+    for (const point of sharesWithin(root)) {
+      const volume = join(root, point.slice(root.length).split('/')[1] ?? '');
+      add(point, [...withBranches(point), join(volume, markerName), join(volume, dataName)]);
+    }
   }
 
   #look(): void {
@@ -75,7 +105,8 @@ export class Watch {
     const mounts = unescaped(readOr('/proc/self/mountinfo')).split('\n');
     return JSON.stringify([
       this.#parts.faults.summary,
-      mounts.filter((line) => this.#roots.some((root) => line.includes(` ${root}/`))),
+      mounts.filter((line) => this.#roots.some((root) => line.includes(` ${root}`))),
+      [...this.#observed].map(([point, paths]) => observe(point, paths)),
       this.#places.map((place) => [
         place.state(),
         place.warning,
@@ -89,4 +120,11 @@ export class Watch {
     this.#turn = from + volumesPerLook;
     return [...this.#unsteady, ...this.#steady.slice(from, this.#turn)];
   }
+}
+
+/** `directory`, and on a pool its path on each branch. */
+function withBranches(directory: string): string[] {
+  const onBranches = (): string[] | undefined =>
+    traitsOf(directory).branches?.map((branch) => onBranch(branch, poolPathOf(directory)).toString());
+  return [directory, ...((hangs(directory) ? undefined : unlessUnreadable(onBranches)) ?? [])];
 }

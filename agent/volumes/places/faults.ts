@@ -6,12 +6,15 @@
 //     That needs no leader. The wait is bounded, since a holder may be down.
 // F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer than the short lease: by then
 //     the leader has the new report, or the node counts as cut off.
+// F5. A share that hangs is no fault: its replicas run on, and wait for it. Their group neither starts nor is copied, and the copier
+//     is replaced, since it may be waiting, too. While the share may only be busy, the review is postponed instead.
 
 import { isDeepStrictEqual } from 'node:util';
 import { limits } from '../../../src/lib/limits.ts';
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeFault, Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
+import { hangsAt, mayBeBusy, reach, sharesAround, sharesWithin, silenceOf } from '../../shares/shares.ts';
 import { isCopiedRegularly } from '../replication/schedule.ts';
 import { type Inspection, Inspector, type InspectorOptions } from './inspector.ts';
 import type { NamedDisks } from './named-disks.ts';
@@ -50,6 +53,8 @@ export class Faults {
   #place: { readonly stamp: string | undefined; readonly sinceMs: number } | undefined;
   #disksStamp: string | undefined;
   #summary = '';
+  #hungShares = '';
+  #isPostponed = false;
 
   constructor(options: FaultsOptions) {
     this.#options = options;
@@ -61,10 +66,16 @@ export class Faults {
     return this.#summary;
   }
 
+  /** F5. */
+  get isPostponed(): boolean {
+    return this.#isPostponed;
+  }
+
   /** Reads the files again. `isConfirmed`: the orders are those of the current leader. */
   review(isConfirmed = false): void {
     const { place, disks, layout, owned, isComing, witnesses, onChange } = this.#options;
     this.followPlace();
+    if (this.#isPostponed) return;
     const volumes = owned().flatMap((group) => group.volumes);
     const mountPoints = volumes.length === 0 ? new Set<string>() : ownMountPoints();
     const heard = witnesses();
@@ -116,6 +127,8 @@ export class Faults {
 
   /** The first step of {@link review}. */
   followPlace(): void {
+    this.#followShares();
+    if (this.#isPostponed) return;
     this.#followDisks();
     const state = this.#options.place.state();
     const stamp = stampOfPlace(state);
@@ -133,6 +146,12 @@ export class Faults {
     return this.#faultsOf(volumes)[0];
   }
 
+  /** F5. Names the share for which a group waits, if any. */
+  hangOf({ volumes }: GroupOrder): string | undefined {
+    const [share] = volumes.flatMap(({ uid }) => this.#inspections.get(uid)?.hungShare ?? []);
+    return share && silenceOf(share);
+  }
+
   isHeldBack(uid: string): boolean {
     return this.#inspections.get(uid)?.fault?.kind === 'heldBack';
   }
@@ -148,6 +167,9 @@ export class Faults {
 
   /** Returns what the replicas of a group must wait for, if anything (F1, F3, F4). */
   startBlocker(group: GroupOrder, { name, uid }: VolumeEpoch): string | undefined {
+    if (this.#isPostponed) return `the inspection of its volume ${name}`;
+    const hang = this.hangOf(group);
+    if (hang !== undefined) return `its volume ${name}: ${hang}`;
     const fault = this.faultOf(group);
     if (fault?.kind === 'heldBack') return `the volume ${fault.name}, which is held back: ${fault.message}`;
     if (fault !== undefined)
@@ -174,6 +196,20 @@ export class Faults {
       const settled = stopped.includes(group) && this.#hasSentAll(group) && ({ isSettled: true } as const);
       return this.#faultsOf(group.volumes).map((fault) => Object.assign(fault, settled));
     });
+  }
+
+  /** F5. */
+  #followShares(): void {
+    const { place, disks, onPlaceChange, onChange } = this.#options;
+    const hung = [place, ...disks.places]
+      .flatMap(({ root }) => sharesAround(root).concat(sharesWithin(reach(root))))
+      .filter(hangsAt);
+    const wasPostponed = this.#isPostponed;
+    this.#isPostponed = hung.some(mayBeBusy);
+    if (wasPostponed !== this.#isPostponed) onChange();
+    if (this.#isPostponed || hung.join() === this.#hungShares) return;
+    this.#hungShares = hung.join();
+    onPlaceChange();
   }
 
   #followDisks(): void {

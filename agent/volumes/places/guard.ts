@@ -5,4 +5,6 @@ export interface PlaceGuard {
   obstacle(): string | undefined;
   /** Precedes each change. Throws the obstacle. */
   use(): void;
+  /** Whether its obstacle is a share that does not respond. */
+  hangs?(): boolean;
 }

@@ -12,6 +12,7 @@ import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import { isAhead, type Lineage, offeredTo } from '../../../src/model/volumes/lineage.ts';
 import { type VolumeFault, type Witness, witnessSchema } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole, writeWhole } from '../../files.ts';
+import { hangsAt, sharesAround } from '../../shares/shares.ts';
 import { LineageFile } from '../copier/lineage.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
@@ -47,6 +48,8 @@ export interface Inspection {
   readonly fault?: Fault | undefined;
   /** Of its directories, if they are the right ones and can be read. */
   readonly stamp?: string;
+  /** The mount point of a share with its files that does not respond. Nothing else is known then. */
+  readonly hungShare?: string;
 }
 
 export interface InspectorOptions {
@@ -114,7 +117,9 @@ export class Inspector {
 
   /** `volume` must not be waiting for its promotion. One without a directory has no fault, unless its disk is the cause. */
   inspect(volume: VolumeEpoch, mountPoints: ReadonlySet<string>, witnesses: readonly Witness[]): Inspection {
-    const { directories } = this.#options;
+    const { place, directories } = this.#options;
+    const hungShare = [...sharesAround(place.root), ...directories.sharesOf(volume.name)].find(hangsAt);
+    if (hungShare !== undefined) return { hungShare };
     const state = this.#stateOf(volume);
     if (state.kind !== 'present') return { fault: state };
     if (state.failure?.isReadable === false) return { fault: failing(state.failure) };

@@ -5,14 +5,14 @@
 // N2. A copier knows the disks as they were at its start. It is replaced when `stamp` changes.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { MiB } from '../../../src/lib/limits.ts';
 import type { NamedDisk } from '../../../src/model/volumes/place-schema.ts';
 import { diskDirectory } from '../../../src/model/volumes/places.ts';
-import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole } from '../../files.ts';
+import { hangsAt, sharesWithin, spaceOfSync } from '../../shares/shares.ts';
 import type { SystemUser } from '../../users/users.ts';
 import { ensureMode, entriesIn, unlessUnreadable } from '../directories.ts';
 import { keptIn } from '../layout.ts';
@@ -128,7 +128,7 @@ export class NamedDisks implements Disks {
     if (stamp === this.#space.stamp && performance.now() - this.#space.atMs < spaceMs)
       return this.#space.report;
     const report = this.#reviewed.flatMap((one) => {
-      const space = one.stamp === undefined ? undefined : unlessUnreadable(() => readDiskSpaceSync(one.root));
+      const space = one.stamp === undefined ? undefined : unlessUnreadable(() => spaceOfSync(one.root));
       if (space === undefined) return [];
       const spareBytes = one.isFailing ? -1 : rounded(spareBytesOf(space));
       return { disk: one.disk, totalBytes: space.sizeBytes, freeBytes: rounded(space.freeBytes), spareBytes };
@@ -207,6 +207,7 @@ export class NamedDisks implements Disks {
     const state = place.state();
     if (state.kind !== 'present') disk.prepared = undefined;
     if (state.kind !== 'present' || state.failure?.isReadable === false) return;
+    if (sharesWithin(record.root).some((point) => dirname(point) === record.root && hangsAt(point))) return;
     const content = contentOf(record.root);
     // It may have been unmounted meanwhile.
     const { kind, gap } = findIdentity(record.root);

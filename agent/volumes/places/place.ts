@@ -15,6 +15,7 @@ import { placeText } from '../../../src/model/volumes/places.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 import { findGap, findPoolWarning, partsOf } from '../../file-systems/branch-marks.ts';
 import { readWhole, writeWhole } from '../../files.ts';
+import { hangs, silenceOf } from '../../shares/shares.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { isDiskMissing } from '../paths.ts';
 import { type DiskFailure, failureOf, findFailure, isDiskError } from './disk-errors.ts';
@@ -90,6 +91,10 @@ export class Place implements PlaceGuard {
     return (this.#state ??= this.#look());
   }
 
+  hangs(): boolean {
+    return hangs(this.root);
+  }
+
   get problem(): PlaceReport['problem'] {
     const state = this.state();
     if (state.kind !== 'present') return state;
@@ -157,6 +162,7 @@ export class Place implements PlaceGuard {
 
   #look(): PlaceState {
     const { root } = this;
+    if (this.hangs()) return { kind: 'failing', message: silenceOf(root) };
     const refusal = this.#options.refusal?.(this.#id === undefined || this.#isGivenUp);
     if (refusal !== undefined) return { kind: 'missing', message: refusal };
     const found = this.#adopt(findIdentity(root));

@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import { readWhole } from '../../files.ts';
+import { hangsAt } from '../../shares/shares.ts';
 import { linkedDirectoryOf, markerName, volumesDirectoryOf } from '../paths.ts';
 import { isShortage } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
@@ -58,6 +59,7 @@ export class Sites {
       disk: undefined,
       // An operator may have moved it to another disk. Like the state of a place, the result lasts until the next `await`.
       get root() {
+        if (real === undefined && place?.hangs?.() === true) return `${root}.absent`; // No path leads into the share.
         if (real === undefined) queueMicrotask(() => (real = undefined));
         return (real ??= fs.existsSync(root) ? fs.realpathSync.native(root) : undefined) ?? root;
       },
@@ -94,10 +96,14 @@ export class Sites {
 
   /** Of the directory with this name. The default place if there is none. */
   ofName(name: string): Site {
-    if (this.disks.length === 0) return this.own;
+    if (this.disks.length === 0 || hangsAt(join(this.own.root, name))) return this.own;
     const target = linkedDirectoryOf(this.own.root, name);
     const linked = target === undefined ? undefined : this.disks.find(({ root }) => root === dirname(target));
-    if (linked !== undefined && (!isPresent(linked) || fs.existsSync(join(linked.root, name)))) return linked;
+    if (
+      linked !== undefined &&
+      (!isPresent(linked) || hangsAt(join(linked.root, name)) || fs.existsSync(join(linked.root, name)))
+    )
+      return linked;
     return this.having(name) ?? this.own;
   }
 
@@ -132,7 +138,7 @@ export class Sites {
     const name = this.#disks?.ordered(uid)?.name;
     if (name === undefined) return undefined;
     const site = this.ofName(name);
-    if (!isPresent(site)) return site;
+    if (!isPresent(site) || hangsAt(join(site.root, name))) return site;
     try {
       return readWhole(join(site.root, name, markerName), volumeMarkerSchema)?.uid === uid ? site : undefined;
     } catch (error) {

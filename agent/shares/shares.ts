@@ -1,0 +1,183 @@
+// Keeps the agent's threads off a share that hangs. A share is a file system that depends on a server or a daemon, also a pool.
+//
+// H1. `reach` and `isOnShare` access no share. Work on a path that is on one belongs in a child process (apart.ts).
+// H2. At rest, only a sentinel accesses a share (sentinel.ts).
+// H3. Code that must be synchronous calls `hangs` first, in the same turn. That waits for the sentinel, for at most `patienceMs`
+//     of each outage. Its result lasts until the next `await`, so that no decision sees a share both present and absent.
+
+import { lstatSync, readlinkSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { readDiskSpace, readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
+import { mayHang, readMountTable } from '../../src/platform/fs/mount-table.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
+import { Sentinel, type Space } from './sentinel.ts';
+
+const patienceMs = 2_000;
+/** The shares of one server hang together. So after a wait in vain, the next ones are short for a while. */
+const shortPatienceMs = 200;
+/** Until then, a share that does not respond may only be busy, or its disks may be spinning up. */
+const doubtMs = 10_000;
+const tableMs = 100;
+const idleMs = 30_000;
+/** The kernel follows this many links in one path. */
+const linksMax = 40;
+
+interface Watched {
+  readonly sentinel: Sentinel;
+  readonly idle: NodeJS.Timeout;
+  /** H3. */
+  verdict?: boolean | undefined;
+}
+
+let table = { text: '', atMs: -Infinity, shares: new Map<string, string>() };
+/** By the key of the mount. */
+const watched = new Map<string, Watched>();
+let gaveUpMs = -Infinity;
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
+
+/** The key of each share's mount, by its mount point. Nothing runs without the root, so that does not count. */
+function mountedShares(): ReadonlyMap<string, string> {
+  if (performance.now() - table.atMs < tableMs) return table.shares;
+  const text = readOr('/proc/self/mountinfo');
+  if (text !== table.text) {
+    table.shares = new Map();
+    for (const mount of readMountTable(text)) {
+      const { id, device, point } = mount;
+      if (mayHang(mount) && !/^\/($|proc\/)/.test(point)) table.shares.set(point, `${id} ${device} ${point}`);
+      else table.shares.delete(point);
+    }
+  }
+  table = { ...table, text, atMs: performance.now() };
+  return table.shares;
+}
+
+/** H1. Follows the links in `path` until it enters a share or does not exist. */
+export function reach(path: string): string {
+  const shares = mountedShares();
+  const names = resolve(path).split('/');
+  let [reached, links] = ['/', 0];
+  for (let name = names.shift(); name !== undefined; name = names.shift()) {
+    const next = join(reached, name);
+    if (shares.has(next) || links > linksMax) return join(next, ...names);
+    const target = targetOf(next);
+    if (target === undefined) reached = next;
+    else {
+      links += 1;
+      if (target.startsWith('/')) reached = '/';
+      names.unshift(...target.split('/'));
+    }
+  }
+  return reached;
+}
+
+function targetOf(path: string): string | undefined {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true
+      ? readlinkSync(path)
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The mount points of the shares on the way to `path`, outermost first. */
+export function sharesAround(path: string): string[] {
+  const points = [...mountedShares().keys()];
+  const reached = points.length === 0 ? '' : `${reach(path)}/`;
+  return points.filter((point) => reached.startsWith(`${point}/`)).sort();
+}
+
+/** The mount points of the shares at or below `directory`, which is without links. */
+export const sharesWithin = (directory: string): string[] =>
+  [...mountedShares().keys()].filter((point) => `${point}/`.startsWith(`${directory}/`));
+
+export const isOnShare = (path: string): boolean => sharesAround(path).length > 0;
+
+/** H3. Whether an access to `path` would have to wait. */
+export const hangs = (path: string): boolean => sharesAround(path).some(hangsAt);
+
+/** H3. False unless a share is mounted exactly at `point`. */
+export function hangsAt(point: string): boolean {
+  const share = watch(point);
+  if (share === undefined) return false;
+  if (share.verdict === undefined) queueMicrotask(() => (share.verdict = undefined));
+  return (share.verdict ??= !responds(share.sentinel));
+}
+
+function responds(sentinel: Sentinel): boolean {
+  const limitMs = performance.now() - gaveUpMs < doubtMs ? shortPatienceMs : patienceMs;
+  sentinel.ask();
+  if ((sentinel.pendingMs() ?? 0) >= limitMs) return false;
+  for (let ageMs = sentinel.pendingMs(); ageMs !== undefined; ageMs = sentinel.pendingMs()) {
+    if (ageMs >= limitMs) {
+      if (limitMs === patienceMs) gaveUpMs = performance.now();
+      return false;
+    }
+    Atomics.wait(sleeper, 0, 0, 0.1 + ageMs / 20);
+  }
+  return true;
+}
+
+/** Never waits, and knows only the shares that were asked. */
+export const isAnyShareLate = (): boolean =>
+  [...watched.values()].some(({ sentinel }) => (sentinel.pendingMs() ?? 0) >= patienceMs);
+
+/** H3. Whether the share at `point` has ceased to respond only a moment ago. */
+export function mayBeBusy(point: string): boolean {
+  const sentinel = watch(point)?.sentinel;
+  return sentinel?.hasResponded === true && hangsAt(point) && (sentinel.pendingMs() ?? 0) < doubtMs;
+}
+
+/**
+ * H2. Never waits. The result changes soon after the share at `point` hangs or returns, or one of `paths` changes: a file, whether a
+ * directory is empty, or the names in one whose path ends with a slash.
+ */
+export function observe(point: string, paths: readonly string[]): string {
+  const sentinel = watch(point)?.sentinel;
+  sentinel?.ask(paths);
+  return (sentinel?.pendingMs() ?? 0) >= doubtMs
+    ? 'hangs'
+    : `${mountedShares().get(point)} ${sentinel?.checksum}`;
+}
+
+/** Of a share, it is what its sentinel saw last. Throws if it is unknown. */
+export function spaceOfSync(path: string): Space {
+  const sentinel = watch(sharesAround(path).at(-1) ?? '')?.sentinel;
+  if (sentinel?.space === undefined && hangs(path)) throw new Error(silenceOf(path));
+  const space = sentinel?.space ?? readDiskSpaceSync(path);
+  sentinel?.ask();
+  return space;
+}
+
+export const spaceOf = async (path: string): Promise<Space> =>
+  isOnShare(path) ? spaceOfSync(path) : readDiskSpace(path);
+
+export const silenceOf = (path: string): string => `the file system of ${path} does not respond`;
+
+/** Undefined unless `point` has a share. A machine that cannot start a sentinel goes on without it. */
+function watch(point: string): Watched | undefined {
+  const key = mountedShares().get(point);
+  if (key === undefined) return undefined;
+  if (watched.get(key)?.sentinel.isAlive === false) forget(key);
+  try {
+    const share: Watched = watched.get(key) ?? {
+      sentinel: new Sentinel(point),
+      idle: setTimeout(() => {
+        if (share.sentinel.pendingMs() !== undefined && mountedShares().get(point) === key)
+          share.idle.refresh();
+        else forget(key);
+      }, idleMs).unref(),
+    };
+    share.idle.refresh();
+    watched.set(key, share);
+    return share;
+  } catch {
+    return undefined;
+  }
+}
+
+function forget(key: string): void {
+  clearTimeout(watched.get(key)?.idle);
+  watched.get(key)?.sentinel.close();
+  watched.delete(key);
+}

@@ -1,0 +1,163 @@
+// An agent goes on while a real FUSE server is stopped, and none of its threads waits for that server.
+
+import { spawn, spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { readLock } from '../../agent/lock.ts';
+import { MountGuard } from '../../agent/mounts/guard.ts';
+import { ownMountPoints } from '../../agent/mounts/mount-points.ts';
+import { dataOf } from '../../agent/mounts/replica-data.ts';
+import type { Runtime } from '../../agent/runtimes/runtime.ts';
+import { isOnShare } from '../../agent/shares/shares.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import type { FakeGateway } from '../agent/fake-gateway.ts';
+import { agentProcess, assigned, gateway, script, temporaryDirectory } from '../agent/rig.ts';
+import { VolumeRig } from '../agent/volume-rig.ts';
+import { canMount } from '../copier/disks.ts';
+import { until } from '../e2e/until.ts';
+
+/** Returns a function that signals the server. */
+async function mountShare(point: string): Promise<(signal: NodeJS.Signals) => void> {
+  fs.mkdirSync(point, { recursive: true });
+  const options = 'use_ino,minfreespace=1M,cache.attr=0,cache.entry=0';
+  const server = spawn('mergerfs', ['-f', '-o', options, temporaryDirectory(), point], { stdio: 'ignore' });
+  onTestFinished(() => {
+    server.kill('SIGKILL');
+    spawnSync('umount', ['--no-canonicalize', '--lazy', point]);
+  });
+  await until('the share is mounted', () => ownMountPoints().has(point));
+  return (signal) => void server.kill(signal);
+}
+
+const stateOf = ({ messages }: FakeGateway): VolumeState | undefined =>
+  messages.findLast((one) => one.type === 'volumes.state');
+
+const sleeper = (id: string, workload: Parameters<typeof script>[1]): Assigned => ({
+  ...assigned(id, script('', { command: ['sleep', '9999'], ...workload })),
+  service: id,
+});
+
+test.skipIf(!canMount('mergerfs'))(
+  'a hung named disk, working directory and share in a volume stop nothing else, also after a restart',
+  async () => {
+    const [dataDir, pool] = [fs.realpathSync(temporaryDirectory()), fs.realpathSync(temporaryDirectory())];
+    const [leader, holder] = [await gateway(), await VolumeRig.start({ nodeId: 'node-2' })];
+    leader.release = 4;
+    const names = ['films', 'photos', 'vault'];
+    const claimOf = (name: string) => ({ name, uid: `uid-${name}`, epoch: 1 });
+    const userOf = (name: string, id = name, claim = {}): Assigned => ({
+      ...sleeper(id, { volumes: [{ volume: name }] }),
+      volumes: [{ ...claimOf(name), ...claim }],
+    });
+    const ordersOf = ({ epoch, term, version }: FakeGateway, holders: GroupOrder['holders']) => ({
+      type: 'volumes.orders' as const,
+      version: { epoch, term, version },
+      discard: [],
+      groups: names.map((name): GroupOrder => ({
+        owner: 'node-1',
+        volumes: [{ ...claimOf(name), isCopied: true, exclude: [], keepBeforeRollout: 0 }],
+        holders,
+        everySeconds: 1,
+        pauseSeconds: 60,
+        megabytesPerSecond: 50,
+        copyTasks: [],
+      })),
+    });
+    const address = { node: 'node-2', address: '127.0.0.1' };
+    holder.order(ordersOf(holder.leader, [address]));
+    const port = await until('the holder listens', () => stateOf(holder.leader)?.port);
+    leader.greet = (socket) => {
+      leader.welcome(socket);
+      leader.say(socket, {
+        ...ordersOf(leader, [{ ...address, port }]),
+        disks: [{ name: 'pool', path: pool }],
+      });
+    };
+    const expectCopy = async (name: string, file: string): Promise<void> => {
+      fs.writeFileSync(join(dataDir, 'volumes', name, 'data', file), file);
+      await until(`${file} of ${name} is copied`, () =>
+        fs.existsSync(join(holder.dataDir, `volumes/.copies/uid-${name}/data`, file)),
+      );
+    };
+
+    const agent = agentProcess(leader, dataDir);
+    const servers = [await mountShare(pool)];
+    await until('the disk is there', () => stateOf(leader)?.places?.[1]?.id);
+    leader.desire(
+      ...names.map((name) => userOf(name, name, { isNew: true, ...(name === 'films' && { disk: 'pool' }) })),
+    );
+    await until('the volumes exist', () => stateOf(leader)?.directories.length === names.length);
+    servers.push(await mountShare(join(dataDir, 'volumes/photos/data/nas')));
+    leader.desire(...names.map((name) => userOf(name)), sleeper('worker', { path: pool }));
+    for (const id of [...names, 'worker']) await leader.status(id, { state: 'running' });
+    for (const name of names) await expectCopy(name, 'before');
+
+    /** Replaces all replicas but that of `films`. */
+    const expectToGoOn = async (phase: string): Promise<void> => {
+      leader.desire(
+        userOf('films'),
+        ...names.map((name) => userOf(name, `${name}-${phase}`)),
+        sleeper(`worker-${phase}`, { path: pool, files: [{ setting: 'a', path: 'a', data: 'a' }] }),
+      );
+      await leader.status(`vault-${phase}`, { state: 'running' });
+      await expectCopy('vault', phase);
+      await expect
+        .poll(() =>
+          stateOf(leader)?.warnings.flatMap(({ uid, message }) =>
+            message.includes('does not respond') ? uid : [],
+          ),
+        )
+        .toEqual(['uid-films', 'uid-photos']);
+      expect(stateOf(leader)).toMatchObject({ missing: [], faults: [] });
+      const threads = `/proc/${readLock(join(dataDir, 'LOCK'))?.pid}/task`;
+      const waits = fs.readdirSync(threads).map((one) => readOr(`${threads}/${one}/wchan`));
+      expect(waits.filter((one) => /fuse|request_wait_answer/.test(one))).toEqual([]);
+    };
+    for (const signal of servers) signal('SIGSTOP');
+    await expectToGoOn('hung');
+    await agent.kill();
+    agentProcess(leader, dataDir);
+    await expectToGoOn('restarted');
+
+    for (const signal of servers) signal('SIGCONT');
+    for (const id of [...names, 'worker']) await leader.status(`${id}-restarted`, { state: 'running' });
+    for (const name of names) await expectCopy(name, 'after');
+    const pids = leader.statuses.flatMap(({ assignmentId, pid }) =>
+      assignmentId === 'films' ? (pid ?? []) : [],
+    );
+    expect(new Set(pids).size).toBe(1);
+  },
+);
+
+test.skipIf(!canMount('mergerfs'))(
+  'pins on a hung share keep neither the thread pool nor other pins waiting',
+  async () => {
+    const [share, local] = [fs.realpathSync(temporaryDirectory()), fs.realpathSync(temporaryDirectory())];
+    const pins = temporaryDirectory();
+    const signal = await mountShare(share);
+    await until('the agent knows the share', () => isOnShare(share));
+    const guard = new MountGuard('agent', pins);
+    const replica = (id: string, source: string): Assigned => ({
+      ...sleeper(id, { mounts: [{ source, target: '/data' }] }),
+      mountRules: { directories: [share, local] },
+    });
+    const pin = (id: string, source: string): Promise<unknown> => guard.mountsOf(replica(id, source), pins);
+    await pin('stopping', share);
+
+    signal('SIGSTOP');
+    const starting = ['a', 'b', 'c', 'd']; // As many as the pool has threads.
+    const waiting = Promise.all([guard.release('stopping'), ...starting.map((id) => pin(id, share))]);
+    expect(dataOf(replica('adopted', share), {} as Runtime)?.mounts).toEqual([share]);
+    await pin('other', local);
+    expect(await fs.promises.readdir(join(pins, 'agent/other'))).toHaveLength(1);
+    await guard.release('other');
+
+    signal('SIGCONT');
+    await waiting;
+    for (const id of starting) await guard.release(id);
+    expect(fs.readdirSync(join(pins, 'agent'))).toEqual([]);
+  },
+);
