@@ -45,6 +45,7 @@ const entries = {
   peer: join(dist, 'src/server/main.js'),
   agent: join(dist, 'agent/main.js'),
   proxy: join(dist, 'src/proxy/program.js'),
+  copier: join(dist, 'agent/volumes/replication/program.js'),
 };
 
 /**

@@ -75,7 +75,17 @@ export class Copies {
   }
 
   list(): WholeCopy[] {
+    this.recheck();
+    return this.known();
+  }
+
+  /** Compares the record of every copy with its disk. */
+  recheck(): void {
     recheck(this.#store);
+  }
+
+  /** Like {@link list}, but reads no disk. */
+  known(): WholeCopy[] {
     return [...this.#store.records.values()].flatMap(({ name, uid, whole }) => {
       const uptimeMs = this.#store.uptimes.get(uid);
       if (whole === undefined) return [];

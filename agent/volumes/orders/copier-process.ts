@@ -1,4 +1,4 @@
-// Runs the copier (replication/main.ts) while this node needs one.
+// Runs the copier (replication/program.ts) while this node needs one.
 //
 // P1. It runs while it is wanted or a call is in flight, and for `idleMs` after that.
 // P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has not.

@@ -92,7 +92,7 @@ export class Holding {
 
   state(): Pick<CopierState, 'copies' | 'progress' | 'notices'> {
     const { nodeId, copies } = this.#options;
-    const whole = copies.list();
+    const whole = copies.known();
     const notices = copies.stored().flatMap(({ uid, wasWhole }): VolumeNotice[] => {
       const isWhole = whole.some((copy) => copy.uid === uid);
       const damage = this.#damage.get(uid);

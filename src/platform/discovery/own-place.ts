@@ -95,9 +95,13 @@ export function followOwnPlace(
 
 /** The chooser returns `configured` itself if its addresses are here, and undefined while none can take their place. */
 function createChooser(configured: OwnPlace): (peers: readonly string[]) => Promise<OwnPlace | undefined> {
-  const hosts = [configured.apiAt, configured.raftAt].map(({ host }) => new OwnHost(host));
+  // Usually they are the same, and each choice lists all interfaces, of which every container has one.
+  const hosts = [...new Set([configured.apiAt.host, configured.raftAt.host])].map(
+    (host) => new OwnHost(host),
+  );
   return async (peers) => {
-    const [apiHost, raftHost] = await Promise.all(hosts.map((host) => host.choose(peers)));
+    const chosen = await Promise.all(hosts.map((host) => host.choose(peers)));
+    const [apiHost, raftHost] = [chosen[0], chosen.at(-1)];
     return apiHost === undefined || raftHost === undefined
       ? undefined
       : withHosts(configured, apiHost, raftHost);
