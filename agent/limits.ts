@@ -28,6 +28,8 @@ export const agentLimits = {
   containerStartsMax: 4,
   /** A start that takes longer no longer counts towards these. */
   startTurnMs: 10_000,
+  /** After a boot, the network of an app is kept this long without a container. */
+  bootNetworkMs: 60_000,
   /** An unused cgroup of this age belongs to no start. */
   abandonedGroupMs: 60_000,
   /** From the leader's last contact with a node until its replicas with `onIsolation: stop` are asked to stop. */

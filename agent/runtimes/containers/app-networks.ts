@@ -2,6 +2,7 @@
 //
 // N1. A network belongs to one agent, so several agents and clusters can share an engine.
 // N2. It exists while the app has a container here, or one is being created. That is read from the engine, so it also holds after a crash.
+//     After a boot, it also waits a while for the app's next start.
 // N3. Creations and removals take turns. Docker would create two networks of one name, and remove one whose containers have not started yet.
 // N4. The network of an isolated app leads nowhere, or is not provided (I1 and I3 of ../isolated.ts).
 
@@ -27,7 +28,7 @@ export class AppNetworks {
   readonly #engine: Engine;
   readonly #agentId: string;
   readonly #book: AddressBook;
-  /** N2: one entry for each container that is being created. */
+  /** N2: one entry for each container that is being created, or is expected after a boot. */
   readonly #holds = new Set<{ readonly app: string }>();
   /** The apps that have a network, as far as it knows. */
   readonly #apps = new Set<string>();

@@ -238,7 +238,10 @@ export class ContainerRuntime implements Runtime {
       return { kind: run?.boot === bootId ? 'neverStarted' : 'unknown' }; // C2
     }
     // No container outlives its machine's kernel, and the engine may still be starting.
-    if (run.boot !== bootId) return handle === undefined ? { kind: 'unknown' } : { kind: 'ended', handle };
+    if (run.boot !== bootId) {
+      void this.#containers.keepNetwork(assigned);
+      return handle === undefined ? { kind: 'unknown' } : { kind: 'ended', handle };
+    }
     const started =
       known ?? handle ?? run.process ?? (await this.#containers.handleOf(assigned, run.container));
     if (started === undefined) return { kind: 'neverStarted' };

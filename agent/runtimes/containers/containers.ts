@@ -15,10 +15,12 @@ import {
 } from '../../../src/platform/engine/engine.ts';
 import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../../limits.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { archiveDirectoryOf } from '../../mounts/file-archives.ts';
 import { MountGuard } from '../../mounts/guard.ts';
 import { withSupplied } from '../../mounts/supplied.ts';
+import { Updater } from '../../network/updater.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
 import { diskRootsOf } from '../../volumes/places/disk-records.ts';
@@ -117,6 +119,10 @@ export class Containers {
   readonly #id = randomHex(8);
   /** The ids of the isolated containers, by their services. */
   readonly #isolated = new Map<string, string>();
+  /** Containers that end together share one search for unused networks. */
+  readonly #networkRemoval = new Updater(() =>
+    this.#networks.removeUnused().catch(() => void (this.#isPruned = false)),
+  );
   #adoption: Promise<void> | undefined;
   #pruning: Promise<void> | undefined;
   #isPruned = false;
@@ -343,7 +349,7 @@ export class Containers {
       method: 'DELETE',
       path: `/containers/${Id}?force=1&v=${removesVolumes(state)}`,
     });
-    if (isOfApp) this.#removeUnusedNetworks();
+    if (isOfApp) this.#networkRemoval.request();
   }
 
   /** Keeps the network of its app during `create`, which may remove the app's last container first. */
@@ -351,13 +357,16 @@ export class Containers {
     try {
       return await this.#networks.hold(app, create);
     } catch (error) {
-      if (app !== undefined) this.#removeUnusedNetworks();
+      if (app !== undefined) this.#networkRemoval.request();
       throw error;
     }
   }
 
-  #removeUnusedNetworks(): void {
-    this.#networks.removeUnused().catch(() => (this.#isPruned = false));
+  /** For a replica from an earlier boot. Its app usually starts again soon, and creating a network costs as much as a start. */
+  async keepNetwork({ workload: { app } }: Assigned): Promise<void> {
+    if (app === undefined) return;
+    await this.#networks.hold(app, () => sleep(agentLimits.bootNetworkMs, undefined, { ref: false }));
+    this.#networkRemoval.request();
   }
 
   positionFileOf(assignmentId: string): string {

@@ -15,6 +15,8 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Answer } from '../../../agent/hooks/command.ts';
+import { AppNetworks } from '../../../agent/runtimes/containers/app-networks.ts';
+import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
 import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
 import type { RuntimeOptions } from '../../../agent/runtimes/runtime.ts';
 import { present } from '../../../src/lib/assert.ts';
@@ -364,6 +366,30 @@ describe.skipIf(obstacle !== undefined)(
       };
       expect(await stateWith('edge')).toEqual({ all: ['edge', own], warnings: [] });
       expect(await stateWith()).toEqual({ all: [own], warnings: [] });
+    });
+
+    test('after a boot, the network of an app outlasts its container', async () => {
+      const podman = present(engine, 'it has started').cli;
+      const rig = new RuntimeRig(make, shell('true'));
+      const agentId = 'booted-agent';
+      const runtime = make({ ...rig.options, agentId });
+      const names = new AppNetworks(runtime.engine, agentId, runtime.addresses.book);
+      const networks = (): string => podman('network', 'ls', '--quiet');
+      onTestFinished(() => void podman('network', 'rm', '--force', names.nameOf('booted')));
+      // The removal of the last network shows that the earlier searches have ended.
+      for (const app of ['booted', 'stopped', 'last']) {
+        const labels = [`--label=orion.agent=${agentId}`, `--label=orion.app=${app}`];
+        podman('network', 'create', ...labels, names.nameOf(app));
+        const id = podman('create', ...labels, '--label=orion.volumes=removable', image).trim();
+        const replica = assignment(app, shell('true', { app }));
+        writeRun(rig.options.runFileOf(app), { format: 1, boot: 'earlier', container: id });
+        if (app === 'booted') await runtime.find(replica, undefined);
+        runtime.release(replica);
+        await until('its container is gone', () => !podman('ps', '--all', '--no-trunc').includes(id));
+        if (app !== 'booted')
+          await until('its network is gone', () => !networks().includes(names.nameOf(app)));
+      }
+      expect(networks()).toContain(names.nameOf('booted'));
     });
 
     test('of a replica that is no more nothing is left, and containers of others stay', async () => {
