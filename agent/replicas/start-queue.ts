@@ -4,9 +4,10 @@
 // Q1. A replica asks for its turn when it has its image, its volumes and its dependencies, so waiting for those holds up no other.
 // Q2. A turn ends with the start, or after `startTurnMs`. So the queue always advances, and the wait defers the deadline of a rollout.
 // Q3. A job attempt with `startWithinSeconds` does not wait.
+// Q4. A disk may go away during the wait. So a replica that had to wait repeats its checks.
 
 import { agentLimits } from '../limits.ts';
-import type { Launch, ReplicaStep } from './step.ts';
+import type { Failure, Launch, ReplicaStep } from './step.ts';
 
 /** Interval in which the waiting replicas are reviewed. */
 const pollMs = 250;
@@ -16,6 +17,9 @@ export class StartQueue {
   readonly #waiting = new Map<Launch, () => void>();
   /** By assignment: the timer that ends its turn (Q2). */
   readonly #turns = new Map<string, NodeJS.Timeout>();
+  /** Those that have found all turns taken (Q4). */
+  readonly #delayed = new WeakSet<Launch>();
+  readonly #checks: readonly ReplicaStep[];
   #poll: NodeJS.Timeout | undefined;
 
   readonly step: ReplicaStep = {
@@ -25,11 +29,28 @@ export class StartQueue {
       if (runtime !== 'container' || run?.startBy !== undefined) return undefined; // Q3
       const turn = new Promise<void>((resolve) => this.#waiting.set(launch, resolve));
       setImmediate(() => this.#advance()); // Replicas that arrive together compete by priority.
-      return launch.waitFor('other containers on its node to start', turn);
+      return launch
+        .waitFor('other containers on its node to start', turn)
+        .then(() => this.#checkAgain(launch));
     },
     onStarted: ({ assignmentId }) => this.#endTurn(assignmentId),
     teardown: ({ assignmentId }) => this.#endTurn(assignmentId),
   };
+
+  /** `checks`: the earlier steps that Q4 repeats. */
+  constructor(checks: readonly ReplicaStep[]) {
+    this.#checks = checks;
+  }
+
+  async #checkAgain(launch: Launch): Promise<Failure | undefined> {
+    if (!this.#delayed.delete(launch)) return undefined;
+    for (const check of this.#checks) {
+      if (!launch.isWanted()) break;
+      const failed = await check.run?.(launch);
+      if (failed !== undefined) return failed;
+    }
+    return undefined;
+  }
 
   #advance(): void {
     for (const [launch, proceed] of [...this.#waiting].toSorted(
@@ -37,6 +58,7 @@ export class StartQueue {
     )) {
       if (launch.isWanted() && !this.#takeTurn(launch.latest().assignmentId)) {
         launch.onProgress(); // Q2
+        this.#delayed.add(launch);
         continue;
       }
       this.#waiting.delete(launch);

@@ -51,7 +51,7 @@ export function replicaSteps(
     filesStep(runtimes),
     mounts,
     hookStep(hooks, records),
-    new StartQueue().step,
+    new StartQueue([volumes.step, mounts]).step,
     pausing.step,
     // Synchronous from here on: a replica that has its run file counts as started.
     deadlineStep,

@@ -218,8 +218,11 @@ export class Volumes implements Lifecycle {
     const whileAwaited = async (what: string): Promise<void> => {
       while (awaited() === what) await sleep(pollMs);
     };
-    for (let what = awaited(); what !== undefined; what = awaited())
+    for (let what = awaited(); what !== undefined; what = awaited()) {
+      // The start queue repeats the admission. A replica that still counted as a user would hold up a move or a failover.
+      if (this.#admitted.has(launch.latest().assignmentId)) this.#dismiss(launch.latest());
       await launch.waitFor(what, whileAwaited(what));
+    }
   }
 
   /** Returns why the replica cannot use the volume. */

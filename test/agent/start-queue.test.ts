@@ -3,17 +3,17 @@ import { agentLimits } from '../../agent/limits.ts';
 import { Launcher } from '../../agent/replicas/launcher.ts';
 import { newReplica } from '../../agent/replicas/replica.ts';
 import { StartQueue } from '../../agent/replicas/start-queue.ts';
-import type { Launch } from '../../agent/replicas/step.ts';
+import { failureIf, type Launch, type ReplicaStep } from '../../agent/replicas/step.ts';
 import { Waits } from '../../agent/replicas/waits.ts';
 import type { Handle, Started } from '../../agent/runtimes/runtime.ts';
 import { defaultTiming } from '../../agent/timing.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 /** All turns are taken by the replicas `first-N`, whose starts hang until the test ends them. */
-async function fullQueue() {
+async function fullQueue(checks: readonly ReplicaStep[] = []) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const launcher = new Launcher([new StartQueue().step], () => {});
+  const launcher = new Launcher([new StartQueue(checks).step], () => {});
   const waits = new Waits({ afterMs: 0, stallMs: defaultTiming.stallMs, onChange: () => {} });
   const starts = new Map<string, (result: Started) => void>();
   const unwanted = new Set<string>();
@@ -73,4 +73,16 @@ test('processes and attempts with a deadline do not wait', async () => {
   void launch('process', { workload: { runtime: 'node' } });
   void launch('attempt', { workload: { runtime: 'container', run: { startBy: '2030-01-01T00:00:00Z' } } });
   expect(await startedAfter(1)).toEqual(['process', 'attempt']);
+});
+
+test('only a replica that had to wait repeats its checks, and does not start if one fails', async () => {
+  const run = vi.fn<() => ReturnType<typeof failureIf>>(() =>
+    failureIf('VOLUME_MISSING', 'its disk has gone'),
+  );
+  const { launch, startedAfter } = await fullQueue([{ name: 'volumes', run }]);
+  const launched = launch('next');
+  await startedAfter(1);
+  expect(run).not.toHaveBeenCalled();
+  expect(await startedAfter(agentLimits.startTurnMs)).toEqual([]);
+  expect(await launched).toMatchObject({ reason: 'VOLUME_MISSING' });
 });
