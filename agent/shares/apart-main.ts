@@ -3,12 +3,14 @@
 import { serveHelper } from '../../src/platform/process/serve-helper.ts';
 import { createDirectoryHere } from '../mounts/directories.ts';
 import { diskProblem, mountProblem, verifiedMounts } from '../mounts/guard.ts';
+import { testWrite } from '../volumes/places/disk-errors.ts';
 import type { CallName } from './apart.ts';
 
 const calls: Record<CallName, (...args: never[]) => unknown> = {
   createDirectoryHere,
   diskProblem,
   mountProblem,
+  testWrite,
   verifiedMounts,
 };
 

@@ -4,7 +4,12 @@ import { callHelper } from '../../src/platform/process/call-helper.ts';
 import { quickTool } from '../../src/platform/process/run.ts';
 import { isOnShare, silenceOf } from './shares.ts';
 
-export type CallName = 'createDirectoryHere' | 'diskProblem' | 'mountProblem' | 'verifiedMounts';
+export type CallName =
+  | 'createDirectoryHere'
+  | 'diskProblem'
+  | 'mountProblem'
+  | 'testWrite'
+  | 'verifiedMounts';
 
 /** `work` is the function `name`, and accesses `paths`. Its arguments and its result are JSON. */
 export async function callApart<Args extends unknown[], Result>(

@@ -16,6 +16,9 @@ export type Space = Pick<DiskSpace, 'sizeBytes' | 'usedBytes' | 'freeBytes'>;
 /** The number of statfs, which no cache serves. */
 const statfsCalls: Partial<Record<string, number>> = { x64: 137, arm64: 43 };
 const responseBytesMax = 256;
+/** A response that takes this long is late. */
+export const patienceMs = 2_000;
+const latePollMs = 250;
 
 /** A request has its number, and paths in hex. A response has that number, a checksum of the last paths, and the blocks of the share. */
 const perlProgram = String.raw`
@@ -45,6 +48,8 @@ export class Sentinel {
   readonly #file: number;
   #request = { number: 0, atMs: 0 };
   #response: readonly number[] = [0];
+  /** Only a prompt response ends it. `poll` asks until there is one. */
+  #late: { readonly sinceMs: number; readonly poll: NodeJS.Timeout } | undefined;
 
   /** Throws if the machine lacks memory or descriptors. */
   constructor(point: string) {
@@ -108,10 +113,26 @@ export class Sentinel {
     const buffer = Buffer.allocUnsafe(responseBytesMax);
     const text = buffer.toString('latin1', 0, fs.readSync(this.#file, buffer, 0, buffer.length, 0));
     this.#response = text.slice(0, text.indexOf('\n')).split(' ').map(Number);
-    return this.#response[0] === this.#request.number || !this.isAlive ? undefined : ageMs;
+    const isPending = this.#response[0] !== this.#request.number && this.isAlive;
+    if (isPending && ageMs >= patienceMs)
+      this.#late ??= { sinceMs: this.#request.atMs, poll: setInterval(() => this.ask(), latePollMs).unref() };
+    if (!isPending && ageMs < patienceMs) this.#endLateness();
+    return isPending ? ageMs : undefined;
+  }
+
+  /** For how long each response has been late. 0 if the share is prompt. */
+  lateMs(): number {
+    this.pendingMs();
+    return this.#late === undefined ? 0 : performance.now() - this.#late.sinceMs;
+  }
+
+  #endLateness(): void {
+    clearInterval(this.#late?.poll);
+    this.#late = undefined;
   }
 
   close(): void {
+    this.#endLateness();
     this.#child.stdin?.destroy();
     if (this.isAlive) this.#child.kill('SIGKILL');
     fs.closeSync(this.#file);

@@ -4,15 +4,15 @@
 // H2. At rest, only a sentinel accesses a share (sentinel.ts).
 // H3. Code that must be synchronous calls `hangs` first, in the same turn. That waits for the sentinel, for at most `patienceMs`
 //     of each outage. Its result lasts until the next `await`, so that no decision sees a share both present and absent.
+// H4. An outage lasts until a prompt response. A soft mount whose server is off responds each time, but only after its timeout.
 
 import { lstatSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readDiskSpace, readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
 import { mayHang, readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
-import { Sentinel, type Space } from './sentinel.ts';
+import { patienceMs, Sentinel, type Space } from './sentinel.ts';
 
-const patienceMs = 2_000;
 /** The shares of one server hang together. So after a wait in vain, the next ones are short for a while. */
 const shortPatienceMs = 200;
 /** Until then, a share that does not respond may only be busy, or its disks may be spinning up. */
@@ -104,8 +104,17 @@ export function hangsAt(point: string): boolean {
   return (share.verdict ??= !responds(share.sentinel));
 }
 
+/** H3. All are asked first, so that their waits overlap. */
+export function hungAmong(points: readonly string[]): string[] {
+  for (const point of points) watch(point)?.sentinel.ask();
+  return points.filter(hangsAt);
+}
+
 function responds(sentinel: Sentinel): boolean {
-  const limitMs = performance.now() - gaveUpMs < doubtMs ? shortPatienceMs : patienceMs;
+  if (sentinel.lateMs() > 0) return false; // H4
+  // The first response includes the start of the sentinel.
+  const isShort = sentinel.hasResponded && performance.now() - gaveUpMs < doubtMs;
+  const limitMs = isShort ? shortPatienceMs : patienceMs;
   sentinel.ask();
   if ((sentinel.pendingMs() ?? 0) >= limitMs) return false;
   for (let ageMs = sentinel.pendingMs(); ageMs !== undefined; ageMs = sentinel.pendingMs()) {
@@ -120,12 +129,11 @@ function responds(sentinel: Sentinel): boolean {
 
 /** Never waits, and knows only the shares that were asked. */
 export const isAnyShareLate = (): boolean =>
-  [...watched.values()].some(({ sentinel }) => (sentinel.pendingMs() ?? 0) >= patienceMs);
+  [...watched.values()].some(({ sentinel }) => sentinel.lateMs() > 0);
 
 /** H3. Whether the share at `point` has ceased to respond only a moment ago. */
 export function mayBeBusy(point: string): boolean {
-  const sentinel = watch(point)?.sentinel;
-  return sentinel?.hasResponded === true && hangsAt(point) && (sentinel.pendingMs() ?? 0) < doubtMs;
+  return hangsAt(point) && (watch(point)?.sentinel.lateMs() ?? 0) < doubtMs;
 }
 
 /**
@@ -135,7 +143,7 @@ export function mayBeBusy(point: string): boolean {
 export function observe(point: string, paths: readonly string[]): string {
   const sentinel = watch(point)?.sentinel;
   sentinel?.ask(paths);
-  return (sentinel?.pendingMs() ?? 0) >= doubtMs
+  return (sentinel?.lateMs() ?? 0) >= doubtMs
     ? 'hangs'
     : `${mountedShares().get(point)} ${sentinel?.checksum}`;
 }

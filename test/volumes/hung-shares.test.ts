@@ -3,15 +3,24 @@
 import { spawn, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { readLock } from '../../agent/lock.ts';
 import { MountGuard } from '../../agent/mounts/guard.ts';
 import { ownMountPoints } from '../../agent/mounts/mount-points.ts';
 import { dataOf } from '../../agent/mounts/replica-data.ts';
 import type { Runtime } from '../../agent/runtimes/runtime.ts';
-import { isOnShare } from '../../agent/shares/shares.ts';
+import { hangsAt, isOnShare, mayBeBusy, observe, spaceOfSync } from '../../agent/shares/shares.ts';
+import { Device, type DeviceHost } from '../../agent/volumes/devices/device.ts';
+import { VolumeDirectories } from '../../agent/volumes/directories.ts';
+import { VolumeLayout } from '../../agent/volumes/layout.ts';
+import type { VolumeParts } from '../../agent/volumes/orders/parts.ts';
+import { assertReadable } from '../../agent/volumes/orders/reading.ts';
+import { Faults, type FaultsOptions } from '../../agent/volumes/places/faults.ts';
+import { identityFileOf } from '../../agent/volumes/places/identity.ts';
+import { Place } from '../../agent/volumes/places/place.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { DeviceOrder } from '../../src/protocol/agent/device-orders.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import type { FakeGateway } from '../agent/fake-gateway.ts';
 import { agentProcess, assigned, gateway, script, temporaryDirectory } from '../agent/rig.ts';
@@ -161,3 +170,112 @@ test.skipIf(!canMount('mergerfs'))(
     expect(fs.readdirSync(join(pins, 'agent'))).toEqual([]);
   },
 );
+
+const db = { name: 'db', uid: 'uid-db', epoch: 1 };
+
+/** The default place of an agent, with the volume `db`. */
+async function placeIn(directory = fs.realpathSync(temporaryDirectory())) {
+  const root = join(directory, 'volumes');
+  const place = new Place({ name: 'default', root, agentDirectory: directory, awaitsOrders: () => false });
+  const directories = new VolumeDirectories(directory, place);
+  await directories.create(db.name, (staged) => {
+    fs.mkdirSync(join(staged, 'data'));
+    return Promise.resolve({ format: 1, uid: db.uid, epoch: db.epoch });
+  });
+  return {
+    place,
+    directories,
+    layout: new VolumeLayout(directory, place),
+    memory: join(directory, 'memory'),
+  };
+}
+
+test.skipIf(!canMount('mergerfs'))(
+  'a share that is late from its first request on is in doubt only once',
+  async () => {
+    const share = fs.realpathSync(temporaryDirectory());
+    const signal = await mountShare(share);
+    await until('the agent knows the share', () => isOnShare(share));
+    signal('SIGSTOP');
+    expect(mayBeBusy(share)).toBe(true);
+
+    // With this clock, each response seems to take 3 s or more.
+    // It stays ahead afterwards, since the table of shares must not see it go back.
+    const now = performance.now.bind(performance);
+    let [aheadMs, stepMs] = [0, 3_000];
+    performance.now = () => now() + (aheadMs += stepMs);
+    onTestFinished(() => void (stepMs = 0));
+    signal('SIGCONT');
+    await expect.poll(() => spaceOfSync(share)).toBeDefined();
+    expect([hangsAt(share), mayBeBusy(share), observe(share, [])]).toEqual([true, false, 'hangs']);
+
+    stepMs = 0;
+    await expect.poll(() => hangsAt(share)).toBe(false);
+  },
+);
+
+test.skipIf(!canMount('mergerfs'))(
+  'a share that has just stopped is not read, and hides no fault of the local disk',
+  async () => {
+    const parts = await placeIn();
+    const share = join(parts.directories.dataOf(db.name), 'nas');
+    const signal = await mountShare(share);
+    await until('the share responds', () => isOnShare(share) && !hangsAt(share));
+    const group = { volumes: [db] };
+    const faults = new Faults({
+      ...parts,
+      disks: { places: [], review: () => {}, hasChanged: () => false },
+      owned: () => [group],
+      isComing: () => false,
+      witnesses: () => [],
+      onPlaceChange: () => {},
+      onChange: () => {},
+    } as unknown as FaultsOptions);
+    const read = (): void =>
+      assertReadable({ ...parts, faults, ownership: { groupOf: () => group } } as unknown as VolumeParts, [
+        db,
+      ]);
+    await expect.poll(read).toBeUndefined();
+
+    signal('SIGSTOP');
+    await until('the share hangs', () => hangsAt(share));
+    expect(read).toThrow('slow to respond');
+    const inspect = () => faults.inspector.inspect(db, ownMountPoints(), []);
+    expect(inspect()).toEqual({ hungShare: share });
+    await fs.promises.rm(identityFileOf(parts.place.root));
+    expect(inspect().fault?.kind).toBe('missing');
+  },
+);
+
+test.skipIf(!canMount('mergerfs'))('a child process makes the test write on a share', async () => {
+  const share = fs.realpathSync(temporaryDirectory());
+  await mountShare(share);
+  await until('the share responds', () => isOnShare(share) && !hangsAt(share));
+  const { place } = await placeIn(share);
+  const write = vi.spyOn(fs.promises, 'writeFile');
+  onTestFinished(() => write.mockRestore());
+  const leftover = join(place.root, '.probe');
+  fs.writeFileSync(leftover, '');
+  place.suspect();
+  await place.maybeProbe();
+  expect([fs.existsSync(leftover), write.mock.calls]).toEqual([false, []]);
+});
+
+test.each([
+  [true, 'idle'],
+  [false, 'failed'],
+])('a device is given up only if its failing place does not hang (hangs: %s)', async (hangs, phase) => {
+  const host: Partial<DeviceHost> = {
+    ...(await placeIn()),
+    hangs: () => hangs,
+    isBarred: () => true,
+    isCutOff: () => false,
+    setPaused: () => {},
+    onChange: () => {},
+  };
+  const device = new Device(db, host as DeviceHost);
+  device.onOrder(db as DeviceOrder);
+  device.review();
+  await device.end();
+  expect(device.report().phase).toBe(phase);
+});

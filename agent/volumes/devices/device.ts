@@ -7,6 +7,7 @@
 // D3. Writes do not stall when only the mirror's disk has failed, so that owner freezes itself. Unless it drops flushes, it first asks
 //     to continue alone, and freezes only if the answer is late (K3 of drbd.ts).
 // D4. A mirror that has been cut off for long says so for a while. Its owner may have been cut off, too, and is then about to return.
+// D5. While its place hangs, a device stays as it is, and so does its answer. The pool may only be slow.
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -40,6 +41,8 @@ export interface DeviceHost extends ContentsHost {
   readonly isUsed: (name: string) => boolean;
   /** Whether the volume is held back, or its disk does not work. */
   readonly isBarred: (uid: string) => boolean;
+  /** D5. */
+  readonly hangs: (uid: string) => boolean;
   /** Whether its directory is about to get the epoch of the orders. */
   readonly isAccepted: (uid: string) => boolean;
   readonly isCutOff: () => boolean;
@@ -189,6 +192,7 @@ export class Device {
         link = this.#order?.device?.link;
         this.#linker.reviewDoorbell(this.#order);
         const next = this.#next();
+        if (next === undefined) return;
         if (typeof next === 'string') return this.#rest({ phase: next, link }, undefined);
         log({ volume: this.volume.name, step: next[0], link }, 'synchronous volume');
         await next[1]();
@@ -213,12 +217,13 @@ export class Device {
     if (isNews) this.#host.onChange();
   }
 
-  #next(): Step | Phase {
+  #next(): Step | Phase | undefined {
     const { nodeId, directories, isBarred } = this.#host;
     const { name, uid } = this.volume;
     const [order, { kernel }] = [this.#order, this.image];
     const close: Step = ['close', () => this.image.close()];
     if (this.#isPaused && this.isShuttingDown && kernel !== undefined) return close; // D2
+    if (this.#host.hangs(uid)) return undefined; // D5
     if (this.image.isHalfOpen) return close;
     if (order === undefined) return 'idle';
     if (isBarred(uid)) {

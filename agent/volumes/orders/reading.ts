@@ -27,6 +27,10 @@ export function assertReadable(
       group.volumes.some(({ name }) => directories.isOnDevice(name))
     )
       throw new OrionError('CONFLICT', 'a synchronous volume of its group is not mounted yet');
+    // A postponed review leaves the earlier findings, or none.
+    const names = group.volumes.map(({ name }) => name);
+    if (faults.isPostponed && (faults.stampsOf(group) === undefined || !faults.confirms(names)))
+      throw new OrionError('CONFLICT', 'a file system of its node is slow to respond: retry in a moment');
   }
 }
 

@@ -9,6 +9,7 @@ import type { Members } from '../../../src/platform/pki/members.ts';
 import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
+import { hangs } from '../../shares/shares.ts';
 import type { Devices, DevicesHost } from '../devices/devices.ts';
 import type { Pausing } from '../pausing/pausing.ts';
 import type { ExtensionState, Staging, VolumeExtension } from './extension.ts';
@@ -84,6 +85,16 @@ export class Synchronous implements VolumeExtension {
     this.devices?.close();
   }
 
+  /** An image on a disk that hangs is not found. It is then on the disk of its volume, or on that of its order. */
+  #hangs(uid: string): boolean {
+    const { place, layout } = this.#parts;
+    const { sites } = layout;
+    if (place.hangs()) return true;
+    if (sites.having(join('.devices', uid)) !== undefined) return false;
+    const ordered = sites.named(this.orders.find((one) => one.uid === uid)?.disk);
+    return [sites.ofVolume(uid), ordered].some(({ root }) => hangs(root));
+  }
+
   #host(): DevicesHost {
     const { place, disks, layout, directories, ownership, faults, copier } = this.#parts;
     const { directory, credentials, members, insecure, lease, supervisor, isUsed, pausing, log } =
@@ -97,6 +108,7 @@ export class Synchronous implements VolumeExtension {
       isCutOff: () => lease.isOver,
       isAccepted: (uid) =>
         ownership.groupOf(uid) !== undefined && ownership.ordered(uid)?.origin?.kind === 'directory',
+      hangs: (uid) => this.#hangs(uid),
       isBarred: (uid) =>
         place.problem !== undefined ||
         disks.isFaulty(layout.sites.around(layout.pathOf('devices', uid))) ||

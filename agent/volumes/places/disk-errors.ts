@@ -1,6 +1,7 @@
-// Finds out whether a disk fails, without writing to it.
+// Finds out whether a disk fails.
 
 import * as fs from 'node:fs';
+import { join } from 'node:path';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { writeWhole } from '../../files.ts';
 
@@ -41,6 +42,19 @@ export function findFailure(directory: string, file?: string): DiskFailure | und
     return undefined;
   } catch (error) {
     return isDiskError(error) ? failureOf(directory, error) : undefined;
+  }
+}
+
+/** Finds the failures that only a write shows. */
+export async function testWrite(directory: string): Promise<DiskFailure | undefined> {
+  const file = join(directory, '.probe');
+  try {
+    await fs.promises.writeFile(file, 'probe', { flush: true });
+    return undefined;
+  } catch (error) {
+    return isDiskError(error) ? failureOf(directory, error) : undefined;
+  } finally {
+    await fs.promises.unlink(file).catch(() => {});
   }
 }
 

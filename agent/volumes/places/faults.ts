@@ -14,7 +14,7 @@ import { limits } from '../../../src/lib/limits.ts';
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeFault, Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
-import { hangsAt, mayBeBusy, reach, sharesAround, sharesWithin, silenceOf } from '../../shares/shares.ts';
+import { hungAmong, mayBeBusy, reach, sharesAround, sharesWithin, silenceOf } from '../../shares/shares.ts';
 import { isCopiedRegularly } from '../replication/schedule.ts';
 import { type Inspection, Inspector, type InspectorOptions } from './inspector.ts';
 import type { NamedDisks } from './named-disks.ts';
@@ -201,9 +201,9 @@ export class Faults {
   /** F5. */
   #followShares(): void {
     const { place, disks, onPlaceChange, onChange } = this.#options;
-    const hung = [place, ...disks.places]
-      .flatMap(({ root }) => sharesAround(root).concat(sharesWithin(reach(root))))
-      .filter(hangsAt);
+    const hung = hungAmong(
+      [place, ...disks.places].flatMap(({ root }) => sharesAround(root).concat(sharesWithin(reach(root)))),
+    );
     const wasPostponed = this.#isPostponed;
     this.#isPostponed = hung.some(mayBeBusy);
     if (wasPostponed !== this.#isPostponed) onChange();

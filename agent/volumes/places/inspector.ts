@@ -12,7 +12,7 @@ import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import { isAhead, type Lineage, offeredTo } from '../../../src/model/volumes/lineage.ts';
 import { type VolumeFault, type Witness, witnessSchema } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { hangsAt, sharesAround } from '../../shares/shares.ts';
+import { hangs, hangsAt, sharesAround } from '../../shares/shares.ts';
 import { LineageFile } from '../copier/lineage.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
@@ -48,7 +48,7 @@ export interface Inspection {
   readonly fault?: Fault | undefined;
   /** Of its directories, if they are the right ones and can be read. */
   readonly stamp?: string;
-  /** The mount point of a share with its files that does not respond. Nothing else is known then. */
+  /** The mount point of a share with its files that does not respond. Only a fault of its place is known then. */
   readonly hungShare?: string;
 }
 
@@ -119,7 +119,7 @@ export class Inspector {
   inspect(volume: VolumeEpoch, mountPoints: ReadonlySet<string>, witnesses: readonly Witness[]): Inspection {
     const { place, directories } = this.#options;
     const hungShare = [...sharesAround(place.root), ...directories.sharesOf(volume.name)].find(hangsAt);
-    if (hungShare !== undefined) return { hungShare };
+    if (hungShare !== undefined) return { hungShare, fault: this.#faultBesideHang(volume) };
     const state = this.#stateOf(volume);
     if (state.kind !== 'present') return { fault: state };
     if (state.failure?.isReadable === false) return { fault: failing(state.failure) };
@@ -167,6 +167,14 @@ export class Inspector {
     const message = this.#options.deviceFailureOf?.(uid, isMounted) ?? failure?.message;
     if (message !== undefined) return { fault: { kind: 'failing', message } };
     return isMounted ? { stamp: stampOf(sights) } : {};
+  }
+
+  /** The fault of a place of the volume that does not hang itself. */
+  #faultBesideHang(volume: VolumeEpoch): Fault | undefined {
+    const { place, layout } = this.#options;
+    if (place.hangs()) return undefined;
+    const state = hangs(layout.sites.ofVolume(volume.uid).root) ? place.state() : this.#stateOf(volume);
+    return state.kind === 'present' ? state.failure && failing(state.failure) : state;
   }
 
   /** Of the default place, or of its named disk if that is worse. */

@@ -15,10 +15,11 @@ import { placeText } from '../../../src/model/volumes/places.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 import { findGap, findPoolWarning, partsOf } from '../../file-systems/branch-marks.ts';
 import { readWhole, writeWhole } from '../../files.ts';
+import { callApart } from '../../shares/apart.ts';
 import { hangs, silenceOf } from '../../shares/shares.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { isDiskMissing } from '../paths.ts';
-import { type DiskFailure, failureOf, findFailure, isDiskError } from './disk-errors.ts';
+import { type DiskFailure, findFailure, testWrite } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
 import { createIdentity, findIdentity, type Found, identityFileOf } from './identity.ts';
 import { giveUpBranches } from './lost-branches.ts';
@@ -58,7 +59,10 @@ export class Place implements PlaceGuard {
   #isGivenUp = false;
   /** The result of the last look at the identity lasts only until the next `await` (P3). */
   #state: PlaceState | undefined;
-  #probe: { isDue: boolean; atMs: number; failure?: DiskFailure } = { isDue: false, atMs: -Infinity };
+  #probe: { isDue: boolean; atMs: number; failure?: DiskFailure | undefined } = {
+    isDue: false,
+    atMs: -Infinity,
+  };
 
   constructor(options: PlaceOptions) {
     this.root = options.root;
@@ -149,15 +153,7 @@ export class Place implements PlaceGuard {
     if ((!isDue && failure === undefined) || performance.now() - atMs < probeMs) return;
     if (this.#id === undefined || this.obstacle() !== undefined) return;
     const probe = (this.#probe = { ...this.#probe, isDue: false, atMs: performance.now() });
-    const file = join(this.root, '.probe');
-    try {
-      await fs.promises.writeFile(file, 'probe', { flush: true });
-      delete probe.failure;
-    } catch (error) {
-      if (isDiskError(error)) probe.failure = failureOf(this.root, error);
-      else delete probe.failure;
-    }
-    await fs.promises.unlink(file).catch(() => {});
+    probe.failure = await callApart([this.root], 'testWrite', testWrite, this.root);
   }
 
   #look(): PlaceState {
