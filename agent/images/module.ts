@@ -1,6 +1,7 @@
 // Serves the leader's calls about images: which ones this node has, and those that it should fetch for a failover.
 
 import { messageOf } from '../../src/lib/errors.ts';
+import { EngineGone } from '../../src/platform/engine/engine.ts';
 import { findImages, prefetchImage } from '../../src/protocol/agent/images.ts';
 import { within } from '../deadline.ts';
 import type { Lifecycle } from '../lifecycle.ts';
@@ -25,12 +26,21 @@ export const imageModule: AgentModule<void, Lifecycle> = (host) => {
   serve(prefetchImage, async ({ replica, isNeeded = false }, session) => {
     const { container } = runtimes;
     const obtain = (signal: AbortSignal): Promise<string | undefined> =>
-      container.obtainIsolated(replica, signal).then(() => undefined, messageOf);
+      container.obtainIsolated(replica, signal).then(
+        () => undefined,
+        (error: unknown) => {
+          if (error instanceof EngineGone) throw error;
+          return messageOf(error);
+        },
+      );
     try {
       const error = await within(session, prefetchImage.timeoutMs, 'timed out', (signal) =>
         isNeeded ? obtain(signal) : container.imageDisk.keepingFree(prefetchReserve, signal, obtain),
       );
       return error === undefined ? {} : { error: await masking.message(error, replica) };
+    } catch (error) {
+      if (!(error instanceof EngineGone)) throw error;
+      return { error: error.message, isInconclusive: true };
     } finally {
       secrets.forget(replica.assignmentId);
       cleanup.onPrefetch();

@@ -46,7 +46,12 @@ import { dockerfileSchema } from './services/dockerfile-schema.ts';
 import { fallbackSchema } from './services/fallback-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
-import { leftUpdatesSchema, replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
+import {
+  imageIdSchema,
+  leftUpdatesSchema,
+  replicaImageSchema,
+  replicaPinSchema,
+} from './services/image-pin.ts';
 import { leaseShape, nodeLeaseShape } from './services/lease-schema.ts';
 import { metricsSchema } from './services/metrics-schema.ts';
 import { modelSchema } from './services/model-schema.ts';
@@ -595,6 +600,9 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Its image, if the cluster stores it. It overrides `pin`.'),
       pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
+      fallbackImage: imageIdSchema
+        .optional()
+        .describe('The image that it runs if its node lacks the tag and cannot pull it.'),
       pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
       mountRules: mountRulesSchema
         .optional()

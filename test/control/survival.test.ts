@@ -181,6 +181,7 @@ test('nodes are asked once, and only for the images of the app; an image beyond 
 async function withRegistry(
   app: App,
   failing: ReadonlySet<string>,
+  isInconclusive = false,
 ): Promise<{
   readonly world: CopyWorld;
   readonly controller: PrefetchController;
@@ -196,7 +197,8 @@ async function withRegistry(
     view: world.lab.state,
     propose: async (_term, body) => (records.push(body), { result: world.run(body) }),
     isConnected: (node) => world.control.liveNodes.has(node),
-    ask: async ({ node }) => (failing.has(node) ? { error: `status 429 at ${world.now}` } : {}),
+    ask: async ({ node }) =>
+      failing.has(node) ? { error: `status 429 at ${world.now}`, isInconclusive } : {},
     onFailure: () => {},
     nowMs: () => world.now,
     random: () => 0.5,
@@ -243,6 +245,100 @@ test('an image that was pruned and cannot be fetched is an obstacle until a retr
   failing.clear();
   await pass(70);
   expect([summaryOf(shopIn(world)), records.length]).toEqual(['yes:', 3]);
+});
+
+test('an engine that is down erases no record of an image', async () => {
+  const failing = new Set<string>();
+  const { world, controller, pass } = await withRegistry({ volumes: [automatic] }, failing, true);
+  await pass(2);
+  failing.add('n2');
+  controller.onSessionStart('n2');
+  await pass(4);
+  expect(summaryOf(shopIn(world))).toBe('yes:');
+});
+
+const pulling = { container: { pull: 'always' } };
+
+async function scaleToZeroAndBack(world: CopyWorld): Promise<void> {
+  for (const replicas of [0, 1]) {
+    world.run({ kind: 'service.scale', name: 'db', replicas });
+    await world.pass(4);
+  }
+}
+
+test.each(['is lost', 'shuts down', 'is deleted'])(
+  '`pull: always` keeps its version when its node %s, and the next replica pulls',
+  async (event) => {
+    const { world, pass } = await withRegistry({ services: { db: pulling } }, new Set());
+    await pass(2);
+    if (event === 'shuts down')
+      world.run({ kind: 'node.evict', fence: world.lab.fence, node: 'n1', cause: 'shutdown' });
+    else world.kill('n1');
+    if (event === 'is deleted') world.run({ kind: 'node.delete', name: 'n1' });
+    await world.pass(25);
+    const image = { id: 'id', digests: ['app@sha256:1'] };
+    const replacement = world.running('db').find(({ spec }) => spec.node !== 'n1');
+    expect(replacement?.spec.pin).toEqual(image);
+    world.run(world.lab.reporting(replacement?.metadata.name ?? '', 'running', { image }));
+    await scaleToZeroAndBack(world);
+    expect(world.running('db').map(({ spec }) => [spec.pin, spec.fallbackImage])).toEqual([
+      [undefined, image],
+    ]);
+  },
+);
+
+test('`pull: always` keeps its version when its volume leaves a node that is ready', async () => {
+  const { world, pass } = await withRegistry(
+    { services: { db: { ...db, ...pulling } }, volumes: [{ name: 'data', copies: 2 }] },
+    new Set(),
+  );
+  await pass(2);
+  world.kill('n1');
+  await world.pass(13);
+  expect(world.failOver()).toBeUndefined();
+  world.connect('n1');
+  expect(world.where()).toEqual([]);
+  await world.pass(20);
+  expect(world.running('db').map(({ spec }) => spec.pin?.id)).toEqual(['id']);
+});
+
+test('a service that is scaled to 0 and back keeps its node', async () => {
+  const { world, pass } = await withRegistry({ services: { db: {} } }, new Set());
+  await pass(2);
+  await scaleToZeroAndBack(world);
+  expect(world.where()).toEqual(['db@n1']);
+});
+
+test.each([
+  [true, 8_000, 'n3'],
+  [false, 8_000, 'n3'],
+  [true, 2_000, 'n2'],
+  [false, 2_000, 'n2'],
+])(
+  'an image draws an app to a crowded node only if all are (together: %s, memory: %i)',
+  async (together, memory, node) => {
+    const { world, pass } = await withRegistry({ services: { db: {} }, together }, new Set(['n3']));
+    world.connect('n3', { memory });
+    await pass(2);
+    world.measure('db', 3_000);
+    world.kill('n1');
+    await world.pass(25);
+    expect(world.where()).toEqual([`db@${node}`]);
+  },
+);
+
+test('the node with the most memory fetches the image, even if it joins later', async () => {
+  const { world, pass } = await withRegistry({ services: { db: {} } }, new Set());
+  await pass(2);
+  world.connect('n4', { memory: 4_000 });
+  world.connect('n5', { memory: 8_000 });
+  await pass(6);
+  expect(
+    world.lab
+      .service('db')
+      .status.prefetched?.nodes.map(({ name }) => name)
+      .sort(),
+  ).toEqual(['n2', 'n3', 'n5']);
 });
 
 test('two of many nodes fetch the image, and others replace those that fail', async () => {

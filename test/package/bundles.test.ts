@@ -19,6 +19,10 @@ function loadedBy(name: string): string {
   return [...texts.values()].join('\n');
 }
 
+test('the copier has no import cycle', () => {
+  expect(() => loadedBy('copier')).not.toThrow();
+});
+
 test.each(['peer', 'agent', 'proxy'])('the %s leaves the lazy exports of node:http alone', (name) => {
   expect(loadedBy(name).match(/^import .*"(node:)?http";$/gm)).toBeNull();
 });

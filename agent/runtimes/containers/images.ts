@@ -111,7 +111,9 @@ export class Images {
     const pinned = pin && (await this.#findPinned(assigned, pin, last));
     if (pinned === undefined && pin?.hasRunHere === true) throw new Error(pinnedIsGone(assigned, pin));
     const facts =
-      pinned ?? (await (storedImage ? this.#findStored(storedImage, image, last) : this.find(image)));
+      pinned ??
+      (await (storedImage ? this.#findStored(storedImage, image, last) : this.find(image))) ??
+      (await this.#findFallback(assigned));
     if (facts === undefined) throw new Error(`this node does not have the image ${image}`);
     if (!(await this.#engine.isPodman())) return facts;
     const { Healthcheck = null } = await this.#podmanFacts(facts);
@@ -177,6 +179,12 @@ export class Images {
     return found.find((facts) => facts !== undefined && isNative(facts));
   }
 
+  async #findFallback(assigned: Assigned): Promise<ImageFacts | undefined> {
+    const { fallbackImage, storedImage } = assigned;
+    if (fallbackImage === undefined || storedImage !== undefined) return undefined;
+    return this.#findPinned(assigned, fallbackImage, undefined);
+  }
+
   async #obtainPinned(
     replica: Waiting,
     pin: ReplicaPin,
@@ -226,7 +234,8 @@ export class Images {
     if (isHere && this.#pulledAtMs.has(assignmentId)) return undefined;
     const failure = (await this.pull(replica, image))?.message;
     if (replica.isWanted()) this.#pulledAtMs.set(assignmentId, performance.now());
-    if (failure === undefined || !isHere || !replica.isWanted()) return failure;
+    if (failure === undefined || !replica.isWanted()) return failure;
+    if (!isHere && (await this.#findFallback(replica.assigned)) === undefined) return failure;
     replica.note(`${failure}; it starts with the one that this node has`);
     return undefined;
   }

@@ -101,7 +101,7 @@ export class PrefetchController extends LeaderLoop {
     const retryMs = backoffMs(failures, random(), prefetchLimits.retry);
     this.#attempts.set(key, { node, failures, dueMs: nowMs() + retryMs });
     const result = await ask(prefetch);
-    if (result === undefined) return;
+    if (result === undefined || result.isInconclusive === true) return;
     await this.#record(term, prefetch, result.error);
     if (result.error === undefined) {
       const foundMs = nowMs();

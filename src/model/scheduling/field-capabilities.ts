@@ -22,6 +22,7 @@ const fieldCapabilities = {
   mountRules: 'level3',
   pin: 'level3',
   pullsImage: 'level3',
+  fallbackImage: 'level5',
 } as const satisfies Record<string, Capability>;
 
 /**

@@ -1,6 +1,7 @@
 // The nodes that have fetched the image of a service in advance. It is in the state, because the leader may be lost with the service.
 
 import { z } from 'zod';
+import type { RevisionPin } from './image-pin.ts';
 
 export const prefetchedLevel = 5;
 
@@ -34,9 +35,16 @@ export function prefetchOn(
   return isCurrent ? prefetched.nodes.find(({ name }) => name === node) : undefined;
 }
 
-export function hasPrefetched(service: Prefetching, node: string): boolean {
+function hasPrefetched(service: Prefetching, node: string): boolean {
   const result = prefetchOn(service, node);
   return result !== undefined && result.error === undefined;
+}
+
+/** Whether `node` has fetched `image`, that of the current revision, or has run it and is not known to lack it. */
+export function hasImageOn(service: Prefetching, node: string, image: RevisionPin | undefined): boolean {
+  if (image === undefined || service.status.prefetched === undefined) return false;
+  const result = prefetchOn(service, node, image.id);
+  return result === undefined ? image.nodes[node] === image.id : result.error === undefined;
 }
 
 /** The number of `services` whose image `node` has fetched. */

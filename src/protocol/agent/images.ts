@@ -24,6 +24,7 @@ export const prefetchImage = agentCall({
   response: 'images.prefetched',
   capability: 'level4',
   body: { replica: assignedSchema, isNeeded: z.boolean().optional() },
-  result: { error: z.string().optional() },
+  // `isInconclusive`: the engine did not respond, so the node may have the image despite the error.
+  result: { error: z.string().optional(), isInconclusive: z.boolean().optional() },
   timeoutMs: 2 * 3_600_000,
 });

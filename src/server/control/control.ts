@@ -134,6 +134,7 @@ const withJobs = (view: View): SchedulingView => ({
   nodes: view.nodes,
   assignmentsOfNode: (name) => view.assignmentsOfNode(name),
   assignmentsOfService: (name) => view.assignmentsOfService(name),
+  revisionsOf: (name) => view.revisionsOf(name),
   membersOf: (app) => view.membersOf(app),
   services: {
     get(name) {

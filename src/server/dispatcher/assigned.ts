@@ -83,6 +83,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(storedImage !== undefined && { storedImage }),
     ...(buildFailure !== undefined && { buildFailure }),
     ...(pullsImage !== undefined && { pullsImage }),
+    ...(spec.fallbackImage !== undefined && { fallbackImage: spec.fallbackImage }),
     ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
     ...(mountRules !== undefined && { mountRules }),

@@ -4,7 +4,7 @@
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Service } from '../../../model/objects.ts';
 import { trustHint } from '../../../model/security/node-trust.ts';
-import { prefetchedLevel, prefetchOn } from '../../../model/services/prefetched.ts';
+import { hasImageOn, prefetchedLevel, prefetchOn } from '../../../model/services/prefetched.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
 import { isFromRegistry, lacksTrust, prefetchesOf } from '../../prefetch/control/plan.ts';
@@ -27,8 +27,8 @@ export function unfetchedImages(unit: Unit, to: readonly string[], view: View): 
 function obstacleOn(node: string, member: Service, unit: Unit, view: View): Obstacle | undefined {
   const row = currentRevisionOf(member, view);
   if (row === undefined || !isFromRegistry(view, row)) return undefined;
+  if (hasImageOn(member, node, row.image)) return undefined;
   const result = prefetchOn(member, node, row.image?.id);
-  if (result !== undefined && result.error === undefined) return undefined;
   const image = `the image ${row.spec.image}`;
   const awaiting = (name: string): Obstacle => pending(`${name} has not fetched ${image} yet`);
   const lacking = (reason: string, hint: string): Obstacle => ({

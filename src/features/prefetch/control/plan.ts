@@ -61,11 +61,15 @@ export function prefetchesOf(view: View, unit: Unit, open: readonly string[]): r
     return [...new Set([...mirrors, ...holdersOf(unit)])].flatMap(on);
   const isSuitable = (name: string): boolean =>
     !rows.some((row) => lacksTrust(view, row, name)) && on(name).length > 0 && fitsOn(unit, name, { view });
-  return chooseStandbys(unit, open, isSuitable).flatMap(on);
+  return chooseStandbys(view, unit, open, isSuitable).flatMap(on);
 }
 
-/** For a unit without copies. It keeps the standbys that it has. New ones follow from its name, so that units spread over the nodes. */
+/**
+ * For a unit without copies. It keeps the standbys that it has. One has the most memory, since few units declare what they need. The others
+ * follow from its name, so that units spread over the nodes.
+ */
 function chooseStandbys(
+  view: View,
   unit: Unit,
   open: readonly string[],
   isSuitable: (node: string) => boolean,
@@ -81,9 +85,18 @@ function chooseStandbys(
   const { nodesWithImage, replacedNodesMax } = prefetchLimits;
   const wanted = nodesWithImage - homes.length + Math.min(failed.length, replacedNodesMax);
   const start = Number.parseInt(hash128(members[0]?.metadata.name ?? '').slice(0, 8), 16) % open.length;
-  for (const node of [...open.slice(start), ...open.slice(0, start)]) {
+  const others = [...open.slice(start), ...open.slice(0, start)].filter(
+    (node) => !known.has(node) && !homes.includes(node),
+  );
+  const memoryOf = (node: string): number => view.nodes.get(node)?.status.capacity.memory ?? 0;
+  const largest = others
+    .filter((node) => wanted > 0 && standbys.every((one) => memoryOf(one) < memoryOf(node)))
+    .sort((a, b) => memoryOf(b) - memoryOf(a))
+    .find(isSuitable);
+  if (largest !== undefined) standbys.push(largest);
+  for (const node of others) {
     if (standbys.length >= wanted) break;
-    if (!known.has(node) && !homes.includes(node) && isSuitable(node)) standbys.push(node);
+    if (node !== largest && isSuitable(node)) standbys.push(node);
   }
   return standbys;
 }

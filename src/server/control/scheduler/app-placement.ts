@@ -6,7 +6,7 @@
 //     later rollout with a wrong image must not stop the other members. Nor does it move while an earlier revision of a member
 //     serves. Each node is tried once.
 // P4. An app prefers the node of its running replicas, then that of its released data, then one whose engine has the
-//     networks that it joins, then, while it is down, one that has its images,
+//     networks that it joins, then, while it is down, one that would not be crowded, then one that has its images,
 //     then the least used one; with `binpack` in any member, the most used one (D14 of scheduler.ts).
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
 // P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
@@ -48,7 +48,6 @@ import {
   unmetPaths,
 } from '../../../model/scheduling/paths.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
-import { countPrefetched } from '../../../model/services/prefetched.ts';
 import { isActiveReplica, isFaultOfNode, isLive, isReady } from '../../../model/services/replica.ts';
 import {
   isDoneTrial,
@@ -58,7 +57,7 @@ import {
   trialsOn,
 } from '../../../model/services/trials.ts';
 import { placeProblem } from '../../../model/volumes/places.ts';
-import { type Load, memoryRankOf } from './load.ts';
+import { isCrowded, type Load, memoryRankOf } from './load.ts';
 import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
@@ -69,6 +68,8 @@ export interface Site {
   /** This alone includes the app. Undefined if no memory has been measured. */
   readonly load: Load | undefined;
   readonly assignments: readonly Assignment[];
+  /** The number of members whose image it has. */
+  readonly images: number;
   readonly hasSession: boolean;
 }
 
@@ -298,20 +299,20 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const joinable = ({ node }: Site): number =>
     wanted.filter(({ name }) => node.status.engineNetworks?.includes(name)).length;
   const direction = members.some(({ spec }) => spec.placement.strategy === 'binpack') ? -1 : 1;
-  const images = ({ node }: Site): number =>
-    running.length > 0 ? 0 : countPrefetched(members, node.metadata.name);
   const rank = rankByTrials(replicas);
   // A failed trial is reported in a condition, which must not change with the measurements.
   const memoryRank = (site: Site): number =>
     site.load === undefined || rank(site) === failedRank
       ? 0
       : memoryRankOf(site.node, site.load, direction < 0);
+  const crowding = (site: Site): number =>
+    Number(site.load !== undefined && rank(site) !== failedRank && isCrowded(site.node, site.load));
   return (a, b) =>
     rank(a) - rank(b) ||
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
     joinable(b) - joinable(a) ||
-    images(b) - images(a) ||
+    (running.length > 0 ? 0 : crowding(a) - crowding(b) || b.images - a.images) ||
     memoryRank(a) - memoryRank(b) ||
     direction * byUse(a.use, b.use) ||
     Number(b.hasSession) - Number(a.hasSession);

@@ -193,6 +193,7 @@ function withChanges(view: View, changes: readonly RowChange[]): SchedulingView 
   return {
     nodes: new Map([...view.nodes.values()].map((one) => [one.metadata.name, assumingPaths(one, changed)])), // Y5
     services: { get: (name) => (services.has(name) ? services.get(name) : view.services.get(name)) },
+    revisionsOf: (name) => view.revisionsOf(name),
     membersOf: (app) => [
       ...view.membersOf(app).filter(({ metadata }) => !services.has(metadata.name)),
       ...[...services.values()].flatMap((one) => (one?.spec.app === app ? one : [])),

@@ -148,6 +148,7 @@ function failedOver(view: View, failovers: ReadonlyMap<string, string>): Schedul
         return service && moved(service);
       },
     },
+    revisionsOf: (name) => view.revisionsOf(name),
     membersOf: (app) => view.membersOf(app).map(moved),
     assignmentsOfNode: (name) => view.assignmentsOfNode(name),
     assignmentsOfService: (name) => view.assignmentsOfService(name),
@@ -164,6 +165,7 @@ function without(view: SchedulingView, node: string, gone: ReadonlySet<Assignmen
       values: () => [...view.nodes.values()].filter(({ metadata }) => metadata.name !== node),
     },
     services: view.services,
+    revisionsOf: (name) => view.revisionsOf(name),
     membersOf: (app) => view.membersOf(app),
     assignmentsOfNode: (name) => left(view.assignmentsOfNode(name)),
     assignmentsOfService: (name) => left(view.assignmentsOfService(name)),

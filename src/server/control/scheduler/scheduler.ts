@@ -26,7 +26,8 @@
 //      (src/model/services/binding.ts). A new volume counts as being on the node of its first replica in this pass.
 // D12. A replica of an app goes only to the node of the app (app-placement.ts). The capacity that an app still needs there is
 //      given only to a higher priority. So is that of a service that an operation of its volume has stopped.
-// D13. The first replica of a service that is down goes to a node that has fetched its image, if one fits.
+// D13. The first replica of a service that is down goes to a node that has its image, if one fits. A node that would be crowded
+//      has this preference only if all would be.
 // D14. Once memory has been measured, the share of its memory that a node would use (load.ts) ranks it before its reservations.
 // D15. The first replica of a new volume prefers a node that also fits the other services that mount it.
 
@@ -58,14 +59,14 @@ import {
   freeWithout,
 } from '../../../model/scheduling/fit.ts';
 import { bindingOf, boundNode, returnHint, splitData, unbindHint } from '../../../model/services/binding.ts';
-import { hasPrefetched } from '../../../model/services/prefetched.ts';
+import { hasImageOn } from '../../../model/services/prefetched.ts';
 import { isActiveReplica, isLive, priorityOf } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { View } from '../../state/view.ts';
 import { isLeaving } from '../services/slots.ts';
 import { type AppDecision, waitText, decideApp, type Site, type Sites } from './app-placement.ts';
 import { type Candidate, Candidates } from './candidates.ts';
-import { type Load, loadOf, type MeasuredMemory, memoryRankOf, minus, plus } from './load.ts';
+import { isCrowded, type Load, loadOf, type MeasuredMemory, memoryRankOf, minus, plus } from './load.ts';
 import type { PluginScores } from './plugin-scores.ts';
 import { byScore, bySpread, choose, highestScored } from './ranking.ts';
 import { isOpen, type Place, type Reason, Search } from './search.ts';
@@ -106,7 +107,7 @@ const hasStarted: Reason = {
 /** The part of the state that a pass reads. */
 export interface SchedulingView extends Pick<
   View,
-  'nodes' | 'assignmentsOfNode' | 'assignmentsOfService' | 'membersOf'
+  'nodes' | 'assignmentsOfNode' | 'assignmentsOfService' | 'membersOf' | 'revisionsOf'
 > {
   readonly services: Pick<View['services'], 'get'>;
 }
@@ -316,6 +317,7 @@ export class SchedulingPass {
             this.#memory,
           ),
         assignments,
+        images: app.members.filter((member) => this.#hasImage(member, name)).length,
         hasSession: this.#options.liveNodes.has(name),
       };
     };
@@ -396,17 +398,32 @@ export class SchedulingPass {
     const { index } = wanted;
     const score = this.#options.scores?.of(service);
     const places = this.#permitted(fitting, service, index);
-    const withImage = prefersImage(search, service)
-      ? places.filter((one) => hasPrefetched(service, nameOf(one)))
-      : [];
+    const loadOn = this.#loadsWith(service, wanted);
+    const preferred = prefersImage(search, service) ? places : [];
+    const uncrowded = preferred.filter(
+      (one) => loadOn === undefined || !isCrowded(one.candidate.standing.node, loadOn(one)),
+    );
+    const withImage = (uncrowded.length > 0 ? uncrowded : preferred).filter((one) =>
+      this.#hasImage(service, nameOf(one)),
+    );
+    const isPacking = service.spec.placement.strategy === 'binpack';
     return this.#withoutReplaced(search, service, wanted, () =>
       choose(
         highestScored(withImage.length > 0 ? withImage : places, score),
         service,
         index,
-        this.#memoryRanks(service, wanted),
+        loadOn && ((one) => memoryRankOf(one.candidate.standing.node, loadOn(one), isPacking)),
       ),
     );
+  }
+
+  #hasImage(service: Service, node: string): boolean {
+    const { metadata, status } = service;
+    if (status.prefetched === undefined) return false;
+    const row = this.#options.view
+      .revisionsOf(metadata.name)
+      .find(({ revision }) => revision === status.revision);
+    return hasImageOn(service, node, row?.image);
   }
 
   /** D15. Empty if the rule does not apply, or no node fits them all. Preemption counts only if no node fits without it. */
@@ -445,15 +462,15 @@ export class SchedulingPass {
     return memory?.averageBytes === 0 ? undefined : memory;
   }
 
-  /** Ranks a place by its load with one more replica of `service` (D14). */
-  #memoryRanks(service: Service, { replaced }: Wanted): ((place: Place) => number) | undefined {
+  /** The load of a place with one more replica of `service` (D14). */
+  #loadsWith(service: Service, { replaced }: Wanted): ((place: Place) => Load) | undefined {
     const memory = this.#memory;
     if (memory === undefined) return undefined;
-    const { app, placement } = service.spec;
+    const { app } = service.spec;
     const leaving = byNode(replaced.filter(isActiveReplica));
     return ({
       candidate: {
-        standing: { name, node },
+        standing: { name },
         placed,
       },
     }) => {
@@ -465,11 +482,7 @@ export class SchedulingPass {
         replicasOfClaim,
       );
       const staying = minus(stored, loadOf(leaving.get(name) ?? [], memory));
-      return memoryRankOf(
-        node,
-        plus(staying, loadOf([...placed, ...claimed, service], memory)),
-        placement.strategy === 'binpack',
-      );
+      return plus(staying, loadOf([...placed, ...claimed, service], memory));
     };
   }
 

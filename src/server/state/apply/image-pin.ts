@@ -5,24 +5,43 @@
 // I3. A revision from below level 3 only records its latest image, for an undo or a revert. From level 4 on,
 //     so does one with `pull: always`, and both are pinned to that image when the next revision begins.
 // I4. So is a replica of theirs that fails over to a node which has fetched the image. That node lacks the tag.
+//     Any other gets it as a fallback. From level 5 on, the record keeps only the nodes of the latest replicas, which tells the two apart.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
-import { hasPrefetched } from '../../../model/services/prefetched.ts';
+import { hasImageOn, prefetchedLevel } from '../../../model/services/prefetched.ts';
+import { isActiveReplica } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** The first image that a replica reports becomes the pin of its revision (I1). */
-export function recordImage(overlay: Overlay, { spec }: Assignment, { id, digests }: ImageId): void {
+export function recordImage(overlay: Overlay, replica: Assignment, { id, digests }: ImageId): void {
+  const { spec, status } = replica;
   if (overlay.level < 4 && spec.workload.container?.pull === 'always') return; // I3
   const row = overlay
     .revisionsOf(spec.service)
     .find(({ serviceUid, revision }) => serviceUid === spec.serviceUid && revision === spec.revision);
-  if (row === undefined || row.image?.nodes[spec.node] === id) return;
+  if (row === undefined || (hasFallback(overlay, row) && !isActiveReplica(replica))) return;
+  const forgetsNodes = status.image === undefined && hasFallback(overlay, row); // I4
+  if (!forgetsNodes && row.image?.nodes[spec.node] === id) return;
   const pinned = isPinned(row) ? row.image : undefined;
-  const nodes = { ...row.image?.nodes, [spec.node]: id };
+  const nodes = { ...(forgetsNodes ? activeNodesOf(overlay, row) : row.image?.nodes), [spec.node]: id };
   overlay.putRevision({ ...row, image: { ...(pinned ?? { id, digests }), nodes } });
   if (overlay.level >= 4 && row.pullsImage === true) distrustTag(overlay, row, spec.node);
+}
+
+/** I4. */
+const hasFallback = ({ level }: Overlay, row: RevisionRow): boolean =>
+  level >= prefetchedLevel && !isPinned(row) && (row.image?.digests.length ?? 0) > 0;
+
+function activeNodesOf(overlay: Overlay, { service, image }: RevisionRow): RevisionPin['nodes'] {
+  const active = new Set(
+    overlay
+      .assignmentsOfService(service)
+      .filter(isActiveReplica)
+      .map(({ spec }) => spec.node),
+  );
+  return Object.fromEntries(Object.entries(image?.nodes ?? {}).filter(([node]) => active.has(node)));
 }
 
 /**
@@ -55,13 +74,19 @@ export function pinForNew(
   service: Service,
   row: RevisionRow | undefined,
   node: string,
-): ReturnType<typeof pinFor> {
-  if (row?.image === undefined || isPinned(row) || !hasPrefetched(service, node)) return pinFor(row, node);
+): Pick<Assignment['spec'], 'pin' | 'pullsImage' | 'fallbackImage'> {
+  if (row?.image === undefined || !hasFallback(overlay, row)) return pinFor(row, node);
   const { id, digests, nodes } = row.image;
-  const isFailover = Object.keys(nodes).some(
-    (name) => (overlay.get('node', name)?.status.state ?? 'ready') !== 'ready',
-  );
-  return isFailover ? { pin: { id, digests } } : {};
+  const isAway = (name: string): boolean => {
+    const status = overlay.get('node', name)?.status;
+    return status?.state !== 'ready' || status.leaving === true;
+  };
+  // A node whose disk has failed is still ready.
+  const followsVolumes = service.status.volumes !== undefined && !Object.hasOwn(nodes, node);
+  const isFailover = followsVolumes || Object.keys(nodes).some(isAway);
+  return isFailover && hasImageOn(service, node, row.image)
+    ? { pin: { id, digests } }
+    : { fallbackImage: { id, digests } };
 }
 
 /** I3. Its replicas may start again while the next revision has moved the tag. */
