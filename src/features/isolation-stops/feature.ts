@@ -17,6 +17,6 @@ export const isolationStopFeature = {
         })
         .finally(() => recording.delete(node));
     });
-    return {};
+    return { controllers: [] };
   },
 } satisfies Feature;

@@ -37,8 +37,6 @@ const shares = {
 /** A move must gain this part of the memory in use. */
 const gainMin = 0.05;
 
-const noLoad: Load = { bytes: 0, replicas: 0 };
-
 export const plus = (a: Load, b: Load): Load => ({
   bytes: a.bytes + b.bytes,
   replicas: a.replicas + b.replicas,
