@@ -1,8 +1,11 @@
 // An agent goes on while a real FUSE server is stopped, and none of its threads waits for that server.
 
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readLock } from '../../agent/lock.ts';
 import { MountGuard } from '../../agent/mounts/guard.ts';
@@ -19,6 +22,7 @@ import { Faults, type FaultsOptions } from '../../agent/volumes/places/faults.ts
 import { identityFileOf } from '../../agent/volumes/places/identity.ts';
 import { Place } from '../../agent/volumes/places/place.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
+import { watchdogVariable } from '../../src/platform/process/watchdog.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { DeviceOrder } from '../../src/protocol/agent/device-orders.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
@@ -27,6 +31,7 @@ import { agentProcess, assigned, gateway, script, temporaryDirectory } from '../
 import { VolumeRig } from '../agent/volume-rig.ts';
 import { canMount } from '../copier/disks.ts';
 import { until } from '../e2e/until.ts';
+import { builtFile } from '../lib/built.ts';
 
 /** Returns a function that signals the server. */
 async function mountShare(point: string): Promise<(signal: NodeJS.Signals) => void> {
@@ -244,6 +249,24 @@ test.skipIf(!canMount('mergerfs'))(
     expect(inspect()).toEqual({ hungShare: share });
     await fs.promises.rm(identityFileOf(parts.place.root));
     expect(inspect().fault?.kind).toBe('missing');
+  },
+);
+
+test.skipIf(!canMount('mergerfs'))(
+  'the watchdog ends an agent whose share has stopped after the response of its sentinel',
+  async () => {
+    const point = fs.realpathSync(temporaryDirectory());
+    const signal = await mountShare(point);
+    const source = `import { existsSync } from 'node:fs';
+      import { withWatchdog } from '${pathToFileURL(builtFile('src/platform/process/watchdog.ts')).href}';
+      await withWatchdog('agent', async () => existsSync('${point}/volume.json'));`;
+    signal('SIGSTOP');
+    const agent = spawn(process.execPath, ['--input-type=module', '-e', source], {
+      env: { ...process.env, [watchdogVariable]: '6' },
+    });
+    const [[, endedBy], log] = await Promise.all([once(agent, 'exit'), text(agent.stderr)]);
+    expect(endedBy).toBe('SIGKILL');
+    expect(JSON.parse(log).msg).toContain('has hung for 2 s on a network or FUSE file system');
   },
 );
 
