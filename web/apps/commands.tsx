@@ -2,7 +2,7 @@
 
 import type { OrionClient } from '../../src/client/client.ts';
 import { type AppMembers, membersOf, volumesOfApp } from '../../src/model/apps.ts';
-import { runOf } from '../../src/model/services/updates.ts';
+import { activeUpdate } from '../../src/model/services/updates.ts';
 import { namesText } from '../../src/views/explain/loss.ts';
 import { ask, line, send, write } from '../../src/views/model/questions.ts';
 import type { Command } from '../actions/commands.ts';
@@ -18,7 +18,7 @@ const namedMax = 12;
 export function appCommands(app: AppMembers): readonly Command[] {
   const { name, services, jobs } = app;
   // Any other change would end an update halfway.
-  const isIdle = services.every((one) => runOf(one) === undefined);
+  const isIdle = services.every((one) => activeUpdate(one) === undefined);
   const running = services.filter(({ spec }) => spec.stopped !== true).map(({ metadata }) => metadata.name);
   /** Asks first if it has `effects`. */
   const command = (

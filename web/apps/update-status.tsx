@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import type { AppMembers } from '../../src/model/apps.ts';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
-import { listUpdates, runOf, updateActivity } from '../../src/model/services/updates.ts';
+import { listUpdates, activeUpdate, updateActivity } from '../../src/model/services/updates.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
@@ -30,7 +30,7 @@ export function UpdateStatus({
   readonly app: AppMembers;
   readonly isBrief: boolean;
 }): VNode | null {
-  const run = app.services.map(runOf).find(Boolean);
+  const run = app.services.map(activeUpdate).find(Boolean);
   if (run !== undefined)
     return (
       <p class="notice accent" role="status">

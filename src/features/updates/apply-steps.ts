@@ -7,7 +7,7 @@ import { serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Service } from '../../model/objects.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
 import type { UpdateResult, UpdateRun, UpdateStatus } from '../../model/services/update-schema.ts';
-import { partsOfImage, runOf, shortImage } from '../../model/services/updates.ts';
+import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
 import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
@@ -43,9 +43,9 @@ export function putUpdate(overlay: Overlay, name: string, changes: Changes<Updat
 
 /** The current rows of the services that take part. */
 const membersOf = (overlay: Overlay, { services }: AppMembers): readonly Service[] =>
-  services.flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? []).filter(runOf);
+  services.flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? []).filter(activeUpdate);
 
-/** U1. */
+/** Writes the change to all services of the app, so that a new leader can continue. */
 export function changeRun(
   overlay: Overlay,
   app: AppMembers,
@@ -54,7 +54,7 @@ export function changeRun(
   for (const service of membersOf(overlay, app)) {
     const own = typeof changes === 'function' ? changes(service) : changes;
     putUpdate(overlay, service.metadata.name, {
-      run: withoutUndefined<UpdateRun>({ ...runOf(service), ...own }),
+      run: withoutUndefined<UpdateRun>({ ...activeUpdate(service), ...own }),
     });
   }
 }
@@ -63,8 +63,8 @@ function inStep<Command extends CommandOf<'update.advance' | 'update.fail'>>(
   apply: (overlay: Overlay, app: AppMembers, run: UpdateRun, command: Command) => ApplyResult | void,
 ): (overlay: Overlay, command: Command) => ApplyResult {
   return (overlay, command) => {
-    const first = overlay.services().find((one) => runOf(one)?.id === command.id);
-    const [run, app] = [first && runOf(first), first && appIn(overlay, appNameOf(first))];
+    const first = overlay.services().find((one) => activeUpdate(one)?.id === command.id);
+    const [run, app] = [first && activeUpdate(first), first && appIn(overlay, appNameOf(first))];
     if (app === undefined || run?.step !== command.step) return stale('the update has changed');
     return apply(overlay, app, run, command) ?? { kind: 'done' };
   };
@@ -133,13 +133,13 @@ export function stopApp(overlay: Overlay, app: AppMembers): void {
 function startApp(overlay: Overlay, app: AppMembers): void {
   changeRun(overlay, app, ({ status }) => ({ step: 'starting', revision: status.revision }));
   for (const service of membersOf(overlay, app))
-    if (runOf(service)?.resumes === true)
+    if (activeUpdate(service)?.resumes === true)
       startService(overlay, { kind: 'service.start', name: service.metadata.name });
 }
 
 function switchImage(overlay: Overlay, app: AppMembers, service: Service): void {
   const { metadata, spec, status } = service;
-  const { image: exact, keptAt, actor = overlay.actor } = runOf(service) ?? {};
+  const { image: exact, keptAt, actor = overlay.actor } = activeUpdate(service) ?? {};
   if (exact === undefined || spec.image === undefined) return;
   const { name, tag } = partsOfImage(exact);
   const image = tag === parseImageName(spec.image).version ? spec.image : `${name}:${tag}`;
@@ -163,7 +163,7 @@ export function refusedReturn(overlay: Overlay, app: AppMembers): ApplyResult | 
   for (const service of membersOf(overlay, app)) {
     const target = overlay
       .revisionsOf(service.metadata.name)
-      .find((one) => one.revision === runOf(service)?.returnsTo);
+      .find((one) => one.revision === activeUpdate(service)?.returnsTo);
     const spec = target && specOfUndo(overlay, service, target);
     if (spec !== undefined && 'kind' in spec) return spec;
   }
@@ -173,7 +173,7 @@ export function refusedReturn(overlay: Overlay, app: AppMembers): ApplyResult | 
 /** Returns a refusal, if any. */
 function returnToImages(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
   for (const service of membersOf(overlay, app)) {
-    const revision = runOf(service)?.returnsTo;
+    const revision = activeUpdate(service)?.returnsTo;
     if (revision === undefined) continue;
     const result = undoService(overlay, { kind: 'service.undo', name: service.metadata.name, revision });
     if (result.kind === 'refused') return result;
@@ -182,7 +182,7 @@ function returnToImages(overlay: Overlay, app: AppMembers): ApplyResult | undefi
 }
 
 const imagesOf = ({ services }: AppMembers): string =>
-  [...new Set(services.flatMap((one) => runOf(one)?.image ?? []))].map(shortImage).join(', ');
+  [...new Set(services.flatMap((one) => activeUpdate(one)?.image ?? []))].map(shortImage).join(', ');
 
 function succeed(overlay: Overlay, app: AppMembers, { isUndo, failure, keptAt }: UpdateRun): void {
   const restored = keptAt === undefined ? 'images' : 'images and data';
@@ -209,8 +209,8 @@ function giveUp(
   if (step !== 'starting' && staysStopped !== true) startApp(overlay, app);
   if (isRejected === true) {
     for (const one of app.services)
-      if (runOf(one)?.image !== undefined)
-        putUpdate(overlay, one.metadata.name, { rejected: runOf(one)?.image });
+      if (activeUpdate(one)?.image !== undefined)
+        putUpdate(overlay, one.metadata.name, { rejected: activeUpdate(one)?.image });
     end(overlay, app, 'rejected', `${images} failed the trial, and nothing was changed: ${message}`);
   } else if (staysStopped === true) {
     const hint = `see \`orion volume history app/${app.name}\` before \`orion start app/${app.name}\``;
@@ -244,7 +244,7 @@ function end(overlay: Overlay, app: AppMembers, outcome: UpdateResult['outcome']
   const members = membersOf(overlay, app);
   for (const service of members) {
     const { name, uid } = service.metadata;
-    const { id = '', image, returnsTo } = runOf(service) ?? {};
+    const { id = '', image, returnsTo } = activeUpdate(service) ?? {};
     putUpdate(overlay, name, { run: undefined, result: { id, outcome, message, time: overlay.time } });
     if (returnsTo === undefined) continue;
     const row = currentOf(overlay, service);

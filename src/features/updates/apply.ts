@@ -4,7 +4,7 @@ import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isReady } from '../../model/services/replica.ts';
-import { runOf, shortImage } from '../../model/services/updates.ts';
+import { activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
@@ -50,14 +50,14 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
   return { kind: 'done' };
 }
 
-/** U1. */
+/** An apply function that runs only if the app exists and has no update (U1). */
 function withIdleApp<Command extends { readonly name: string }>(
   apply: (overlay: Overlay, app: AppMembers, command: Command) => ApplyResult,
 ): (overlay: Overlay, command: Command) => ApplyResult {
   return (overlay, command) => {
     const app = appIn(overlay, command.name);
     if (app === undefined) return refused('NOT_FOUND', ['no-such-app', command.name]);
-    if (app.services.some(runOf)) return refused('CONFLICT', ['update-running', app.name]);
+    if (app.services.some(activeUpdate)) return refused('CONFLICT', ['update-running', app.name]);
     return apply(overlay, app, command);
   };
 }
@@ -119,7 +119,7 @@ function startUndo(
 function recordServing(overlay: Overlay): void {
   const serverOf = (replica: Assignment): Service | undefined => {
     const service = overlay.get('service', replica.spec.service);
-    const run = service && runOf(service);
+    const run = service && activeUpdate(service);
     if (service === undefined || run === undefined || run.noReturn !== undefined) return undefined;
     const hasNewImages =
       run.step === 'starting' ? run.isUndo !== true : run.step === 'stopping' && run.failure !== undefined;
@@ -128,7 +128,7 @@ function recordServing(overlay: Overlay): void {
   };
   const mayHaveChanged = (): boolean =>
     overlay.changes('assignment', (one) => serverOf(one)?.metadata.name) ||
-    overlay.changes('service', (one) => runOf(one) && exposureOf(one));
+    overlay.changes('service', (one) => activeUpdate(one) && exposureOf(one));
   if (overlay.level < 4 || !mayHaveChanged()) return;
   for (const replica of overlay.all('assignment')) {
     const service = serverOf(replica);

@@ -7,7 +7,7 @@ import type { CommandBody } from '../../model/command.ts';
 import { awaitedLease } from '../../model/services/leases.ts';
 import { stopMsOf } from '../../model/services/stop-order.ts';
 import type { UpdateRun } from '../../model/services/update-schema.ts';
-import { runOf } from '../../model/services/updates.ts';
+import { activeUpdate } from '../../model/services/updates.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { RowChange } from '../../server/state/view.ts';
@@ -52,7 +52,7 @@ export class UpdateController implements Controller {
 
   onChanges(changes: readonly RowChange[]): void {
     this.#mayHaveRuns ||= changes.some(
-      ({ after }) => after?.kind === 'Service' && runOf(after) !== undefined,
+      ({ after }) => after?.kind === 'Service' && activeUpdate(after) !== undefined,
     );
   }
 
@@ -61,7 +61,7 @@ export class UpdateController implements Controller {
     const { view } = this.#parts;
     const keys = new Set<string>();
     for (const service of view.services.values()) {
-      const run = runOf(service);
+      const run = activeUpdate(service);
       if (run === undefined) continue;
       const app = appIn(rowsOf(view), appNameOf(service));
       // A change ends the calls of `preparing`, but a restore goes on.

@@ -6,7 +6,7 @@ import type { AppMembers } from '../../model/apps.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { isGood } from '../../model/services/revert.ts';
-import { partsOfImage, runOf } from '../../model/services/updates.ts';
+import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { isAnchored, isCache } from '../../model/volumes/policy.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
@@ -50,9 +50,9 @@ export class Preparation {
     this.#signal = signal;
   }
 
-  /** U2 of schema.ts. */
+  /** Fetches the new images and tries them, while the app runs (U2 of schema.ts). */
   async prepare(skipsTrial: boolean): Promise<Failure | undefined> {
-    const targets = this.#app.services.filter((one) => runOf(one)?.image !== undefined);
+    const targets = this.#app.services.filter((one) => activeUpdate(one)?.image !== undefined);
     const names = targets.map(({ metadata }) => metadata.name);
     const obstacle = skipsTrial ? undefined : obstacleToTrial(this.#app, names);
     if (obstacle !== undefined) return untried(obstacle);
@@ -63,7 +63,7 @@ export class Preparation {
     return skipsTrial ? undefined : this.#try();
   }
 
-  /** U3. */
+  /** Keeps the data of the stopped app, before any new image starts (U3). */
   async keep(keptAt: string): Promise<Failure | undefined> {
     const { view, agents, clock } = this.#parts;
     // The data from before an update that has failed stays, too.
@@ -96,7 +96,7 @@ export class Preparation {
   async #fetch(service: Service): Promise<string | undefined> {
     const { view, agents, withSecrets } = this.#parts;
     const { name } = service.metadata;
-    const [row, exact] = [view.revisionsOf(name).at(-1), runOf(service)?.image];
+    const [row, exact] = [view.revisionsOf(name).at(-1), activeUpdate(service)?.image];
     if (row === undefined || exact === undefined) return undefined;
     const { name: repository, tag } = partsOfImage(exact);
     const bare = imageReplicaOf(

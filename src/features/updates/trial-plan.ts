@@ -8,7 +8,7 @@ import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
-import { partsOfImage, runOf } from '../../model/services/updates.ts';
+import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import type { VolumeGroup } from '../../model/volumes/groups.ts';
 import { isCache } from '../../model/volumes/policy.ts';
 import type { TrialService } from '../../protocol/agent/backup-orders.ts';
@@ -25,7 +25,7 @@ import { pinOfUpdate } from './state/replicas.ts';
 const isOn = ({ spec }: Service): boolean =>
   spec.stopped !== true && (spec.replicas > 0 || (spec.everyNode ?? spec.scale) !== undefined);
 
-/** T1. */
+/** The services that a trial starts, in the order of their dependencies (T1). */
 function triedServices({ services }: AppMembers): readonly Service[] {
   return inStartOrder(
     withoutOutsiders(services.filter((one) => one.spec.runtime === 'container' && isOn(one))),
@@ -52,7 +52,7 @@ export function obstacleToAutomatic(app: AppMembers, targets: readonly string[])
   return obstacle && `no trial is possible, because ${obstacle}`;
 }
 
-/** T3. */
+/** The nodes that can run the trial, the best first (T3). */
 export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string[] {
   const { view, states } = facts;
   const [groups, services] = [groupsOfApp(view, app), triedServices(app)];
@@ -81,7 +81,7 @@ export const trialOn = (view: View, app: AppMembers, node: string): readonly Tri
   trialOf(view, triedServices(app), node).map((one) => {
     const { service: name, workload } = one.service;
     const member = view.services.get(name);
-    const exact = member && runOf(member)?.image;
+    const exact = member && activeUpdate(member)?.image;
     if (exact === undefined)
       return Object.assign(one, {
         service: { ...pinFor(view.revisionsOf(name).at(-1), node), ...one.service },

@@ -8,7 +8,7 @@ import { groupBy } from '../../lib/group-by.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Service } from '../../model/objects.ts';
-import { partsOfImage, runOf } from '../../model/services/updates.ts';
+import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import { type Rows, rowsOf } from '../../server/state/rows.ts';
 import { tickAfter } from '../volume-backups/schedules.ts';
@@ -59,7 +59,7 @@ export class UpdateWatch extends LeaderLoop {
       [...apps.keys()].map((name) => [name, this.#checks.get(name) ?? { ...first, dueMs: dueMs() }]),
     );
     for (const [name, services] of apps) {
-      if (services.some(runOf)) continue;
+      if (services.some(activeUpdate)) continue;
       if (this.#isDue(name, services)) return () => this.#check(term, name, services);
       const app = services.some((one) => one.status.update?.available) ? appIn(rows, name) : undefined;
       const targets = app === undefined ? [] : automaticTargets(rows, app, clock.wallMs());
@@ -77,7 +77,7 @@ export class UpdateWatch extends LeaderLoop {
     return clock.monotonicMs() >= dueMs || services.some(hasTicked);
   }
 
-  /** W1. */
+  /** Checks all services of the app together (W1), and plans their next check. */
   async #check(term: number, app: string, services: readonly Service[]): Promise<void> {
     const { checks, clock } = this.#parts;
     const note = (afterMs: number): unknown =>

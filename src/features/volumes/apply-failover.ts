@@ -187,7 +187,7 @@ function obstacleToFailover(overlay: Overlay, failover: Failover): Reason | unde
   return obstacle === undefined ? undefined : ['detail', obstacle];
 }
 
-/** M4 of mirrors.ts. */
+/** Whether the volume still has the link to its mirror with which the failover was planned (M4 of mirrors.ts). */
 function hasMirrorAsPlanned(
   overlay: Overlay,
   { name, mirror }: Failover['volumes'][number],

@@ -174,7 +174,7 @@ export const isUnmet = (need: Need): boolean =>
   isJobMember(need.member) ? !need.replicas.some(isReserving) : currentOf(need).length === 0;
 
 /** One replica that reserves as much as all `needs` of `app` together, with the priority of the app. */
-export function sumOf(app: App, needs: readonly Need[]): Service | undefined {
+export function combinedReservation(app: App, needs: readonly Need[]): Service | undefined {
   const lead = leadOf(app) ?? app.members[0];
   if (lead === undefined) return undefined;
   const specs = needs.map(({ member }) => member.spec);
@@ -215,7 +215,7 @@ export function misfitOfApp(
     const isOfNode = filter.name === 'ready' || filter.name === 'usable';
     return { filter, asking, member: isOfNode ? undefined : asking.metadata.name };
   }
-  const asking = sumOf(app, needs);
+  const asking = combinedReservation(app, needs);
   const filter = asking && misfitOfCapacity(asking, node, free);
   return asking && filter && { filter, asking, member: undefined };
 }
@@ -228,7 +228,10 @@ export function misfitText({ filter, asking, member }: AppMisfit, node: Node, fr
 }
 
 /** Of the `assignments` of a node, those that compete with `app` for capacity. Stopping ones only delay its start. */
-export function rivalsOf({ replicas }: App, assignments: readonly Assignment[]): readonly Assignment[] {
+export function competingReplicas(
+  { replicas }: App,
+  assignments: readonly Assignment[],
+): readonly Assignment[] {
   const own = new Set(replicas.map(({ metadata }) => metadata.name));
   return assignments.filter(({ metadata, spec }) => spec.desired === 'running' && !own.has(metadata.name));
 }

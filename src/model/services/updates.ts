@@ -5,15 +5,16 @@ import type { Service } from '../objects.ts';
 import { parseImageName } from './image-name.ts';
 import type { UpdateRun } from './update-schema.ts';
 
-export const runOf = ({ status }: Service): UpdateRun | undefined => status.update?.run;
+/** The update or undo in which the service takes part. */
+export const activeUpdate = ({ status }: Service): UpdateRun | undefined => status.update?.run;
 
 /** Whether an update has stopped its app, and has not ended yet. */
 export const isHeldByUpdate = (service: Service): boolean =>
-  (runOf(service)?.step ?? 'preparing') !== 'preparing';
+  (activeUpdate(service)?.step ?? 'preparing') !== 'preparing';
 
 /** Whether an update has stopped it, and has yet to start it again. */
 export const awaitsUpdate = (service: Service): boolean =>
-  isHeldByUpdate(service) && runOf(service)?.step !== 'starting';
+  isHeldByUpdate(service) && activeUpdate(service)?.step !== 'starting';
 
 /** Whether the jobs of the app must wait. */
 export const isAppHeld = (app: string | undefined, services: Iterable<Service>): boolean =>

@@ -18,7 +18,7 @@ import {
   misfitOfApp,
   needsOf,
   obstacleToMove,
-  rivalsOf,
+  competingReplicas,
   runsOnce,
 } from '../scheduling/app.ts';
 import { freeCapacityOf } from '../scheduling/fit.ts';
@@ -169,7 +169,7 @@ function obstacleInMirrors({ to, volumes }: Intent, rows: OperationRows): string
     : undefined;
 }
 
-/** M5 of mirrors.ts. */
+/** Why a lost owner may still write to one of the volumes, with a hint (M5 of mirrors.ts). */
 function unseenWriter({ volumes }: Intent, rows: OperationRows): string | undefined {
   const volume = volumes.find(
     (one) => mayWriteUnseen(one) && rows.get('node', one.status.node ?? '')?.status.state === 'down',
@@ -215,7 +215,7 @@ export function misfitOfUsers(
   app: App,
   name: string,
   rows: OperationRows,
-  rivals = rivalsOf(app, rows.assignmentsOfNode(name)),
+  rivals = competingReplicas(app, rows.assignmentsOfNode(name)),
 ): string | undefined {
   const found = rows.get('node', name);
   if (found === undefined) return `there is no node "${name}"`;
@@ -320,7 +320,7 @@ export const misfitAfterFailover = (app: App, to: string, rows: OperationRows): 
 /** The replicas on `to` that the members of `app` cannot preempt. */
 export function rivalsAfterFailover(app: App, to: string, rows: OperationRows): readonly Assignment[] {
   const priority = Math.min(...app.members.map((one) => effectivePriority(one, rows)));
-  return rivalsOf(app, rows.assignmentsOfNode(to)).filter(
+  return competingReplicas(app, rows.assignmentsOfNode(to)).filter(
     (one) => isAttempt(one) || effectivePriority(rows.get('service', one.spec.service), rows) >= priority,
   );
 }

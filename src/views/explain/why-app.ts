@@ -11,7 +11,7 @@ import {
   nodeOfApp,
   pinsOf,
   pinsText,
-  rivalsOf,
+  competingReplicas,
 } from '../../model/scheduling/app.ts';
 import { type FitVerdict, freeCapacityOf, type NodeVerdict } from '../../model/scheduling/fit.ts';
 import { returnHint, unbindHint } from '../../model/services/binding.ts';
@@ -68,7 +68,7 @@ function verdictOn(app: App, name: string, { nodes, assignments }: AppObjects): 
   const isHome = name === nodeOfApp(app);
   const free = freeCapacityOf(
     node,
-    rivalsOf(
+    competingReplicas(
       app,
       assignments.filter(({ spec }) => spec.node === name),
     ),

@@ -2,7 +2,7 @@
 
 import { nodeLabel } from '../../../model/data-facts.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
-import { needsOf, sumOf } from '../../../model/scheduling/app.ts';
+import { needsOf, combinedReservation } from '../../../model/scheduling/app.ts';
 import {
   capacityFilterNames,
   checkFit,
@@ -133,7 +133,7 @@ function obstaclesOn(unit: Unit, node: Node, facts: SurvivalFacts): readonly Obs
   for (const member of members)
     for (const verdict of failed({ ...member, spec: withoutAppPaths(member.spec, unit.members) }, false))
       add(member.metadata.name, member, verdict);
-  const sum = sumOf(unit, needsOf(unit, true));
+  const sum = combinedReservation(unit, needsOf(unit, true));
   if (sum !== undefined) {
     const subject = members.length > 1 ? `all of ${appOfMember(sum)}` : sum.metadata.name;
     for (const verdict of failed(sum, true)) add(subject, sum, verdict);

@@ -11,7 +11,7 @@ import { conditionOf, progressingType } from '../../../model/services/progress.t
 import { isEnded, messageOfReplica } from '../../../model/services/replica.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
-import { runOf } from '../../../model/services/updates.ts';
+import { activeUpdate } from '../../../model/services/updates.ts';
 import { awaited } from '../../../server/control/services/dependencies.ts';
 import { failureText } from '../../../server/control/services/service-conditions.ts';
 import { currentOf, isSettled, isStuck, slotsOf } from '../../../server/control/services/slots.ts';
@@ -34,7 +34,7 @@ export function verdictOn(
   lastedMs: LastedMs,
 ): 'works' | 'starts' | { failure: string } {
   const pending = app.services
-    .filter((one) => runOf(one)?.resumes === true && one.spec.stopped !== true)
+    .filter((one) => activeUpdate(one)?.resumes === true && one.spec.stopped !== true)
     .map((one) => memberOf(view, one))
     .filter(({ isUp }) => !isUp);
   if (pending.length === 0) return 'works';

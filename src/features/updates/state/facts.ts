@@ -8,7 +8,7 @@ import type { RevisionRow } from '../../../model/records.ts';
 import { activeBindings, sharedMountsOf } from '../../../model/services/binding.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
-import { partsOfImage, runOf } from '../../../model/services/updates.ts';
+import { partsOfImage, activeUpdate } from '../../../model/services/updates.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
 import { isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { Rows } from '../../../server/state/rows.ts';
@@ -94,7 +94,8 @@ export function obstacleInVolumes(rows: Rows, app: AppMembers): string | undefin
 /** U5. Whether the app has other services or revisions than its update expects. */
 export const wasChanged = ({ services }: AppMembers): boolean =>
   services.some(
-    (one) => runOf(one)?.revision !== one.status.revision || runOf(one)?.services !== services.length,
+    (one) =>
+      activeUpdate(one)?.revision !== one.status.revision || activeUpdate(one)?.services !== services.length,
   );
 
 /** Why a restore would not bring back all the data of the app, or only its data. */

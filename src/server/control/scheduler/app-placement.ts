@@ -30,7 +30,7 @@ import {
   pinsOf,
   pinsText,
   splitDataHint,
-  sumOf,
+  combinedReservation,
 } from '../../../model/scheduling/app.ts';
 import { failureOf } from '../../../model/scheduling/avoidance.ts';
 import {
@@ -322,6 +322,6 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
 export function claimOfApp(app: App, node: string): Claim | undefined {
   const isThere = (one: Assignment): boolean => isActiveReplica(one) && one.spec.node === node;
   const missing = needsOf(app).filter(({ replicas }) => !replicas.some(isThere));
-  const service: Service | undefined = missing.length === 0 ? undefined : sumOf(app, missing);
+  const service: Service | undefined = missing.length === 0 ? undefined : combinedReservation(app, missing);
   return service && { service, node, appReplicas: missing.map(({ member }) => member) };
 }

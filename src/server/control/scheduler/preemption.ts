@@ -10,7 +10,13 @@
 // P6. Only a privileged service preempts a privileged one (src/server/state/privileged.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { type App, effectivePriority, leadOf, needsOf, sumOf } from '../../../model/scheduling/app.ts';
+import {
+  type App,
+  effectivePriority,
+  leadOf,
+  needsOf,
+  combinedReservation,
+} from '../../../model/scheduling/app.ts';
 import { milli, portsOf, type FreeCapacity, freeWithout, takenPorts } from '../../../model/scheduling/fit.ts';
 import { gpuCountOf, missingGpus } from '../../../model/scheduling/gpus.ts';
 import { isReserving, priorityOf } from '../../../model/services/replica.ts';
@@ -58,7 +64,7 @@ export function preempt(
 
 /** Frees capacity for all of `app` on one of the `full` nodes. */
 export function preemptForApp(app: App, full: readonly Site[], context: Context): Preemption | undefined {
-  const sum = leadOf(app) && sumOf(app, needsOf(app, true));
+  const sum = leadOf(app) && combinedReservation(app, needsOf(app, true));
   const nodes = full.map(({ node, free, assignments }) => ({ node: node.metadata.name, free, assignments }));
   return sum && preemptions(sum, nodes, context)[0];
 }

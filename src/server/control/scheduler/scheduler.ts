@@ -42,7 +42,7 @@ import {
   needsOf,
   nodeOfApp,
   obstacleInApp,
-  rivalsOf,
+  competingReplicas,
 } from '../../../model/scheduling/app.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';
 import { nodeOfIndex } from '../../../model/scheduling/every-node.ts';
@@ -290,7 +290,7 @@ export class SchedulingPass {
       const candidate = this.#all().on(name);
       if (candidate === undefined) return undefined;
       const { node } = candidate.standing;
-      const assignments = rivalsOf(app, this.#options.view.assignmentsOfNode(name));
+      const assignments = competingReplicas(app, this.#options.view.assignmentsOfNode(name));
       const placed = candidate.placed.filter(({ spec }) => spec.app !== app.name);
       const claims = this.#claimsAgainst(name, { app: app.name, priority: priorityOf(leadOf(app)) });
       const free = [...placed, ...claims.map(({ service }) => service)].reduce(

@@ -22,7 +22,7 @@ import {
   obstacleToMove,
   pinsOf,
   pinsText,
-  rivalsOf,
+  competingReplicas,
   runsOnce,
   splitDataHint,
 } from '../../../model/scheduling/app.ts';
@@ -59,7 +59,7 @@ export function obstacleToPlace(overlay: Overlay, app: App, to: AppNode): Reason
   if (node === undefined) return ['no-such-node', to.name];
   const pins = pinsOf(app).filter((pin) => pin.node !== to.name);
   if (pins.length > 0) return ['detail', pinsText(pins)];
-  const free = freeCapacityOf(node, rivalsOf(app, overlay.assignmentsOfNode(to.name)));
+  const free = freeCapacityOf(node, competingReplicas(app, overlay.assignmentsOfNode(to.name)));
   const misfit = misfitOfApp(app, needsOf(app), node, free);
   const obstacle = misfit ? `${to.name} ${misfitText(misfit, node, free)}` : obstacleToMove(app, to.name);
   return obstacle === undefined ? undefined : ['detail', obstacle];

@@ -80,7 +80,7 @@ export function createAssignment(overlay: Overlay, command: CommandOf<'assignmen
   return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
 }
 
-/** A13. */
+/** Places a replica that only prepares its node, and so needs no slot (A13). */
 function createTrial(overlay: Overlay, service: Service, trial: NewReplica): ApplyResult {
   const isOpen =
     overlay.get('node', trial.node)?.status.state === 'ready' &&

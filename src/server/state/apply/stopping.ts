@@ -7,7 +7,7 @@
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
-import { awaitsUpdate, runOf } from '../../../model/services/updates.ts';
+import { awaitsUpdate, activeUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { currentOf } from './revision.ts';
@@ -21,7 +21,7 @@ export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined
 export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>): ApplyResult {
   return change(overlay, command, (service) => {
     const { spec, status } = service;
-    const run = runOf(service);
+    const run = activeUpdate(service);
     if (spec.stopped !== true) return { ...service, spec: { ...spec, stopped: true } };
     if (run?.resumes !== true) return service;
     return {
