@@ -38,7 +38,7 @@ import { inputOf, type RotPolicy, runPass } from './pass.ts';
 import {
   compareStamps,
   type Index,
-  type Outset,
+  type ScanStart,
   previousDigestOf,
   type Scan,
   scanEntries,
@@ -146,7 +146,7 @@ export async function capture(
   return { captured, indexes };
 }
 
-export async function outsetOf(writers: Writers | undefined): Promise<Outset> {
+export async function scanStartOf(writers: Writers | undefined): Promise<ScanStart> {
   const timeMs = Date.now();
   return { timeMs, mapped: (await writers?.mappedInodes()) ?? new Set() };
 }
@@ -181,20 +181,20 @@ class Capture {
 
   async reachMoment(): Promise<Moment> {
     for (const { tracking, index } of this.volumes) tracking?.tracker.begin(index);
-    const { outset, changed } = await this.#check();
-    if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
+    const { scanStart, changed } = await this.#check();
+    if (changed.length === 0) return { timeMs: scanStart.timeMs, method: 'unchanged', pauseMs: 0 };
     const { pausing, pauseLengths = {}, isPatient = false } = this.#options;
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
-    const isRestless = isPatient && (await this.#awaitLargeFiles(outset));
-    const { method, isShort, isSlight = false } = await this.#choose(outset);
+    const isRestless = isPatient && (await this.#awaitLargeFiles(scanStart));
+    const { method, isShort, isSlight = false } = await this.#choose(scanStart);
     const isBehind =
       this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
-    if (isShort && !isSlight && !isBehind) return this.#pauseUntilWhole(outset, pausing);
+    if (isShort && !isSlight && !isBehind) return this.#pauseUntilWhole(scanStart, pausing);
     const maxMs = isRestless && !isBehind && method === 'pause' ? pauseLengths.undrafted : undefined;
     delete pauseLengths.undrafted;
     if (maxMs !== undefined) {
       try {
-        const moment = await this.#pauseUntilWhole(outset, {
+        const moment = await this.#pauseUntilWhole(scanStart, {
           ...pausing,
           pauseMs: Math.min(maxMs, pausing.pauseMs),
         });
@@ -209,7 +209,7 @@ class Capture {
     const quiet = await this.#draftUntilQuiet(changed);
     if (quiet !== undefined) return quiet;
     const draftMs = performance.now() - beganMs;
-    const moment = await this.#pauseUntilWhole(outset, pausing);
+    const moment = await this.#pauseUntilWhole(scanStart, pausing);
     // A slower draft has filled the page cache, or has sent much.
     if (isRestless && maxMs === undefined && draftMs < withSlack(moment.pauseMs))
       pauseLengths.undrafted = withSlack(moment.pauseMs);
@@ -217,24 +217,26 @@ class Capture {
   }
 
   /** G6. True if large files have changed again meanwhile, and are most of what there is to read. */
-  async #awaitLargeFiles(outset: Outset): Promise<boolean> {
-    const { waitMs } = await this.#surveyLargeFiles(outset);
+  async #awaitLargeFiles(scanStart: ScanStart): Promise<boolean> {
+    const { waitMs } = await this.#surveyLargeFiles(scanStart);
     if (waitMs === 0) return false;
     await sleep(waitMs + copierLimits.tickMs, undefined, { signal: this.#work.signal }).catch(() =>
       this.#work.throwIfEnded(),
     );
-    const { youngBytes, otherBytes } = await this.#surveyLargeFiles(outset);
+    const { youngBytes, otherBytes } = await this.#surveyLargeFiles(scanStart);
     return youngBytes > 2 * otherBytes;
   }
 
   /** Leaves out the volumes that would take a long walk. */
-  async #surveyLargeFiles(outset: Outset): Promise<Record<'waitMs' | 'youngBytes' | 'otherBytes', number>> {
+  async #surveyLargeFiles(
+    scanStart: ScanStart,
+  ): Promise<Record<'waitMs' | 'youngBytes' | 'otherBytes', number>> {
     const { largeFileBytes, settleMs, trackedEntriesMin } = copierLimits;
     const found = { waitMs: 0, youngBytes: 0, otherBytes: 0 };
     for (const volume of this.#active) {
       const { sizeBytes = 0, entries = 0 } = volume.index ?? {};
       if (sizeBytes < largeFileBytes) continue;
-      const scope = await this.#scopeOf(volume, outset);
+      const scope = await this.#scopeOf(volume, scanStart);
       if ((scope.selection?.size ?? entries) > trackedEntriesMin) continue;
       await scanning(volume, scope, (scan) =>
         visitChangedFiles(scan, ({ size, ctimeNs }) => {
@@ -248,11 +250,14 @@ class Capture {
   }
 
   /** For the volumes that are not idle. */
-  async #choose(outset: Outset): Promise<Choice> {
+  async #choose(scanStart: ScanStart): Promise<Choice> {
     if (this.#isCloneRefused) return { method: 'pause', isShort: false };
     const active = this.#active;
     if (this.#choice?.volumes === active.length) return this.#choice;
-    const scans = active.map((volume) => ({ data: volume.data, scan: () => this.#scopeOf(volume, outset) }));
+    const scans = active.map((volume) => ({
+      data: volume.data,
+      scan: () => this.#scopeOf(volume, scanStart),
+    }));
     const choice = await chooseCaptureMethod(
       scans,
       this.#createScratches(),
@@ -263,9 +268,9 @@ class Capture {
   }
 
   /** It ends, since each repetition has one idle volume less (G5), or has given up clones. */
-  async #pauseUntilWhole(outset: Outset, pausing: Pausing): Promise<Moment> {
+  async #pauseUntilWhole(scanStart: ScanStart, pausing: Pausing): Promise<Moment> {
     for (;;) {
-      const moment = await this.#pause(await this.#choose(outset), pausing).catch((error: unknown) => {
+      const moment = await this.#pause(await this.#choose(scanStart), pausing).catch((error: unknown) => {
         if (!(error instanceof CloneRefused)) throw error;
         this.#isCloneRefused = true;
         return this.#draftUntilQuiet(this.#active);
@@ -282,10 +287,10 @@ class Capture {
       this.#sentBytes = 0;
       this.#createScratches();
       for (const volume of volumes) await this.#draft(volume);
-      const { outset, changed, isMapped } = await this.#check();
+      const { scanStart, changed, isMapped } = await this.#check();
       // A mapped file may have changed and changed back between its two reads.
       if (changed.length === 0)
-        return isMapped ? undefined : { timeMs: outset.timeMs, method: 'quiet', pauseMs: 0 };
+        return isMapped ? undefined : { timeMs: scanStart.timeMs, method: 'quiet', pauseMs: 0 };
       const isShrinking =
         (this.#sentBytes > copierLimits.draftBytesMin && this.#sentBytes < previousBytes * 0.75) ||
         (this.#visits > copierLimits.trackedEntriesMin && this.#visits < previousVisits * 0.75);
@@ -295,14 +300,14 @@ class Capture {
     return undefined;
   }
 
-  /** Finds the volumes whose destinations do not have their data of `outset`. */
-  async #check(): Promise<{ outset: Outset; changed: Volume[]; isMapped: boolean }> {
-    const outset = await this.#outset();
+  /** Finds the volumes whose destinations do not have their data of `scanStart`. */
+  async #check(): Promise<{ scanStart: ScanStart; changed: Volume[]; isMapped: boolean }> {
+    const scanStart = await this.#scanStart();
     const changed: Volume[] = [];
     let [isMapped, cpuMs] = [false, 0];
     for (const volume of this.volumes) {
       const [before, readBefore] = [process.cpuUsage(), this.#work.readBytes];
-      const scope = await this.#scopeOf(volume, outset);
+      const scope = await this.#scopeOf(volume, scanStart);
       const stamps = volume.isSent ? await scanning(volume, scope, compareStamps) : 'changed';
       volume.isMapped = stamps === 'mapped';
       isMapped ||= volume.isMapped;
@@ -317,7 +322,7 @@ class Capture {
       if (!isTracked) cpuMs += (user + system) / 1_000;
     }
     this.checkCpuMs = Math.max(this.checkCpuMs, cpuMs);
-    return { outset, changed, isMapped };
+    return { scanStart, changed, isMapped };
   }
 
   /** Reads the files whose equal stamps prove nothing. If they are unchanged, too, the index holds for this scan. */
@@ -335,15 +340,19 @@ class Capture {
       return digest === (await previousDigestOf(scan));
     };
     if (stamps !== 'same' && !(await scanning(volume, scope, isEqual))) return false;
-    volume.index = { ...index, mark: scope.mark, outset: stamps === 'same' ? index.outset : scope.outset };
+    volume.index = {
+      ...index,
+      mark: scope.mark,
+      scanStart: stamps === 'same' ? index.scanStart : scope.scanStart,
+    };
     return true;
   }
 
   async #draft(volume: Volume): Promise<void> {
     const { key, rot, pageSums } = volume;
-    const scope = await this.#scopeOf(volume, await this.#outset());
+    const scope = await this.#scopeOf(volume, await this.#scanStart());
     const file = this.#place(volume);
-    await this.#deliver(volume, { file, outset: scope.outset, mark: scope.mark }, (targets) =>
+    await this.#deliver(volume, { file, scanStart: scope.scanStart, mark: scope.mark }, (targets) =>
       scanning(volume, scope, (scan) =>
         runPass(inputOf(scan), { key, targets, file, work: this.#work, rot, pageSums }),
       ),
@@ -351,9 +360,9 @@ class Capture {
   }
 
   /** G5. Only a read during the pause proves anything about a mapped file. */
-  async #reviewIdle(outset: Outset, isPaused: boolean): Promise<void> {
+  async #reviewIdle(scanStart: ScanStart, isPaused: boolean): Promise<void> {
     for (const volume of this.volumes.filter(({ isIdle, isMapped }) => isIdle && isMapped === isPaused)) {
-      const scope = await this.#scopeOf(volume, outset);
+      const scope = await this.#scopeOf(volume, scanStart);
       const stamps = await scanning(volume, scope, compareStamps);
       volume.isIdle =
         stamps !== 'changed' &&
@@ -368,7 +377,7 @@ class Capture {
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
     if (method !== 'pause' && !isSlight)
       for (const scratch of scratches) await syncFileSystem(scratch, work.signal);
-    const outset = await this.#outset();
+    const scanStart = await this.#scanStart();
     const givenUp = new OrionError(
       'TIMEOUT',
       `the pause was interrupted or took more than ${pausing.pauseMs / 1_000} s; if this repeats, raise pauseSeconds or exclude busy paths`,
@@ -385,12 +394,12 @@ class Capture {
     };
     try {
       await work.within(pausing.pauseMs, givenUp, async () => {
-        await this.#reviewIdle(outset, true);
+        await this.#reviewIdle(scanStart, true);
         for (const volume of active) {
           const [file, place] = [this.#place(volume), this.#place(volume)];
           places.push(place);
           const { data, key, pageSums } = volume;
-          const scan = await this.#scopeOf(volume, outset);
+          const scan = await this.#scopeOf(volume, scanStart);
           if (scan.selection !== undefined && (await scanning(volume, scan, compareStamps)) === 'same')
             continue;
           const delivery = await captureMethods[method]({ data, key, scan, file, place, work, pageSums });
@@ -405,16 +414,16 @@ class Capture {
     }
     const { isWhole, milliseconds } = await resume();
     if (!isWhole) throw givenUp;
-    await this.#reviewIdle(outset, false);
+    await this.#reviewIdle(scanStart, false);
     for (const { volume, file, scan, delivery } of preserved)
-      await this.#deliver(volume, { file, outset, mark: scan.mark }, delivery);
+      await this.#deliver(volume, { file, scanStart, mark: scan.mark }, delivery);
     return this.#active.length === active.length ? { timeMs, method, pauseMs: milliseconds } : undefined;
   }
 
   /** Runs `delivery` with all destinations of `volume` as its targets. */
   async #deliver(
     volume: Volume,
-    next: Pick<Index, 'file' | 'outset' | 'mark'>,
+    next: Pick<Index, 'file' | 'scanStart' | 'mark'>,
     delivery: Delivery,
   ): Promise<void> {
     this.#work.writeTo(volume.scratch);
@@ -439,20 +448,23 @@ class Capture {
     volume.hasPasses = true;
   }
 
-  #outset(): Promise<Outset> {
-    return outsetOf(this.#options.pausing?.writers);
+  #scanStart(): Promise<ScanStart> {
+    return scanStartOf(this.#options.pausing?.writers);
   }
 
   get #visits(): number {
     return this.volumes.reduce((sum, { visits }) => sum + visits, 0);
   }
 
-  async #scopeOf({ data, exclude, index, destinations, tracking }: Volume, outset: Outset): Promise<Scope> {
+  async #scopeOf(
+    { data, exclude, index, destinations, tracking }: Volume,
+    scanStart: ScanStart,
+  ): Promise<Scope> {
     const followsMoves = destinations.every(({ takesMoves }) => takesMoves === true);
     const scope = {
       excluded: new Set(exclude.map(pathFrom)),
       previous: index,
-      outset,
+      scanStart,
       followsMoves,
       work: this.#work,
     };

@@ -209,10 +209,10 @@ export class Copies {
         signal: options.signal,
       });
       const bases = live === undefined ? [] : await basesOfLive(live, entry, liveIndex, scanning);
-      return await withThin(entry, [{ data, index: known ? file : index }, ...bases], work, async (remains) =>
-        known?.key === remains.options.generation.key && !(await isIndexWithin('small', file, work))
-          ? { reverts: true, damage: await tryRevert(remains, data, { ...known, file }) }
-          : { reverts: false, damage: await copyThin(remains, to) },
+      return await withThin(entry, [{ data, index: known ? file : index }, ...bases], work, async (reader) =>
+        known?.key === reader.options.generation.key && !(await isIndexWithin('small', file, work))
+          ? { reverts: true, damage: await tryRevert(reader, data, { ...known, file }) }
+          : { reverts: false, damage: await copyThin(reader, to) },
       );
     } finally {
       release();
@@ -230,7 +230,7 @@ export class Copies {
       await this.#store.catchUp(uid);
       const copy = this.#store.baseOf(uid);
       const work = new Work(this.#store.directoryOf(uid), { reserveBytes: 0 });
-      const index = await withThin(entry, [copy], work, (remains) => revert(uid, remains, this.#store));
+      const index = await withThin(entry, [copy], work, (reader) => revert(uid, reader, this.#store));
       await this.#unshare(uid);
       await this.#detach(uid, { sparesIdle: true });
       await use({ data: copy.data, index });

@@ -137,9 +137,9 @@ export class Incoming {
     if (this.whole === undefined && !isEmpty(this.#data)) await syncFileSystem(this.#data, work.signal);
     journal.create(this.offer.uid);
     this.#index = journal.indexFile(this.offer.uid);
-    const outset = { timeMs: 0, mapped: new Set<bigint>() };
+    const scanStart = { timeMs: 0, mapped: new Set<bigint>() };
     const { digest } = await Tree.with(this.#data, (tree) => {
-      const input = inputOf({ tree, excluded: new Set(), previous: undefined, outset, work });
+      const input = inputOf({ tree, excluded: new Set(), previous: undefined, scanStart, work });
       return runPass(input, {
         key: this.offer.key,
         targets: [],

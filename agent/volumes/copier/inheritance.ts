@@ -34,11 +34,11 @@ export async function inheritIndex(
   }: Readonly<Record<'data' | 'from' | 'to', string>> & { readonly promotedMs?: number },
   work: Work,
 ): Promise<Inherited> {
-  const outset = { timeMs: promotedMs ?? Date.now(), mapped: new Set<bigint>() };
+  const scanStart = { timeMs: promotedMs ?? Date.now(), mapped: new Set<bigint>() };
   const damaged: Entry[] = [];
   const [tree, received] = [new Tree(data), new IndexReader(from)];
   const looks = promotedMs === undefined ? undefined : new Catalog(from, 'looks');
-  const sinceNs = BigInt(outset.timeMs - copierLimits.tickMs) * 1_000_000n;
+  const sinceNs = BigInt(scanStart.timeMs - copierLimits.tickMs) * 1_000_000n;
   const note = (entry: Entry): void => {
     if (damaged.length >= copierLimits.damagedFilesMax) return;
     if (promotedMs === undefined || !mayBeWritten(tree, entry.path, sinceNs)) damaged.push(entry);
@@ -65,7 +65,7 @@ export async function inheritIndex(
     }
     return addBefore(undefined);
   }).finally(() => [tree, received, looks].forEach((one) => one?.close()));
-  return { index: { ...summary, file: to, outset }, damaged };
+  return { index: { ...summary, file: to, scanStart }, damaged };
 }
 
 /** A renamed directory brings its files to other paths without a change of their stamps. */

@@ -19,13 +19,13 @@ import { decodeEntry, isBelow, pathFrom } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { IndexReader } from './index-file.ts';
 import type { Journal } from './journal.ts';
+import { KeptGenerationReader } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import { lossesBetween } from './losses.ts';
 import type { PathFilter } from './path-filter.ts';
 import { Peaks, type StoredPeak } from './peaks.ts';
 import { rebuild } from './rebuild.ts';
 import { filesOf, type Sealed } from './records.ts';
-import { Remains } from './remains.ts';
 import { removeAll } from './removal.ts';
 import { Salvage, type Salvaged } from './salvage.ts';
 import { readSeal, writeSeal } from './seals.ts';
@@ -95,19 +95,26 @@ export class Keeper {
   async prepare(step: Step, journal: Journal, work: Work): Promise<() => Promise<void>> {
     const { uid } = step;
     const peaks = this.#peaksOf(uid);
-    const eras = peaks.eras();
-    const thin = dependentsOf(this.#shelves.of(uid).kept, uid).flatMap((era): Salvaged[] => {
-      const generation = readSeal(era);
+    const savedBlockDirectories = peaks.savedBlockDirectories();
+    const thin = dependentsOf(this.#shelves.of(uid).kept, uid).flatMap((savedBlockDirectory): Salvaged[] => {
+      const generation = readSeal(savedBlockDirectory);
       return generation === undefined
         ? []
-        : [{ generation, era, role: 'thin', mark: linkMarkOf(era, step.next.digest) }];
+        : [
+            {
+              generation,
+              savedBlockDirectory,
+              role: 'thin',
+              mark: linkMarkOf(savedBlockDirectory, step.next.digest),
+            },
+          ];
     });
     const orphans = thin.filter(
       ({ generation }) => generation.key !== step.next.key || generation.key !== step.current.key,
     ); // K4
     const { keeps, staying, opened } = await this.#plan(
       step,
-      orphans.map(({ era }) => era),
+      orphans.map(({ savedBlockDirectory }) => savedBlockDirectory),
       work,
     );
     if (keeps.length > 0) this.#refused.add(uid);
@@ -121,12 +128,14 @@ export class Keeper {
       );
       return () => {
         this.#refused.delete(uid);
-        for (const { era } of thin) fs.rmSync(linkMarkOf(era, step.next.digest), { force: true });
+        for (const { savedBlockDirectory } of thin)
+          fs.rmSync(linkMarkOf(savedBlockDirectory, step.next.digest), { force: true });
         if (last !== undefined) this.#lastKept.set(uid, { ...last, atMs: performance.now() });
         return peaks.retain(keeps.length > 0 ? [] : staying.filter(({ key }) => key === step.next.key));
       };
     } catch (error) {
-      if (opened !== undefined && !eras.includes(opened.era)) await removeAll(opened.era);
+      if (opened !== undefined && !savedBlockDirectories.includes(opened.savedBlockDirectory))
+        await removeAll(opened.savedBlockDirectory);
       if (!isOrionError(error, 'DISK_FULL')) throw error;
       const what = keeps.some(({ record }) => record.collapse !== undefined)
         ? `${step.name} has lost most of its data`
@@ -160,7 +169,10 @@ export class Keeper {
       (keepsCurrent || verdict.collapsed.length > 0 || judgeStep([], { current: latest, next }).isSudden)
     )
       throw beingRead(step.name);
-    const rising = peaks.eras().length < copierLimits.erasMax ? verdict.rising : undefined;
+    const rising =
+      peaks.savedBlockDirectories().length < copierLimits.savedBlockDirectoriesMax
+        ? verdict.rising
+        : undefined;
     const opened =
       keepsCurrent || rising !== undefined
         ? peaks.open(step.current, rising ?? { bytes: 0, files: 0 })
@@ -171,7 +183,9 @@ export class Keeper {
       return { peak, record: { ...record, ...(collapse !== undefined && { collapse }) } };
     };
     const keeps: Keep[] = [];
-    for (const peak of verdict.collapsed.filter(({ era }) => !keepsCurrent || era !== opened?.era))
+    for (const peak of verdict.collapsed.filter(
+      ({ savedBlockDirectory }) => !keepsCurrent || savedBlockDirectory !== opened?.savedBlockDirectory,
+    ))
       keeps.push(keepOf(peak, undefined, await measure(peak.file, step.exclude, work)));
     if (keepsCurrent && opened !== undefined) {
       const why = cause === 'spare' && verdict.isSudden ? undefined : cause;
@@ -191,7 +205,10 @@ export class Keeper {
     work: Work,
   ): Promise<Sealed | undefined> {
     const peaks = this.#peaksOf(step.uid);
-    const [eras, { data }] = [peaks.eras(), filesOf(this.#shelves.of(step.uid).directory, step.uid)];
+    const [savedBlockDirectories, { data }] = [
+      peaks.savedBlockDirectories(),
+      filesOf(this.#shelves.of(step.uid).directory, step.uid),
+    ];
     const entries = keeps.map((keep) => ({
       keep,
       directory: join(journal.keptDirectory(step.uid), keptIdOf(keep.record)),
@@ -201,13 +218,13 @@ export class Keeper {
     const salvaged = thin.concat(
       open.map((peak) => ({
         generation: peak,
-        era: peak.era,
+        savedBlockDirectory: peak.savedBlockDirectory,
         role: peak === open.at(-1) ? 'newest' : 'older',
       })),
     );
     for (const { keep, directory } of entries.filter((one) => one.keep.isThin)) {
       makeThin(directory, keep.peak);
-      salvaged.push({ generation: keep.peak, era: directory, role: 'thin' });
+      salvaged.push({ generation: keep.peak, savedBlockDirectory: directory, role: 'thin' });
     }
     const hasSaved =
       salvaged.length > 0 && (await Tree.with(data, (copy) => save(salvaged, step, copy, work)));
@@ -219,14 +236,16 @@ export class Keeper {
       writeKeptRecord(directory, record);
       if (isThin === true) continue;
       const bases = [{ data, index: step.current.file }];
-      const remains = new Remains({
+      const reader = new KeptGenerationReader({
         generation: peak,
-        eras: eras.slice(eras.indexOf(peak.era)),
+        savedBlockDirectories: savedBlockDirectories.slice(
+          savedBlockDirectories.indexOf(peak.savedBlockDirectory),
+        ),
         bases,
         work,
       });
       const transfer = { nextIndex: step.next.file, spareBytes: step.spaceBytes };
-      await rebuild(remains, join(directory, dataName), transfer).finally(() => remains.close());
+      await rebuild(reader, join(directory, dataName), transfer).finally(() => reader.close());
       writeSeal(directory, peak);
       setHeirs(directory, heirs);
     }
@@ -283,9 +302,10 @@ async function save(
     for await (const loss of lossesBetween(current.file, next.file, touched, work)) {
       // Under another key, all files seem to change. Peaks end then, and are rebuilt before the copy changes.
       if (current.key !== next.key && loss.after !== undefined) continue;
-      for (const [salvage, { era, role }] of salvages) {
+      for (const [salvage, { savedBlockDirectory, role }] of salvages) {
         await salvage.save(loss).catch((error: unknown) => {
-          if (role !== 'thin' || (!(error instanceof Damage) && fs.existsSync(era))) throw error;
+          if (role !== 'thin' || (!(error instanceof Damage) && fs.existsSync(savedBlockDirectory)))
+            throw error;
           salvages.delete(salvage);
         });
       }

@@ -16,7 +16,7 @@ import { fsync, syncFile } from './frames.ts';
 import { batchesIn, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { keySchema, type Sealed } from './records.ts';
-import type { Index, Outset } from './scan.ts';
+import type { Index, ScanStart } from './scan.ts';
 import { readSmall, writeSmall } from './small-records.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
@@ -42,7 +42,7 @@ export interface Ledger {
   readonly key: string;
   readonly last: { readonly epoch: number; readonly number: number; readonly digest: string } | undefined;
   readonly index: Index | undefined;
-  /** L3. The time of the outset that was recorded with a synced volume. Infinity: a later one would gain nothing. */
+  /** L3. The start of the scan that was recorded with a synced volume. Infinity: a later one would gain nothing. */
   readonly syncedMs?: number | undefined;
   readonly isUnstamped?: true | undefined;
 }
@@ -60,7 +60,7 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
     return summary.digest === digest
       ? {
           ...ledger,
-          index: { ...summary, file, outset: outsetIn(record) },
+          index: { ...summary, file, scanStart: scanStartIn(record) },
           syncedMs,
           isUnstamped: record.isUnstamped,
         }
@@ -72,20 +72,20 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
 }
 
 /** Unless the volume was synced, files that changed shortly before the last copy are read again (L3). */
-const outsetIn = ({ timeMs, mapped, isSynced }: z.infer<typeof recordSchema>): Outset => ({
+const scanStartIn = ({ timeMs, mapped, isSynced }: z.infer<typeof recordSchema>): ScanStart => ({
   timeMs: timeMs - (isSynced ? 0 : copierLimits.writebackMs),
   mapped: new Set(mapped.map(BigInt)),
 });
 
 /** The last index without reading it, for the agent. Undefined if there is none. */
-export function recordedIndexIn(directory: string): (Sealed & { readonly outset: Outset }) | undefined {
+export function recordedIndexIn(directory: string): (Sealed & { readonly scanStart: ScanStart }) | undefined {
   const record = unlessUnreadable(() => readSmall(join(directory, recordName), recordSchema));
   if (record === undefined) return undefined;
   return {
     file: join(directory, record.index),
     key: record.key,
     digest: record.digest,
-    outset: outsetIn(record),
+    scanStart: scanStartIn(record),
   };
 }
 
@@ -93,22 +93,22 @@ export function recordedIndexIn(directory: string): (Sealed & { readonly outset:
 export async function syncLedger(directory: string, ledger: Ledger, data: string): Promise<Ledger> {
   const { key, last, index, syncedMs } = ledger;
   if (last === undefined || index === undefined) return ledger;
-  if (syncedMs !== undefined && index.outset.timeMs < syncedMs + copierLimits.settleMs) return ledger;
+  if (syncedMs !== undefined && index.scanStart.timeMs < syncedMs + copierLimits.settleMs) return ledger;
   if (!(await syncRecentFiles(data, index))) await syncFileSystem(data);
   writeRecord(directory, { key, ...last, isSynced: true }, index);
-  return { ...ledger, syncedMs: syncedMs === undefined ? index.outset.timeMs : Infinity };
+  return { ...ledger, syncedMs: syncedMs === undefined ? index.scanStart.timeMs : Infinity };
 }
 
 /**
  * Syncs the files whose data may still be in the page cache, and spares the other services a sync of their file system.
  * False if they are too many, or if one has lost its name.
  */
-async function syncRecentFiles(data: string, { file, entries, outset }: Index): Promise<boolean> {
+async function syncRecentFiles(data: string, { file, entries, scanStart }: Index): Promise<boolean> {
   if (entries > copierLimits.trackedEntriesMin) return false;
   const files = [...batchesIn(file)].flat().filter(({ size }) => size > 0);
   const times = files.map(({ ctimeNs }) => Number(ctimeNs) / 1e6);
   // The clock may have jumped since the last write.
-  const sinceMs = Math.min(outset.timeMs, Math.max(...times)) - copierLimits.writebackMs;
+  const sinceMs = Math.min(scanStart.timeMs, Math.max(...times)) - copierLimits.writebackMs;
   const recent = files.filter((_, at) => (times[at] ?? 0) >= sinceMs);
   if (recent.length > copierLimits.fileSyncsMax) return false;
   return Tree.with(data, async (tree) => {
@@ -124,21 +124,21 @@ async function syncRecentFiles(data: string, { file, entries, outset }: Index): 
 function writeRecord(
   directory: string,
   fields: Pick<z.infer<typeof recordSchema>, 'key' | 'epoch' | 'number' | 'isSynced' | 'isUnstamped'>,
-  { file, digest, outset }: Index,
+  { file, digest, scanStart }: Index,
 ): void {
-  const mapped = [...outset.mapped].map(String);
+  const mapped = [...scanStart.mapped].map(String);
   const record = {
     ...fields,
     hasLineage: true,
     digest,
     index: basename(file),
-    timeMs: outset.timeMs,
+    timeMs: scanStart.timeMs,
     mapped,
   };
   writeSmall(join(directory, recordName), record satisfies z.infer<typeof recordSchema>);
 }
 
-/** Takes over the file of `index`. Writes nothing if only its `outset` is new, since an older one is merely more cautious. */
+/** Takes over the file of `index`. Writes nothing if only its `scanStart` is new, since an older one is merely more cautious. */
 export async function updateLedger(
   directory: string,
   previous: Ledger,
@@ -158,7 +158,7 @@ export async function updateLedger(
   writeRecord(directory, { key, epoch, number, ...flags }, { ...index, file });
   for (const name of fs.readdirSync(directory))
     if (name.startsWith('index.') && name !== basename(file)) fs.unlinkSync(join(directory, name));
-  const syncedMs = flags.isSynced ? index.outset.timeMs : undefined;
+  const syncedMs = flags.isSynced ? index.scanStart.timeMs : undefined;
   return {
     key,
     last: { epoch, number, digest: index.digest },

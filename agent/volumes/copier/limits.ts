@@ -92,5 +92,5 @@ export const copierLimits = {
   /** How long a failover saves the files that kept data shares with the copy (thin-data.ts). */
   detachMs: 60_000,
   /** The directories in which a holder saves parts of the earlier generations of one copy. */
-  erasMax: 64,
+  savedBlockDirectoriesMax: 64,
 } as const;

@@ -10,14 +10,14 @@ import { hasReflinks } from '../../file-systems/traits.ts';
 import { applyPass, claiming } from './applier.ts';
 import { newKey } from './blocks.ts';
 import { cloneFile, CloneRefused } from './capture-methods.ts';
-import { capture, type Captured, type CaptureOptions, outsetOf, type Source } from './capture.ts';
+import { capture, type Captured, type CaptureOptions, scanStartOf, type Source } from './capture.ts';
 import type { Change } from './changes.ts';
 import { type Entry, pathFrom } from './entry.ts';
 import { syncFile } from './frames.ts';
 import type { Summary } from './index-file.ts';
 import { type PassOptions, runPass } from './pass.ts';
 import { removeAll } from './removal.ts';
-import { type Outset, scanEntries } from './scan.ts';
+import { type ScanStart, scanEntries } from './scan.ts';
 import { writeSeal } from './seals.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { handlePath, Tree } from './tree.ts';
@@ -104,16 +104,16 @@ async function prepare(
     work.writeTo(scratch);
     work.requireSpace(0, files);
     const key = newKey();
-    const outset = await outsetOf(pausing?.writers);
+    const scanStart = await scanStartOf(pausing?.writers);
     const file = join(scratch, `cloned.${sources.length}`);
-    const cloned = hasReflinks(scratch) ? await cloneTree(volume, { key, file, work, outset }) : undefined;
+    const cloned = hasReflinks(scratch) ? await cloneTree(volume, { key, file, work, scanStart }) : undefined;
     if (cloned === undefined) {
       const bytes = (neededBytes.get(scratch) ?? 0) + usedBytes;
       neededBytes.set(scratch, bytes);
       work.requireSpace(bytes, files);
       await createDataDirectory(volume.to);
     }
-    sources.push(sourceOf(volume, { key, scratch, index: cloned && { ...cloned, file, outset } }, work));
+    sources.push(sourceOf(volume, { key, scratch, index: cloned && { ...cloned, file, scanStart } }, work));
   }
   return sources;
 }
@@ -138,10 +138,10 @@ export const measure = (
  */
 async function cloneTree(
   { data, to, exclude = [] }: LocalCopy,
-  { outset, ...options }: Omit<PassOptions, 'targets'> & { readonly outset: Outset },
+  { scanStart, ...options }: Omit<PassOptions, 'targets'> & { readonly scanStart: ScanStart },
 ): Promise<Summary | undefined> {
   const { work } = options;
-  const scan = { excluded: new Set(exclude.map(pathFrom)), previous: undefined, outset, work };
+  const scan = { excluded: new Set(exclude.map(pathFrom)), previous: undefined, scanStart, work };
   await createDataDirectory(to);
   try {
     return await Tree.with(data, (tree) =>

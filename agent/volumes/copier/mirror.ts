@@ -24,7 +24,7 @@ import { copierLimits } from './limits.ts';
 import { measure } from './local-copy.ts';
 import { runPass } from './pass.ts';
 import { removeAll } from './removal.ts';
-import { type Outset, type Scan, scanEntries } from './scan.ts';
+import { type ScanStart, type Scan, scanEntries } from './scan.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { Tree } from './tree.ts';
 import { type CopyOptions, Damage, Work } from './work.ts';
@@ -106,14 +106,14 @@ async function runMirrorPass(
   options: MirrorOptions,
 ): Promise<number> {
   const { data, key, index, journal: journalPath } = filesIn(directory);
-  const outset = { timeMs: Date.now(), mapped: options.mappedInodes() };
+  const scanStart = { timeMs: Date.now(), mapped: options.mappedInodes() };
   // M1: every stamp in the index was settled.
   const previous = {
     file: index,
     digest: '',
     sizeBytes: 0,
     entries: 0,
-    outset: { ...outset, mapped: new Set<bigint>() },
+    scanStart: { ...scanStart, mapped: new Set<bigint>() },
   };
   const journal = new Journal(journalPath, work, options.checkpointMs ?? checkpointMsDefault);
   let bytes = 0;
@@ -125,7 +125,7 @@ async function runMirrorPass(
           bytes += spaceOf(change);
           return claiming(apply, work)(change);
         };
-        const scan = { tree, excluded: new Set<string>(), previous, outset, work };
+        const scan = { tree, excluded: new Set<string>(), previous, scanStart, work };
         return runPass(
           { batches: journaled(scan, journal), open: (entry) => tree.openFile(entry) },
           { key: fs.readFileSync(key, 'utf8'), targets: [{ base: index, send }], file: undefined, work },
@@ -147,12 +147,12 @@ async function* journaled(scan: Scan, journal: Journal): AsyncGenerator<readonly
     for (const entry of batch) {
       if (!isUnread(entry)) scan.work.countRead(entry.size); // It counts as progress.
       yield [entry];
-      await journal.add(isSettled(entry, scan.outset) ? entry : { ...entry, ctimeNs: -1n }); // M1
+      await journal.add(isSettled(entry, scan.scanStart) ? entry : { ...entry, ctimeNs: -1n }); // M1
     }
   }
 }
 
-const isSettled = ({ inode, ctimeNs }: Entry, { timeMs, mapped }: Outset): boolean =>
+const isSettled = ({ inode, ctimeNs }: Entry, { timeMs, mapped }: ScanStart): boolean =>
   ctimeNs < BigInt(timeMs - copierLimits.settleMs) * 1_000_000n && !mapped.has(inode);
 
 /** Writes entries only after their data is durable. */

@@ -3,7 +3,7 @@
 //   UID/peaks/N/peak.json, index     a peak; both are removed once it no longer matters
 //   UID/peaks/N/saved/               what transfers have removed or overwritten from then until the next peak (salvage.ts)
 //
-// Each numbered directory is an *era*. A peak needs its own era and all later ones.
+// A peak needs the saved blocks of its own directory and of all later ones.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -32,7 +32,7 @@ const recordSchema = z.object({
 const thisProcess = randomHex(8);
 
 export interface StoredPeak extends Peak, Sealed {
-  readonly era: string;
+  readonly savedBlockDirectory: string;
   /** The moment that its data shows. */
   readonly time: string;
 }
@@ -46,7 +46,7 @@ export class Peaks {
   }
 
   /** Oldest first. */
-  eras(): string[] {
+  savedBlockDirectories(): string[] {
     return entriesIn(this.#directory)
       .toSorted((a, b) => Number(a) - Number(b))
       .map((name) => join(this.#directory, name));
@@ -54,48 +54,61 @@ export class Peaks {
 
   /** Oldest first. */
   list(): StoredPeak[] {
-    return this.eras().flatMap((era) => peakIn(era) ?? []);
+    return this.savedBlockDirectories().flatMap((savedBlockDirectory) => peakIn(savedBlockDirectory) ?? []);
   }
 
   /** Makes the current generation a peak, durably. It may be one already, after a transfer that has failed. */
   open(generation: Sealed & { readonly time: string }, extent: Extent): StoredPeak {
     const { file, key, digest, time } = generation;
-    const last = this.eras().at(-1);
-    const same = this.list().find((peak) => peak.era === last && peak.digest === digest);
-    const era = same?.era ?? join(this.#directory, String(Number(basename(last ?? '0')) + 1));
+    const last = this.savedBlockDirectories().at(-1);
+    const same = this.list().find((peak) => peak.savedBlockDirectory === last && peak.digest === digest);
+    const savedBlockDirectory =
+      same?.savedBlockDirectory ?? join(this.#directory, String(Number(basename(last ?? '0')) + 1));
     if (same === undefined) {
-      fs.mkdirSync(join(era, 'saved'), { recursive: true, mode: 0o700 });
-      link(file, join(era, 'index'));
-      for (const path of [era, this.#directory, join(this.#directory, '..')]) syncDirectory(path);
+      fs.mkdirSync(join(savedBlockDirectory, 'saved'), { recursive: true, mode: 0o700 });
+      link(file, join(savedBlockDirectory, 'index'));
+      for (const path of [savedBlockDirectory, this.#directory, join(this.#directory, '..')])
+        syncDirectory(path);
     }
     const [bytes, files] = [
       Math.max(extent.bytes, same?.bytes ?? 0),
       Math.max(extent.files, same?.files ?? 0),
     ];
     const opened = { process: thisProcess, atMs: performance.now() };
-    writeWhole(join(era, recordName), { key, digest, time, bytes, files, opened });
-    return { era, file: join(era, 'index'), key, digest, time, bytes, files, ageMs: 0 };
+    writeWhole(join(savedBlockDirectory, recordName), { key, digest, time, bytes, files, opened });
+    return {
+      savedBlockDirectory,
+      file: join(savedBlockDirectory, 'index'),
+      key,
+      digest,
+      time,
+      bytes,
+      files,
+      ageMs: 0,
+    };
   }
 
-  /** Closes all other peaks, and removes the eras that none needs. */
-  async retain(peaks: readonly Pick<StoredPeak, 'era'>[]): Promise<void> {
-    const eras = this.eras();
-    const isOpen = (era: string): boolean => peaks.some((peak) => peak.era === era);
-    for (const { era, file } of this.list()) {
-      if (isOpen(era)) continue;
-      fs.rmSync(join(era, recordName));
+  /** Closes all other peaks, and removes the directories that none needs. */
+  async retain(peaks: readonly Pick<StoredPeak, 'savedBlockDirectory'>[]): Promise<void> {
+    const savedBlockDirectories = this.savedBlockDirectories();
+    const isOpen = (savedBlockDirectory: string): boolean =>
+      peaks.some((peak) => peak.savedBlockDirectory === savedBlockDirectory);
+    for (const { savedBlockDirectory, file } of this.list()) {
+      if (isOpen(savedBlockDirectory)) continue;
+      fs.rmSync(join(savedBlockDirectory, recordName));
       fs.rmSync(file, { force: true });
-      syncDirectory(era);
+      syncDirectory(savedBlockDirectory);
     }
-    const first = eras.findIndex(isOpen);
-    for (const path of first === -1 ? [this.#directory] : eras.slice(0, first)) await removeAll(path);
+    const first = savedBlockDirectories.findIndex(isOpen);
+    for (const path of first === -1 ? [this.#directory] : savedBlockDirectories.slice(0, first))
+      await removeAll(path);
   }
 }
 
-function peakIn(era: string): StoredPeak | undefined {
-  const record = unlessUnreadable(() => readWhole(join(era, recordName), recordSchema));
+function peakIn(savedBlockDirectory: string): StoredPeak | undefined {
+  const record = unlessUnreadable(() => readWhole(join(savedBlockDirectory, recordName), recordSchema));
   if (record === undefined) return undefined;
   const { opened, ...peak } = record;
   const ageMs = performance.now() - (opened.process === thisProcess ? opened.atMs : 0);
-  return { ...peak, era, file: join(era, 'index'), ageMs };
+  return { ...peak, savedBlockDirectory, file: join(savedBlockDirectory, 'index'), ageMs };
 }

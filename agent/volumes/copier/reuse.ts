@@ -66,14 +66,14 @@ async function indexIfLarge(
   const seal = readSeal(dirname(data));
   const previous: Index | undefined =
     seal?.key === key &&
-    seal.outset !== undefined &&
+    seal.scanStart !== undefined &&
     !(await isIndexWithin('affordable', seal.file, work).catch(() => true))
-      ? { ...seal, outset: seal.outset, sizeBytes: 0, entries: 0 }
+      ? { ...seal, scanStart: seal.scanStart, sizeBytes: 0, entries: 0 }
       : undefined;
   const scan = {
     excluded: new Set<string>(),
     previous,
-    outset: { timeMs: 0, mapped: new Set<bigint>() },
+    scanStart: { timeMs: 0, mapped: new Set<bigint>() },
     work,
   };
   try {

@@ -7,27 +7,31 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { type Change, spaceOf } from './changes.ts';
 import type { CopyStore } from './copy-store.ts';
 import { Incoming } from './incoming.ts';
+import type { KeptGenerationReader } from './kept-generation-reader.ts';
 import type { Sealed } from './records.ts';
-import type { Remains } from './remains.ts';
 import { sendThin } from './thin-data.ts';
 import { findDamage } from './verify.ts';
 
 /** Reads the copy and what a revert would write, and describes their damage. Throws DISK_FULL. */
-export async function tryRevert(remains: Remains, data: string, index: Sealed): Promise<string | undefined> {
+export async function tryRevert(
+  reader: KeptGenerationReader,
+  data: string,
+  index: Sealed,
+): Promise<string | undefined> {
   let bytes = 0;
-  const damage = await sendThin(remains, {
+  const damage = await sendThin(reader, {
     base: index.file,
     takesMoves: true,
     send: (change) => void (bytes += spaceOf(change)),
   });
   // Once in the journal, and once in the copy or with the data that it replaces.
-  remains.options.work.requireSpace(2 * bytes);
-  return damage ?? findDamage(data, index, remains.options.work);
+  reader.options.work.requireSpace(2 * bytes);
+  return damage ?? findDamage(data, index, reader.options.work);
 }
 
 /** Can be repeated. Returns the index of the copy. */
-export async function revert(uid: string, remains: Remains, store: CopyStore): Promise<Sealed> {
-  const { generation, work } = remains.options;
+export async function revert(uid: string, reader: KeptGenerationReader, store: CopyStore): Promise<Sealed> {
+  const { generation, work } = reader.options;
   const { key, digest } = generation;
   const [record, journal] = [store.records.get(uid), store.newJournal()];
   if (record === undefined) throw new OrionError('NOT_FOUND', 'this node has lost its copy of the volume');
@@ -43,7 +47,7 @@ export async function revert(uid: string, remains: Remains, store: CopyStore): P
     if (before === undefined) throw new OrionError('NOT_FOUND', 'this node has lost its copy of the volume');
     if (volume.digest !== digest) {
       await volume.receivePass(async (send: (change: Change) => Promise<void>) => {
-        const damage = await sendThin(remains, { base: after.file, takesMoves: true, send });
+        const damage = await sendThin(reader, { base: after.file, takesMoves: true, send });
         if (damage !== undefined) throw new OrionError('CONFLICT', `the kept data is damaged: ${damage}`);
         return digest;
       });

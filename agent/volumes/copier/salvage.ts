@@ -3,7 +3,7 @@
 // Why not a tree of hard links: transfers and, after a failover, services write into the files of a copy.
 //
 // V1. Each block of the generation is saved, or in the copy: at its path, or in a file with the same content. Blocks are found by
-//     their hashes (remains.ts), so saving too much, as for a transfer that then fails, is harmless.
+//     their hashes (kept-generation-reader.ts), so saving too much, as for a transfer that then fails, is harmless.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -14,17 +14,17 @@ import { changedName } from '../paths.ts';
 import { hashAt } from './blocks.ts';
 import { type Entry, hasSameContent, noBytes, parentOf, separator } from './entry.ts';
 import { IndexReader } from './index-file.ts';
+import { blocksOf, contentName, pathName, KeptGenerationReader, savedIn } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import type { Loss } from './losses.ts';
 import type { Sealed } from './records.ts';
-import { blocksOf, contentName, pathName, Remains, savedIn } from './remains.ts';
 import type { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
 export interface Salvaged {
   readonly generation: Sealed;
   /** The directory that gets what is saved. */
-  readonly era: string;
+  readonly savedBlockDirectory: string;
   /** `older`: a later peak saves all that this one has at the same paths. */
   readonly role: 'newest' | 'older' | 'thin';
   /** The file that precedes each hard link (stale-links.ts). */
@@ -41,24 +41,29 @@ export class Salvage {
   readonly #salvaged: Salvaged;
   readonly #copy: Tree;
   readonly #index: IndexReader;
-  readonly #remains: Remains;
+  readonly #reader: KeptGenerationReader;
 
   /** `copy`: before the transfer is applied. */
   constructor(salvaged: Salvaged, copy: Tree, work: Work) {
-    const { generation, era } = salvaged;
+    const { generation, savedBlockDirectory } = salvaged;
     this.#salvaged = salvaged;
     this.#copy = copy;
     this.#index = new IndexReader(generation.file);
-    this.#remains = new Remains({ generation, eras: [era], bases: [], work });
+    this.#reader = new KeptGenerationReader({
+      generation,
+      savedBlockDirectories: [savedBlockDirectory],
+      bases: [],
+      work,
+    });
   }
 
   /** V1. In the order of their paths. */
   async save(loss: Loss): Promise<void> {
     const { had, after, fate } = loss;
-    const known = await this.#index.seek(had.path, this.#remains.options.work);
+    const known = await this.#index.seek(had.path, this.#reader.options.work);
     const isSame = hasSameContent(known, had);
     const twin =
-      fate === 'moves' ? undefined : (await this.#remains.twinsOf(had)).find(({ path }) => path !== had.path);
+      fate === 'moves' ? undefined : (await this.#reader.twinsOf(had)).find(({ path }) => path !== had.path);
     if (twin !== undefined) await this.#saveAs(contentName(twin), twin, blocksOf(twin), loss);
     if (known === undefined || known.size === 0) return;
     if (fate === 'moves' ? isSame : this.#salvaged.role === 'older') return;
@@ -71,7 +76,7 @@ export class Salvage {
 
   close(): void {
     this.#index.close();
-    this.#remains.close();
+    this.#reader.close();
   }
 
   async #saveAs(
@@ -80,19 +85,19 @@ export class Salvage {
     blocks: readonly number[],
     { had, after, fate }: Loss,
   ): Promise<void> {
-    const { era, role } = this.#salvaged;
+    const { savedBlockDirectory, role } = this.#salvaged;
     const file = this.#copy.openAt(had.path);
     if (file === undefined) return;
     this.hasSaved = true;
     try {
-      const link = savedIn(era, name, 'file');
+      const link = savedIn(savedBlockDirectory, name, 'file');
       const isLinked = fate === 'leaves' && hasSameContent(entry, had) && this.#link(had, link);
-      const saved = savedIn(era, name, isLinked ? 'file' : 'blocks');
-      if (!isLinked) await this.#remains.fill(saved, entry, { blocks, sources: [file] });
+      const saved = savedIn(savedBlockDirectory, name, isLinked ? 'file' : 'blocks');
+      if (!isLinked) await this.#reader.fill(saved, entry, { blocks, sources: [file] });
       if (role !== 'thin') return;
       if (isLinked || blocks.length === blocksOf(entry).length) this.#show(saved, entry);
       for (const busy of after?.kind === 'file' ? [anyBusy, pathName({ path: parentOf(entry.path) })] : [])
-        fs.writeFileSync(savedIn(era, busy, 'busy'), '');
+        fs.writeFileSync(savedIn(savedBlockDirectory, busy, 'busy'), '');
     } finally {
       fs.closeSync(file);
     }
@@ -121,7 +126,7 @@ export class Salvage {
   #show(saved: string, { path, size }: Entry): void {
     const at = (below: string): Buffer =>
       Buffer.concat([
-        Buffer.from(join(this.#salvaged.era, changedName)),
+        Buffer.from(join(this.#salvaged.savedBlockDirectory, changedName)),
         Buffer.from(below.replaceAll(separator, '/'), 'latin1'),
       ]);
     unlessUnreadable(() => {

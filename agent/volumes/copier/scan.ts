@@ -16,14 +16,14 @@ import type { Tree, WalkOptions } from './tree.ts';
 import type { Work } from './work.ts';
 
 /** What was known just before a tree was read. */
-export interface Outset {
+export interface ScanStart {
   readonly timeMs: number;
   readonly mapped: ReadonlySet<bigint>;
 }
 
 export interface Index extends Summary {
   readonly file: string;
-  readonly outset: Outset;
+  readonly scanStart: ScanStart;
   /** See tracking/tracker.ts. */
   readonly mark?: number | undefined;
 }
@@ -35,15 +35,15 @@ export interface Scan extends WalkOptions, Pick<Index, 'mark'> {
   readonly tree: Tree;
   readonly excluded: ReadonlySet<string>;
   readonly previous: Index | undefined;
-  readonly outset: Outset;
+  readonly scanStart: ScanStart;
   readonly work: Work;
 }
 
-const isMapped = ({ previous, outset }: Scan, { kind, inode }: Entry): boolean =>
-  kind === 'file' && (outset.mapped.has(inode) || previous?.outset.mapped.has(inode) === true);
+const isMapped = ({ previous, scanStart }: Scan, { kind, inode }: Entry): boolean =>
+  kind === 'file' && (scanStart.mapped.has(inode) || previous?.scanStart.mapped.has(inode) === true);
 
 export const settledNsOf = ({ previous }: Scan): bigint =>
-  BigInt((previous?.outset.timeMs ?? 0) - copierLimits.settleMs) * 1_000_000n;
+  BigInt((previous?.scanStart.timeMs ?? 0) - copierLimits.settleMs) * 1_000_000n;
 
 export const isUnchanged = (scan: Scan, known: Entry, entry: Entry, settledNs: bigint): boolean =>
   hasSameStamp(known, entry) && entry.ctimeNs < settledNs && !isMapped(scan, entry);

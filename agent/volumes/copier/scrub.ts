@@ -8,7 +8,7 @@ import { hashAt, Hasher, unreadableHash } from './blocks.ts';
 import { type Entry, hasSameStamp } from './entry.ts';
 import { IndexReader } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { type Index, isUnchanged, type Outset, settledNsOf } from './scan.ts';
+import { type Index, isUnchanged, type ScanStart, settledNsOf } from './scan.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -16,7 +16,7 @@ export interface ScrubOptions {
   readonly data: string;
   readonly key: string;
   readonly index: Index | undefined;
-  readonly outset: Outset;
+  readonly scanStart: ScanStart;
   readonly work: Work;
   readonly excluded?: ReadonlySet<string>;
   readonly limit?: (bytes: number) => Promise<void>;
@@ -39,7 +39,7 @@ export const isUntouched = (file: number | undefined, entry: Entry): boolean =>
   file !== undefined && fs.fstatSync(file, { bigint: true }).ctimeNs === entry.ctimeNs;
 
 export function scrub(options: ScrubOptions): Promise<Scrubbed> {
-  const { index: previous, outset, work, excluded = new Set(), readsAll = false } = options;
+  const { index: previous, scanStart, work, excluded = new Set(), readsAll = false } = options;
   const found: Scrubbed = { rotten: [], disguised: [], isComplete: true };
   const hasher = new Hasher(options.key);
   const index = new IndexReader(previous?.file);
@@ -48,7 +48,7 @@ export function scrub(options: ScrubOptions): Promise<Scrubbed> {
       found.isComplete &&= gone.size === 0;
   };
   return Tree.with(options.data, async (tree) => {
-    const scan = { tree, excluded, previous, outset, work };
+    const scan = { tree, excluded, previous, scanStart, work };
     const settledNs = settledNsOf(scan);
     for (const entry of tree.walk(excluded, work)) {
       skipBefore(entry.path);

@@ -9,7 +9,7 @@ import { unlessUnreadable } from '../directories.ts';
 import { dataName, doubtName, sealName } from '../paths.ts';
 import { namesOf } from './entry.ts';
 import { keySchema, readRecord, type Sealed } from './records.ts';
-import type { Outset } from './scan.ts';
+import type { ScanStart } from './scan.ts';
 import { scrub } from './scrub.ts';
 import { findDamage } from './verify.ts';
 import { type CopyOptions, Damage, Work } from './work.ts';
@@ -17,48 +17,50 @@ import { type CopyOptions, Damage, Work } from './work.ts';
 const sealSchema = z.object({
   key: keySchema,
   digest: z.string(),
-  /** Of a former volume directory, whose services have written since. The index counts only for files with its stamps. */
+  /** The `ScanStart` of a former volume directory, whose services have written since. The index counts only for files with its stamps. */
   outset: z.object({ timeMs: z.number(), mapped: z.array(z.string().regex(/^\d+$/)) }).optional(),
 });
 
-export function writeSeal(directory: string, { file, key, digest }: Sealed, outset?: Outset): void {
+export function writeSeal(directory: string, { file, key, digest }: Sealed, scanStart?: ScanStart): void {
   const index = join(directory, 'index');
   if (file !== index) {
     fs.rmSync(index, { force: true });
     link(file, index);
   }
-  const stamped = outset && { timeMs: outset.timeMs, mapped: [...outset.mapped].map(String) };
+  const stamped = scanStart && { timeMs: scanStart.timeMs, mapped: [...scanStart.mapped].map(String) };
   writeWhole(join(directory, sealName), { key, digest, outset: stamped });
 }
 
-export function readSeal(directory: string): (Sealed & { readonly outset: Outset | undefined }) | undefined {
+export function readSeal(
+  directory: string,
+): (Sealed & { readonly scanStart: ScanStart | undefined }) | undefined {
   const seal: z.infer<typeof sealSchema> | undefined =
     unlessUnreadable(() => readWhole(join(directory, sealName), sealSchema)) ??
     unlessUnreadable(() => readRecord(dirname(directory), basename(directory)))?.whole;
   if (seal === undefined) return undefined;
-  const outset = seal.outset && {
+  const scanStart = seal.outset && {
     timeMs: seal.outset.timeMs,
     mapped: new Set(seal.outset.mapped.map(BigInt)),
   };
-  return { file: join(directory, 'index'), key: seal.key, digest: seal.digest, outset };
+  return { file: join(directory, 'index'), key: seal.key, digest: seal.digest, scanStart };
 }
 
 /** Reads kept data or a pinned copy, and describes its damage. Data without checksums, such as that of release 0.3.0, passes. */
 export async function findDamageIn(directory: string, options: CopyOptions): Promise<string | undefined> {
   const seal = readSeal(directory);
-  const listsAllFiles = seal !== undefined && seal.outset === undefined;
+  const listsAllFiles = seal !== undefined && seal.scanStart === undefined;
   if (!listsAllFiles && fs.existsSync(join(directory, doubtName)))
     return 'it may lack files, because its pool has lost a branch';
   if (seal === undefined) return undefined;
-  const { file, key, digest, outset } = seal;
+  const { file, key, digest, scanStart } = seal;
   const [data, work] = [join(directory, dataName), new Work(directory, options)];
-  if (outset === undefined) return findDamage(data, seal, work);
+  if (scanStart === undefined) return findDamage(data, seal, work);
   try {
     const { rotten } = await scrub({
       data,
       key,
-      index: { file, digest, sizeBytes: 0, entries: 0, outset },
-      outset,
+      index: { file, digest, sizeBytes: 0, entries: 0, scanStart },
+      scanStart,
       work,
     });
     const paths = rotten.map(({ path }) => path);

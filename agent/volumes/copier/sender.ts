@@ -12,7 +12,7 @@ import { branchStampsOf } from '../../file-systems/branch-marks.ts';
 import { link } from '../../file-systems/operations.ts';
 import { Turns } from '../../turns.ts';
 import type { PauseLengths } from './capture-methods.ts';
-import { capture, type Captured, outsetOf } from './capture.ts';
+import { capture, type Captured, scanStartOf } from './capture.ts';
 import type { Keep, MessageOf, Purpose } from './channel.ts';
 import { pathFrom } from './entry.ts';
 import { Findings, type Heritage } from './findings.ts';
@@ -177,7 +177,7 @@ export class Sender {
     if (index === undefined || last === undefined || compareGenerations(last, generation) !== 0)
       return undefined;
     const stamps = await Tree.with(data, (tree) =>
-      compareStamps({ tree, excluded: new Set(), previous: index, outset: index.outset, work }),
+      compareStamps({ tree, excluded: new Set(), previous: index, scanStart: index.scanStart, work }),
     );
     return stamps === 'changed' ? undefined : { file: index.file, key, digest: index.digest };
   }
@@ -211,7 +211,7 @@ export class Sender {
       const file = join(directory, 'index.inherited');
       fs.rmSync(file, { force: true });
       link(from, file);
-      const index = { file, digest, sizeBytes: 0, entries: 0, outset: await outsetOf(undefined) };
+      const index = { file, digest, sizeBytes: 0, entries: 0, scanStart: await scanStartOf(undefined) };
       const empty = { key, last: undefined, index: undefined };
       this.#ledgers.set(
         uid,
@@ -223,11 +223,20 @@ export class Sender {
   /** Reads a volume, and adds its damage to the findings. Pushes may run meanwhile. */
   async check({ uid, epoch, data, exclude }: SentVolume, check: Check): Promise<void> {
     const work = new Work(this.#directory, check);
-    const outset = await outsetOf(check.writers);
+    const scanStart = await scanStartOf(check.writers);
     const { key, last, index } = await this.#ledgerOf(uid, data, work);
     const limit = rateLimit(check.bytesPerSecond, check.signal);
     const excluded = new Set(exclude.map(pathFrom));
-    const found = await scrub({ data, key, index, outset, work, limit, excluded, readsAll: check.readsAll });
+    const found = await scrub({
+      data,
+      key,
+      index,
+      scanStart,
+      work,
+      limit,
+      excluded,
+      readsAll: check.readsAll,
+    });
     check.signal?.throwIfAborted();
     const findings = this.findingsOf(uid);
     // A listed file differs from the index when a user has put its intact version back.
@@ -372,7 +381,7 @@ export class Sender {
       const ledger = this.#ledgers.get(uid) ?? (await readLedger(home, work));
       const { key, last, index, isUnstamped } = ledger;
       if (isUnstamped && last !== undefined && index !== undefined)
-        return this.#stamp(uid, key, last, { data, from: index.file, promotedMs: index.outset.timeMs });
+        return this.#stamp(uid, key, last, { data, from: index.file, promotedMs: index.scanStart.timeMs });
       this.#ledgers.set(uid, ledger);
       return ledger;
     });

@@ -18,13 +18,19 @@ import { applyPass, claiming } from './applier.ts';
 import type { Target } from './differ.ts';
 import { type Entry, namesOf, parentOf } from './entry.ts';
 import { batchesIn, summarize } from './index-file.ts';
+import {
+  type Base,
+  pathName,
+  KeptGenerationReader,
+  type KeptGenerationOptions,
+  savedIn,
+} from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, runPass } from './pass.ts';
 import { entriesOf } from './rebuild.ts';
 import type { Sealed } from './records.ts';
-import { type Base, pathName, Remains, type RemainsOptions, savedIn } from './remains.ts';
 import { anyBusy } from './salvage.ts';
-import type { Outset } from './scan.ts';
+import type { ScanStart } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
 import { isIndexWithin } from './sizes.ts';
 import { createDataDirectory } from './subvolumes.ts';
@@ -44,13 +50,13 @@ export async function withThin<T>(
   entry: string,
   bases: readonly Base[],
   work: Work,
-  use: (remains: Remains) => Promise<T>,
+  use: (reader: KeptGenerationReader) => Promise<T>,
 ): Promise<T> {
-  const remains = new Remains(thinOptionsOf(entry, bases, work));
-  return use(remains).finally(() => remains.close());
+  const reader = new KeptGenerationReader(thinOptionsOf(entry, bases, work));
+  return use(reader).finally(() => reader.close());
 }
 
-export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work): RemainsOptions {
+export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work): KeptGenerationOptions {
   const generation = readSeal(entry);
   if (generation === undefined)
     throw new OrionError('NOT_FOUND', 'the kept data was removed, or has lost its checksums');
@@ -59,13 +65,18 @@ export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work)
     inherited === undefined
       ? bases
       : [{ data: join(inherited, dataName), index: join(inherited, 'index') }, ...bases];
-  return { generation, eras: [entry], bases: all.filter(({ data }) => isDirectory(data)), work };
+  return {
+    generation,
+    savedBlockDirectories: [entry],
+    bases: all.filter(({ data }) => isDirectory(data)),
+    work,
+  };
 }
 
 /** The directory of a volume, whether it exists or not, and the index of its last copy. */
 export interface Live {
   readonly data: string;
-  readonly sent: (Sealed & { readonly outset: Outset }) | undefined;
+  readonly sent: (Sealed & { readonly scanStart: ScanStart }) | undefined;
 }
 
 /** Services may have renamed shared files since the last copy, so this writes a current index to `file`. */
@@ -81,7 +92,7 @@ export async function basesOfLive(
   const scan = {
     excluded: new Set<string>(),
     previous,
-    outset: { timeMs: 0, mapped: new Set<bigint>() },
+    scanStart: { timeMs: 0, mapped: new Set<bigint>() },
     work,
   };
   const bases = [{ data, index: sent?.file }];
@@ -97,15 +108,15 @@ export async function basesOfLive(
 }
 
 /** Sends a target what it lacks of the generation. Describes the damage of that part. */
-export async function sendThin(remains: Remains, target: Target): Promise<string | undefined> {
-  const { generation, work } = remains.options;
+export async function sendThin(reader: KeptGenerationReader, target: Target): Promise<string | undefined> {
+  const { generation, work } = reader.options;
   const damaged = new Set<string>();
   const read = async (entry: Entry, block: number): Promise<Buffer> => {
-    const { data, isIntact } = await remains.read(entry, block);
+    const { data, isIntact } = await reader.read(entry, block);
     if (!isIntact && damaged.size < copierLimits.suspectsMax) damaged.add(entry.path);
     return data;
   };
-  await remains.load();
+  await reader.load();
   const { key, file } = generation;
   const { digest } = await runPass(
     { batches: batchesIn(file), read },
@@ -116,12 +127,12 @@ export async function sendThin(remains: Remains, target: Target): Promise<string
 }
 
 /** Creates the directory `to` with all files, and describes their damage. */
-export async function copyThin(remains: Remains, to: string): Promise<string | undefined> {
-  const { generation, work } = remains.options;
-  await remains.load();
+export async function copyThin(reader: KeptGenerationReader, to: string): Promise<string | undefined> {
+  const { generation, work } = reader.options;
+  await reader.load();
   work.totalBytes = (await summarize(generation.file, work)).sizeBytes;
   await createDataDirectory(to);
-  return applyPass(to, work, (apply) => sendThin(remains, { base: undefined, send: claiming(apply, work) }));
+  return applyPass(to, work, (apply) => sendThin(reader, { base: undefined, send: claiming(apply, work) }));
 }
 
 /** X1. With `sparesIdle`, an entry in which nothing was overwritten stays as it is. */
@@ -140,8 +151,8 @@ export async function detach(
   }
   for (const { entry, isAffordable } of due) {
     const isWanted = isAffordable ? undefined : busyFilterOf(entry);
-    const isDone = await withThin(entry, [copy], work, (remains) =>
-      completeFiles(remains, copy.index, isWanted),
+    const isDone = await withThin(entry, [copy], work, (reader) =>
+      completeFiles(reader, copy.index, isWanted),
     ).catch((error: unknown) => {
       if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
       return false;
@@ -164,19 +175,19 @@ const canAfford = (entry: string, work: Work): Promise<boolean> =>
 
 /** Files that were never overwritten count against a budget: they may be a library next to a database. False if that was not enough. */
 async function completeFiles(
-  remains: Remains,
+  reader: KeptGenerationReader,
   index: string,
   isWanted?: (file: Entry) => boolean,
 ): Promise<boolean> {
   let budgetBytes: number = copierLimits.affordableBytes;
   let isDone = true;
-  for await (const { entry, whole } of entriesOf(remains, index, isWanted)) {
+  for await (const { entry, whole } of entriesOf(reader, index, isWanted)) {
     if (entry.size === 0 || whole !== undefined) continue;
-    const costBytes = fs.existsSync(remains.placeOf(entry)) ? -entry.size : entry.size;
+    const costBytes = fs.existsSync(reader.placeOf(entry)) ? -entry.size : entry.size;
     if (costBytes > budgetBytes) isDone = false;
     else {
       budgetBytes -= costBytes;
-      await remains.complete(entry);
+      await reader.complete(entry);
     }
   }
   return isDone;

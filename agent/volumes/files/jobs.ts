@@ -79,10 +79,15 @@ function sourceOf({ action, from }: ReadJob, work: Work): Source {
   }
   const { data, seal } = from;
   const generation = seal === undefined || action === 'list' ? undefined : readSeal(seal);
-  // With an outset, services have written since the index was made.
-  if (generation === undefined || generation.outset !== undefined)
+  // With the start of a scan, services have written since the index was made.
+  if (generation === undefined || generation.scanStart !== undefined)
     return new TreeSource(new Tree(data), work);
-  return new IndexSource({ generation, eras: [], bases: [{ data, index: undefined }], work });
+  return new IndexSource({
+    generation,
+    savedBlockDirectories: [],
+    bases: [{ data, index: undefined }],
+    work,
+  });
 }
 
 async function list(source: Source, directory: string, { path, after = '' }: ReadJob): Promise<VolumeFiles> {

@@ -9,8 +9,8 @@ import { blockCountOf } from '../copier/blocks.ts';
 import { Catalog } from '../copier/catalog.ts';
 import { decodeEntry, type Entry, isBelow, parentOf, separator, shown } from '../copier/entry.ts';
 import { readFrames } from '../copier/frames.ts';
+import { KeptGenerationReader, type KeptGenerationOptions } from '../copier/kept-generation-reader.ts';
 import { copierLimits } from '../copier/limits.ts';
-import { Remains, type RemainsOptions } from '../copier/remains.ts';
 import { handlePath, type Tree } from '../copier/tree.ts';
 import type { Work } from '../copier/work.ts';
 
@@ -107,16 +107,16 @@ export function* readBlocks(file: number, { path, size }: Entry): Generator<Buff
 
 /** Verifies each block by its hash. */
 export class IndexSource implements Source {
-  readonly #options: RemainsOptions;
+  readonly #options: KeptGenerationOptions;
   readonly #paths: Catalog;
-  #remains: Remains;
+  #reader: KeptGenerationReader;
 
-  constructor(options: RemainsOptions) {
+  constructor(options: KeptGenerationOptions) {
     // Transfers replace the index of a copy meanwhile.
     const file = handlePath(fs.openSync(options.generation.file, 'r'));
     this.#options = { ...options, generation: { ...options.generation, file } };
     this.#paths = new Catalog(file, 'path');
-    this.#remains = new Remains(this.#options);
+    this.#reader = new KeptGenerationReader(this.#options);
   }
 
   async find(path: string): Promise<Entry | undefined> {
@@ -135,12 +135,12 @@ export class IndexSource implements Source {
   async *blocksOf(entry: Entry): AsyncGenerator<Buffer> {
     const file = { ...entry, path: entry.target || entry.path };
     for (let block = 0; block < blockCountOf(file.size); block++) {
-      let read = await this.#remains.read(file, block);
+      let read = await this.#reader.read(file, block);
       if (!read.isIntact) {
         // A transfer may just have moved this block from the copy into thin kept data.
-        this.#remains.close();
-        this.#remains = new Remains(this.#options);
-        read = await this.#remains.read(file, block);
+        this.#reader.close();
+        this.#reader = new KeptGenerationReader(this.#options);
+        read = await this.#reader.read(file, block);
       }
       if (!read.isIntact)
         throw new OrionError(

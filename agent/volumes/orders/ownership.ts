@@ -308,7 +308,7 @@ export class Ownership {
     if (mounts.includes(path))
       throw new Error(`${path} is a mount point, and cannot be set aside: unmount it`);
     const index = marker && recordedIndexIn(layout.pathOf('sending', marker.uid));
-    if (index !== undefined) unlessUnreadable(() => writeSeal(path, index, index.outset));
+    if (index !== undefined) unlessUnreadable(() => writeSeal(path, index, index.scanStart));
     if (marker !== undefined && directories.hasData(name))
       setHeirs(path, dependentsOf(layout.keptNextTo(path), marker.uid));
     if (marker !== undefined && hasMoved(marker, successor) && mounts.length === 0) {

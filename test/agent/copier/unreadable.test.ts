@@ -14,9 +14,9 @@ test('a block that cannot be read fails the pass with an error that makes the ag
   const data = temporaryDirectory();
   fs.writeFileSync(join(data, 'photo'), 'lake');
   const work = new Work(data, {});
-  const outset = { timeMs: 0, mapped: new Set<bigint>() };
+  const scanStart = { timeMs: 0, mapped: new Set<bigint>() };
   const pass = Tree.with(data, (tree) => {
-    const input = inputOf({ tree, excluded: new Set(), previous: undefined, outset, work });
+    const input = inputOf({ tree, excluded: new Set(), previous: undefined, scanStart, work });
     // Nothing is mapped at the address 0, so a read there returns EIO.
     const open = (): number => fs.openSync('/proc/self/mem', 'r');
     return runPass({ ...input, open }, { key: newKey(), targets: [], file: undefined, work });

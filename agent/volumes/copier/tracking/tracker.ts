@@ -97,7 +97,9 @@ export class Tracker {
     for (const path of mounts) selection.add(path);
     for (const [path, changedAt] of this.#entries) if (changedAt > since) selection.add(path);
     for (const [path, changedAt] of this.#trees) if (changedAt > since) selection.addTree(path);
-    selection.addInodes(new Set([...this.#open.keys(), ...scope.outset.mapped, ...previous.outset.mapped]));
+    selection.addInodes(
+      new Set([...this.#open.keys(), ...scope.scanStart.mapped, ...previous.scanStart.mapped]),
+    );
     await this.#addOtherNames(selection, data, scope);
     return { ...scope, mark, onLinked, selection };
   }

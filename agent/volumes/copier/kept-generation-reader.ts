@@ -26,10 +26,10 @@ export interface Base {
   readonly index: string | undefined;
 }
 
-export interface RemainsOptions {
+export interface KeptGenerationOptions {
   readonly generation: Sealed;
   /** The directories with its `saved`, its own first. */
-  readonly eras: readonly string[];
+  readonly savedBlockDirectories: readonly string[];
   readonly bases: readonly Base[];
   readonly work: Work;
 }
@@ -43,8 +43,11 @@ export const contentName = ({ size, hashes }: Entry): string => `${nameOf(hashes
 export const blocksOf = ({ size }: Entry): number[] =>
   Array.from({ length: blockCountOf(size) }, (_, block) => block);
 
-export const savedIn = (era: string, name: string, kind: 'file' | 'blocks' | 'busy'): string =>
-  join(era, 'saved', `${name}.${kind}`);
+export const savedIn = (
+  savedBlockDirectory: string,
+  name: string,
+  kind: 'file' | 'blocks' | 'busy',
+): string => join(savedBlockDirectory, 'saved', `${name}.${kind}`);
 
 /** The most that `blocks` add to the file `saved`. */
 export function missingBytes(entry: Entry, blocks: readonly number[], saved: string): number {
@@ -54,15 +57,15 @@ export function missingBytes(entry: Entry, blocks: readonly number[], saved: str
 }
 
 /** Must be closed. */
-export class Remains {
-  readonly options: RemainsOptions;
+export class KeptGenerationReader {
+  readonly options: KeptGenerationOptions;
   readonly #hasher: Hasher;
   readonly #contents: Catalog;
   readonly #bases: readonly { readonly tree: Tree; readonly contents: Catalog | undefined }[];
   /** The files that may have blocks of the last entry. */
   #opened: { readonly entry: Entry; readonly files: number[] } | undefined;
 
-  constructor(options: RemainsOptions) {
+  constructor(options: KeptGenerationOptions) {
     this.options = options;
     this.#hasher = new Hasher(options.generation.key);
     this.#contents = new Catalog(options.generation.file, 'content');
@@ -118,7 +121,7 @@ export class Remains {
 
   /** Where {@link complete} puts it. */
   placeOf(entry: Entry): string {
-    return savedIn(this.options.eras[0] ?? '', pathName(entry), 'blocks');
+    return savedIn(this.options.savedBlockDirectories[0] ?? '', pathName(entry), 'blocks');
   }
 
   /** Returns a file of its own with all blocks of `entry`. */
@@ -199,8 +202,8 @@ export class Remains {
   }
 
   #saved(names: readonly string[], kind: 'file' | 'blocks'): string[] {
-    return this.options.eras
-      .flatMap((era) => names.map((name) => savedIn(era, name, kind)))
+    return this.options.savedBlockDirectories
+      .flatMap((savedBlockDirectory) => names.map((name) => savedIn(savedBlockDirectory, name, kind)))
       .filter((path) => fs.existsSync(path));
   }
 
