@@ -356,6 +356,10 @@ export const serviceSchema = z.strictObject({
         .describe('Actions requested for the current rollout, if any.'),
       fallback: fallbackSchema.optional(),
       update: updateStatusSchema.optional().describe('Newer images, and the updates of its app.'),
+      resumesOn: z
+        .array(z.string())
+        .optional()
+        .describe('Nodes on which it may start despite a cordon, until its app runs again after an update.'),
       hooks: z
         .array(hookRunSchema)
         .optional()

@@ -9,6 +9,7 @@ import { awaitingSwap, wakeSecondsOf, wokeAt } from '../../model/services/models
 import { conditionOf, isRevert, progressingType } from '../../model/services/progress.ts';
 import { isEnded, isLive, isPastStartup, isReady, restartedPrefix } from '../../model/services/replica.ts';
 import { isAsleep } from '../../model/services/sleep.ts';
+import { isStopped } from '../../model/services/updates.ts';
 import type { View } from '../../server/state/view.ts';
 import { crashesOften, isCrashing, mayCrashAgain } from './crashes.ts';
 import {
@@ -25,7 +26,7 @@ import type { Incident } from './schema.ts';
 
 type Symptom = Pick<Problem, 'alert' | 'summary' | 'forMs' | 'node' | 'needsMachine' | 'causes'>;
 
-export const isResting = ({ spec }: Service): boolean => spec.stopped === true || isAsleep(spec);
+export const isResting = (service: Service): boolean => isStopped(service) || isAsleep(service.spec);
 
 export const findServices = (facts: Facts): readonly Finding[] =>
   [...facts.view.services.values()]

@@ -2,10 +2,10 @@
 
 import { type AppMembers, appNamed } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
+import { holdOfService, isSuspending } from '../../model/holds/hold.ts';
 import type { Service } from '../../model/objects.ts';
 import { pastedFormName } from '../../model/pasted-form.ts';
 import { isCompleted } from '../../model/services/replica.ts';
-import { awaitsUpdate } from '../../model/services/updates.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
 import { deleteSetting } from '../../server/state/apply/setting.ts';
@@ -76,8 +76,11 @@ function changeServices(
 const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 
 function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
+  // Below level 5, an update suspends a service with the same flag.
+  const mayBeBorrowed = (service: Service): boolean =>
+    overlay.level < 5 && isSuspending(holdOfService(service));
   return changeServices(app, (name, service) =>
-    isStopped(service) && !awaitsUpdate(service)
+    isStopped(service) && !mayBeBorrowed(service)
       ? undefined
       : stopService(overlay, { kind: 'service.stop', name }),
   );

@@ -13,6 +13,7 @@ import type { CommandBody } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { isPastStartup } from '../../model/services/replica.ts';
 import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
+import { isStopped } from '../../model/services/updates.ts';
 import { autoscalingLimitOf } from '../../model/volumes/writers.ts';
 import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
 import type { View } from '../../server/state/view.ts';
@@ -53,7 +54,7 @@ export class Autoscaler extends LeaderLoop {
     if (view.level < 2 || atMs - this.#sampledMs < scalingLimits.scaleEveryMs) return undefined;
     this.#sampledMs = atMs;
     const scaled = [...view.services.values()].filter(
-      ({ spec }) => spec.scale !== undefined && spec.stopped !== true,
+      (one) => one.spec.scale !== undefined && !isStopped(one),
     );
     const names = new Set(scaled.map(({ metadata }) => metadata.name));
     for (const name of this.#samples.keys()) if (!names.has(name)) this.#samples.delete(name);

@@ -2,6 +2,8 @@
 
 import { present } from '../../lib/assert.ts';
 import type { ApplyResult, CommitContent, ObjectChange } from '../../model/command.ts';
+import { obstacleInHolds } from '../../model/holds/admission.ts';
+import { scopeOfAppNamed } from '../../model/holds/scope.ts';
 import { ownedManifest } from '../../model/manifest/owned.ts';
 import { secretBytesOf } from '../../protocol/api/secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -32,6 +34,8 @@ export function startDeployment(
 ): ApplyResult {
   const { owner, commit, preview = false } = target;
   if (wasTried(repository, owner, commit.id)) return stale(['commit-tried']);
+  const held = overlay.level < 5 ? undefined : obstacleInHolds('deployment', scopeOfAppNamed(owner, overlay));
+  if (held !== undefined) return stale(held);
   const manifests = content.manifests.map((manifest) => ownedManifest(manifest, owner, commit)); // G3
   const refusal =
     refusedOwnership(overlay, repository, target, content) ??

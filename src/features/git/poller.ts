@@ -2,7 +2,10 @@
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
+import { scopeOfAppNamed } from '../../model/holds/scope.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import { timestamp } from '../../server/state/timestamp.ts';
 import { gitLimits } from './limits.ts';
 import { poll } from './poll.ts';
@@ -46,6 +49,8 @@ export class Poller extends LeaderLoop {
     const waitMs = { sync: 0, wake: gitLimits.wakeMs, none: this.#intervalMs }[this.#request ?? 'none'];
     if (scope.repository.spec.paused || nowMs < this.#endedMs + waitMs) return undefined;
     if (nowMs < this.#createdMs + gitLimits.connectMs && scope.gitNodes().length === 0) return undefined;
+    const app = scopeOfAppNamed(scope.planned.name, rowsOf(scope.host.peer.view));
+    if (blockingHold('deployment', app) !== undefined) return undefined;
     if (this.#request === 'sync') this.#last = undefined;
     this.#request = undefined;
     return () => this.#poll();

@@ -3,61 +3,23 @@
 import { unreachable } from '../../lib/assert.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
-import { serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Service } from '../../model/objects.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
-import type { UpdateResult, UpdateRun, UpdateStatus } from '../../model/services/update-schema.ts';
+import type { UpdateResult, UpdateRun } from '../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
-import { stopping } from '../../server/state/apply/job-run.ts';
 import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
 import { specOfUndo, undoService } from '../../server/state/apply/service.ts';
-import { startService, stopService } from '../../server/state/apply/stopping.ts';
+import { stopService } from '../../server/state/apply/stopping.ts';
+import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { withField } from '../../server/state/with-field.ts';
+import { repeatEdits } from './apply-edits.ts';
+import { changeRun, membersOf, putUpdate } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
-import {
-  appIn,
-  changedMessage,
-  gapsInWayBack,
-  obstacleInVolumes,
-  volumesIn,
-  wasChanged,
-} from './state/facts.ts';
+import { appIn, gapsInWayBack, obstacleInVolumes, volumesIn } from './state/facts.ts';
+import { interruptionOf, obstacleToResume } from './state/obstacles.ts';
 import { pinOfUpdate, replicasLeft } from './state/replicas.ts';
-
-type Changes<Part> = { readonly [Key in keyof Part]?: Part[Key] | undefined };
-
-const withoutUndefined = <Part extends object>(part: Changes<Part>): Part =>
-  Object.fromEntries(Object.entries(part).filter(([, value]) => value !== undefined)) as Part;
-
-/** Undefined removes a field. */
-export function putUpdate(overlay: Overlay, name: string, changes: Changes<UpdateStatus>): void {
-  const service = overlay.get('service', name);
-  if (service === undefined) return;
-  const update = withoutUndefined<UpdateStatus>({ ...service.status.update, ...changes });
-  const status = withField(service.status, 'update', Object.keys(update).length === 0 ? undefined : update);
-  overlay.put('service', { ...service, status });
-}
-
-/** The current rows of the services that take part. */
-const membersOf = (overlay: Overlay, { services }: AppMembers): readonly Service[] =>
-  services.flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? []).filter(activeUpdate);
-
-/** Writes the change to all services of the app, so that a new leader can continue. */
-export function changeRun(
-  overlay: Overlay,
-  app: AppMembers,
-  changes: Changes<UpdateRun> | ((service: Service) => Changes<UpdateRun>),
-): void {
-  for (const service of membersOf(overlay, app)) {
-    const own = typeof changes === 'function' ? changes(service) : changes;
-    putUpdate(overlay, service.metadata.name, {
-      run: withoutUndefined<UpdateRun>({ ...activeUpdate(service), ...own }),
-    });
-  }
-}
 
 function inStep<Command extends CommandOf<'update.advance' | 'update.fail'>>(
   apply: (overlay: Overlay, app: AppMembers, run: UpdateRun, command: Command) => ApplyResult | void,
@@ -71,12 +33,12 @@ function inStep<Command extends CommandOf<'update.advance' | 'update.fail'>>(
 }
 
 export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) => {
-  // Restored data needs its images, whatever has happened since.
-  if (wasChanged(app) && run.step !== 'restoring')
-    return giveUp(overlay, app, run, { message: changedMessage });
+  const interruption = interruptionOf(app);
+  if (interruption !== undefined) return giveUp(overlay, app, run, { message: interruption });
   switch (run.step) {
     case 'preparing': {
-      const message = obstacleInVolumes(overlay, app);
+      const message =
+        obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
       return message === undefined ? stopApp(overlay, app) : giveUp(overlay, app, run, { message });
     }
     case 'stopping':
@@ -110,31 +72,30 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
 });
 
 export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command) => {
-  const mayReturn = run.step === 'starting' && (run.noReturn ?? run.isUndo) === undefined && !wasChanged(app); // U4
+  const mayReturn =
+    run.step === 'starting' &&
+    (run.noReturn ?? run.isUndo) === undefined &&
+    interruptionOf(app) === undefined; // U4
   if (!mayReturn) return giveUp(overlay, app, run, command);
   changeRun(overlay, app, { isUndo: true, failure: command.message });
   return stopApp(overlay, app);
 });
 
-/** The reconcilers stop the services in the order of their dependencies. A stopped attempt is retried by the rules of its job. */
 export function stopApp(overlay: Overlay, app: AppMembers): void {
-  const running = membersOf(overlay, app).filter(({ spec }) => spec.stopped !== true);
-  for (const { metadata } of running) stopService(overlay, { kind: 'service.stop', name: metadata.name });
-  const names = new Set(running.map(({ metadata }) => metadata.name));
-  changeRun(overlay, app, ({ metadata }) => ({
-    step: 'stopping',
-    resumes: names.has(metadata.name) || undefined,
-  }));
-  for (const { metadata } of app.jobs)
-    for (const attempt of overlay.assignmentsOfService(serviceNameOf(metadata.name)))
-      overlay.put('assignment', stopping(attempt));
+  changeRun(overlay, app, ({ spec }) => ({ step: 'stopping', resumes: spec.stopped !== true || undefined }));
+  suspendApp(overlay, { kind: 'update', app });
 }
 
 function startApp(overlay: Overlay, app: AppMembers): void {
   changeRun(overlay, app, ({ status }) => ({ step: 'starting', revision: status.revision }));
-  for (const service of membersOf(overlay, app))
-    if (activeUpdate(service)?.resumes === true)
-      startService(overlay, { kind: 'service.start', name: service.metadata.name });
+  resumeApp(overlay, { kind: 'update', app });
+}
+
+/** The data may fit no images, so only a user starts the app again. Below level 5, the update has set the flags already. */
+function leaveStopped(overlay: Overlay, app: AppMembers): void {
+  if (overlay.level < 5) return;
+  for (const { metadata } of app.services)
+    stopService(overlay, { kind: 'service.stop', name: metadata.name });
 }
 
 function switchImage(overlay: Overlay, app: AppMembers, service: Service): void {
@@ -172,12 +133,14 @@ export function refusedReturn(overlay: Overlay, app: AppMembers): ApplyResult | 
 
 /** Returns a refusal, if any. */
 function returnToImages(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
-  for (const service of membersOf(overlay, app)) {
+  const services = membersOf(overlay, app);
+  for (const service of services) {
     const revision = activeUpdate(service)?.returnsTo;
     if (revision === undefined) continue;
     const result = undoService(overlay, { kind: 'service.undo', name: service.metadata.name, revision });
     if (result.kind === 'refused') return result;
   }
+  repeatEdits(overlay, services);
   return undefined;
 }
 
@@ -207,6 +170,7 @@ function giveUp(
   const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}\``;
   const images = imagesOf(app);
   if (step !== 'starting' && staysStopped !== true) startApp(overlay, app);
+  if (staysStopped === true) leaveStopped(overlay, app);
   if (isRejected === true) {
     for (const one of app.services)
       if (activeUpdate(one)?.image !== undefined)
@@ -217,6 +181,8 @@ function giveUp(
     end(overlay, app, 'failed', `it was restored only in part, and stays stopped; ${hint}: ${message}`);
   } else if (step === 'starting' && isUndo === true)
     end(overlay, app, 'failed', `its earlier images and data are back, but do not work: ${message}`);
+  else if (step === 'starting' && overlay.level >= 5 && message === interruptionOf(app))
+    end(overlay, app, 'failed', `it was interrupted while ${images} started; ${undo} goes back: ${message}`);
   else if (step === 'starting') {
     const why = noReturn === undefined ? '' : `, and stays because ${noReturn}`;
     end(overlay, app, 'failed', `${images} failed${why}; ${undo} goes back: ${message}`);

@@ -2,6 +2,7 @@
 
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isReady } from '../../model/services/replica.ts';
 import { activeUpdate, shortImage } from '../../model/services/updates.ts';
@@ -10,7 +11,9 @@ import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { planUndo } from '../app-actions/state/undo-plan.ts';
-import { advance, changeRun, fail, putUpdate, refusedReturn, stopApp } from './apply-steps.ts';
+import { noteEdits } from './apply-edits.ts';
+import { changeRun, putUpdate } from './apply-run.ts';
+import { advance, fail, refusedReturn, stopApp } from './apply-steps.ts';
 import type { UpdateCommand } from './schema.ts';
 import { appIn, exposureOf, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
 import { keptAtOf } from './state/kept-at.ts';
@@ -25,7 +28,10 @@ export const updateState = {
     'update.fail': fail,
   },
   roles: updateRoles,
-  afterCommand: recordServing,
+  afterCommand: (overlay) => {
+    noteEdits(overlay);
+    recordServing(overlay);
+  },
 } satisfies FeatureState<UpdateCommand>;
 
 function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'>): ApplyResult {
@@ -57,7 +63,8 @@ function withIdleApp<Command extends { readonly name: string }>(
   return (overlay, command) => {
     const app = appIn(overlay, command.name);
     if (app === undefined) return refused('NOT_FOUND', ['no-such-app', command.name]);
-    if (app.services.some(activeUpdate)) return refused('CONFLICT', ['update-running', app.name]);
+    if (blockingHold('update', { ...app, volumes: [] }) !== undefined)
+      return refused('CONFLICT', ['update-running', app.name]);
     return apply(overlay, app, command);
   };
 }

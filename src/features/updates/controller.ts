@@ -15,7 +15,8 @@ import { type LastedMs, verdictOn } from './control/verdict.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
 import { type Failure, Preparation, type PreparationParts } from './preparation.ts';
-import { appIn, changedMessage, wasChanged } from './state/facts.ts';
+import { appIn } from './state/facts.ts';
+import { interruptionOf } from './state/obstacles.ts';
 import { replicasLeft } from './state/replicas.ts';
 
 /** `waits`: it is looked at again with the next tick. */
@@ -64,9 +65,9 @@ export class UpdateController implements Controller {
       const run = activeUpdate(service);
       if (run === undefined) continue;
       const app = appIn(rowsOf(view), appNameOf(service));
-      // A change ends the calls of `preparing`, but a restore goes on.
-      const isChanged = app !== undefined && run.step !== 'restoring' && wasChanged(app);
-      const key = [run.id, run.step, run.isUndo, isChanged].join();
+      // An interruption ends the calls in flight.
+      const interruption = app && interruptionOf(app);
+      const key = [run.id, run.step, run.isUndo, interruption].join();
       if (app === undefined || keys.has(key)) continue;
       keys.add(key);
       const watch = this.#watches.get(key) ?? {
@@ -75,7 +76,7 @@ export class UpdateController implements Controller {
         isBusy: false,
       };
       this.#watches.set(key, watch);
-      if (!watch.isBusy) void this.#continue(app, run, watch, isChanged);
+      if (!watch.isBusy) void this.#continue(app, run, watch, interruption);
     }
     this.#endWatches(keys);
     this.#mayHaveRuns = keys.size > 0;
@@ -89,7 +90,12 @@ export class UpdateController implements Controller {
     }
   }
 
-  async #continue(app: AppMembers, run: UpdateRun, watch: Watch, isChanged: boolean): Promise<void> {
+  async #continue(
+    app: AppMembers,
+    run: UpdateRun,
+    watch: Watch,
+    interruption: string | undefined,
+  ): Promise<void> {
     const { clock, propose, onError } = this.#parts;
     const [term, { signal }, earlier] = [this.#term, watch.ended, watch.timers];
     const timers = new Map<string, number>();
@@ -100,9 +106,10 @@ export class UpdateController implements Controller {
     const about = { fence: { term }, id: run.id, step: run.step };
     Object.assign(watch, { timers, isBusy: true });
     try {
-      const outcome = isChanged
-        ? { message: changedMessage }
-        : await this.#outcomeOf(app, run, lastedMs, signal);
+      const outcome =
+        interruption !== undefined
+          ? { message: interruption }
+          : await this.#outcomeOf(app, run, lastedMs, signal);
       if (outcome === 'waits' || signal.aborted) return;
       const command: CommandBody =
         outcome === 'done'

@@ -6,7 +6,7 @@ import type { Service } from '../../model/objects.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
 import { fullImageName } from '../../model/services/image-name.ts';
 import { listUpdates } from '../../model/services/updates.ts';
-import { obstacleToBegin } from '../../model/volumes/operations.ts';
+import { obstacleToBegin } from '../../model/volumes/beginning.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { findObject } from '../../server/api/resources/reading.ts';

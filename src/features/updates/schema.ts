@@ -10,7 +10,7 @@
 // U3. No new image starts before the data is kept, and the earlier images start on it only after it was restored. So the rollout of an
 //     update neither reverts nor falls back by itself.
 // U4. orion restores data only if nothing was served since it was kept. The entry that lets a replica serve also records that.
-// U5. An update ends if a user changes one of the services.
+// U5. An update is a hold, so src/model/holds/admission.ts says what ends it, and what waits for it.
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';

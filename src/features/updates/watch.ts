@@ -6,6 +6,8 @@
 
 import { groupBy } from '../../lib/group-by.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
+import { scopeOfApp } from '../../model/holds/hold.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Service } from '../../model/objects.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
@@ -110,6 +112,7 @@ function automaticTargets(rows: Rows, app: AppMembers, nowMs: number): readonly 
     return image === undefined ? [] : { service: metadata.name, image };
   });
   if (targets.length === 0 || replicasLeft(rows, app).some(isAttempt)) return [];
+  if (blockingHold('automaticUpdate', scopeOfApp(app, rows.all('volume'))) !== undefined) return [];
   const names = targets.map(({ service }) => service);
   return (obstacleToUpdate(rows, app, targets) ?? obstacleToAutomatic(app, names)) === undefined
     ? targets

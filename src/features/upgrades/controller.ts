@@ -1,6 +1,7 @@
 // On the leader: sends each agent its order from the committed row, and commits what progress.ts concludes from the reports.
 
 import type { Clock } from '../../lib/clock.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import { upgradeName } from '../../model/level.ts';
 import { isLive, isReady } from '../../model/services/replica.ts';
@@ -9,6 +10,7 @@ import { orderUpgrade } from '../../protocol/agent/upgrades.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import type { Fleet } from './health.ts';
 import { upgradeLimits } from './limits.ts';
 import { nextStatus, type ProgressFacts, switchProblem } from './progress.ts';
@@ -60,6 +62,10 @@ export class UpgradeController extends LeaderLoop {
       if (switchProblem(upgrade, facts) !== undefined) this.#seen.unhealthyMs = clock.monotonicMs();
       this.#seen.isConfirmed = nowMs - this.#seen.unhealthyMs >= upgradeLimits.healthyMs;
       const status = nextStatus(upgrade, facts);
+      if (status.current !== undefined && upgrade.status.current === undefined && this.#isHeld()) {
+        this.#seen.sinceMs = clock.monotonicMs(); // The wait does not count towards a time limit.
+        return;
+      }
       if (status !== upgrade.status)
         await peer.proposeAsLeader(term, {
           kind: 'upgrade.report',
@@ -68,6 +74,14 @@ export class UpgradeController extends LeaderLoop {
           status,
         });
     };
+  }
+
+  /** Any machine may be the leader, or hold data that is being copied, so the next one waits for the holds on all apps. */
+  #isHeld(): boolean {
+    const rows = rowsOf(this.#options.peer.view);
+    return (
+      blockingHold('upgrade', { services: rows.all('service'), volumes: rows.all('volume') }) !== undefined
+    );
   }
 
   async #poll(upgrade: Upgrade): Promise<ProgressFacts> {

@@ -11,6 +11,8 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
+import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Event, Volume } from '../../model/objects.ts';
 import {
   backupWarnings,
@@ -24,6 +26,7 @@ import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import { hasBackupAt, targetLevel } from '../../model/volumes/targets.ts';
 import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
 import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import { same } from '../../server/state/same.ts';
 import { hasCurrentCopy, isCopied, isDown, isServed } from '../volumes/control/copies.ts';
 import { groupsIn } from '../volumes/control/groups.ts';
@@ -98,8 +101,8 @@ export class BackupController extends LeaderLoop {
     const { view, states, newId } = this.#options;
     const records = group.volumes.flatMap((volume) => this.#scheduleRecord(volume, term) ?? []);
     if (records.length > 0) return records;
-    if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined))
-      return [];
+    if (!isServed(group, states)) return [];
+    if (blockingHold('scheduledTask', scopeOfData(group.volumes, rowsOf(view))) !== undefined) return [];
     const { backups, tests } = this.#due(group);
     const task = backups.length > 0 ? 'backup' : 'test';
     const volumes =

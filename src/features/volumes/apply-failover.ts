@@ -2,12 +2,11 @@
 
 import { present } from '../../lib/assert.ts';
 import type { ApplyResult } from '../../model/command.ts';
+import { scopeOfVolumes } from '../../model/holds/scope.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Event, Volume } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
-import { isFaultOfNode, isReserving } from '../../model/services/replica.ts';
 import type { VolumeEpoch } from '../../model/services/volume-schema.ts';
-import { mountsVolume } from '../../model/services/volumes.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { Failover } from '../../model/volumes/copy-commands.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
@@ -20,11 +19,10 @@ import {
   usersAsApp,
   usersOf,
 } from '../../model/volumes/operations.ts';
-import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
-import { stopping } from '../../server/state/apply/job-run.ts';
-import { letResume } from '../../server/state/apply/maintenance.ts';
 import { lose } from '../../server/state/apply/node.ts';
+import { preemptUpdates } from '../../server/state/apply/preemption.ts';
+import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
@@ -127,8 +125,8 @@ function failOver(
   ].join('');
   for (const volume of emptied) {
     startEmpty(overlay, volume, `a failover ${cause}`);
-    stopReplicas(overlay, volume);
-    letResume(overlay, to, usersOf([volume], overlay));
+    leaveFormerData(overlay, volume);
+    resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: to });
   }
   for (const {
     name,
@@ -144,7 +142,7 @@ function failOver(
       error: 'the volume failed over',
       keepsImage: mirror?.hasCrashed === true,
     });
-    stopReplicas(overlay, volume);
+    leaveFormerData(overlay, volume);
     if (isLossless(failover)) abandonUsers(overlay, volume);
     const from = volume.status.phase === 'ready' ? ` from ${volume.status.node}` : '';
     const age = secondsText(secondsSince(time, overlay.timeMs));
@@ -158,7 +156,7 @@ function failOver(
         : `the ${mirror === undefined ? 'copy' : 'mirror'} is ${age} old, and writes after ${time} are lost${extent}`;
     const message = `it failed over${from} to ${to} ${cause}: ${loss}${notes}`;
     report(overlay, volume, { type: 'Warning', reason, message });
-    letResume(overlay, to, usersOf([volume], overlay));
+    resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: to });
   }
   return undefined;
 }
@@ -236,7 +234,7 @@ function adopt(
       ),
     });
   }
-  stopReplicas(overlay, volume);
+  leaveFormerData(overlay, volume);
   const message = `it continues from its directory on ${node}, which has survived a restore of the cluster`;
   report(overlay, volume, { type: 'Normal', reason: 'VolumeRecovered', message });
   return { kind: 'done' };
@@ -249,18 +247,15 @@ function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confi
   const { fence: _fence, ...status } = withNewDevice(overlay, volume, true);
   overlay.put('volume', { ...volume, status: { ...status, confirmedIn: overlay.clusterId } });
   const isConverted = (status.device === undefined) !== (volume.status.device === undefined);
-  if (isConverted) stopReplicas(overlay, volume);
+  if (isConverted) leaveFormerData(overlay, volume);
   return { kind: 'done' };
 }
 
-/** Stops what runs on the former data of `volume`, or has failed for the lack of it. The controllers replace it on the new node. */
-export function stopReplicas(overlay: Overlay, { metadata, status }: Volume): void {
-  for (const replica of overlay.assignmentsOfNode(status.node ?? '')) {
-    if (!mountsVolume(replica.spec.workload, metadata.name)) continue;
-    if (!isAttempt(replica)) {
-      if (isReserving(replica) || isFaultOfNode(replica)) askToStop(overlay, replica, 'volume');
-    } else if (isReserving(replica)) overlay.put('assignment', stopping(replica));
-  }
+/** Stops what runs on the former data of `volume`, whatever holds its app. The controllers replace it on the new node. */
+function leaveFormerData(overlay: Overlay, volume: Volume): void {
+  const reason = `the volume ${volume.metadata.name} failed over`;
+  preemptUpdates(overlay, 'failover', scopeOfVolumes([volume], overlay), reason);
+  suspendApp(overlay, { kind: 'replacement', volume });
 }
 
 export function report(

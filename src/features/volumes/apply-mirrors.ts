@@ -1,11 +1,12 @@
 // The commands of synchronous volumes (M1 to M8 of src/model/volumes/mirrors.ts). A promotion is a failover or a move.
 
 import type { ApplyResult } from '../../model/command.ts';
-import { usersOf } from '../../model/volumes/operations.ts';
-import { letResume } from '../../server/state/apply/maintenance.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
+import { scopeOfData } from '../../model/holds/scope.ts';
+import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { planned, report, stopReplicas } from './apply-failover.ts';
+import { planned, report } from './apply-failover.ts';
 import { withNewDevice, withNewLink, withoutDevice } from './state/devices.ts';
 
 export const mirrorAppliers = { 'volume.switch': switchVolume, 'volume.mirror': changeMirror };
@@ -16,7 +17,7 @@ function switchVolume(
   { volume: expected, isSync }: CommandOf<'volume.switch'>,
 ): ApplyResult {
   const volume = planned(overlay, expected);
-  if (volume === undefined || volume.status.operation !== undefined)
+  if (volume === undefined || blockingHold('switchMirror', scopeOfData([volume], overlay)) !== undefined)
     return stale(`volume "${expected.name}" has changed`);
   const status = isSync ? withNewDevice(overlay, volume) : withoutDevice(volume.status);
   if (
@@ -25,8 +26,8 @@ function switchVolume(
   )
     return stale(`volume "${expected.name}" needs no conversion`);
   overlay.put('volume', { ...volume, status });
-  stopReplicas(overlay, volume);
-  letResume(overlay, status.node ?? '', usersOf([volume], overlay));
+  suspendApp(overlay, { kind: 'replacement', volume });
+  resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: status.node ?? '' });
   const message = `its services restart, with its files ${isSync ? 'on a mirrored device' : 'in a plain directory'}`;
   report(overlay, volume, { type: 'Normal', reason: 'VolumeConverted', message });
   return { kind: 'done' };

@@ -2,16 +2,18 @@
 
 import { agentSupports } from '../../model/capabilities.ts';
 import type { ApplyResult } from '../../model/command.ts';
-import { isAttempt } from '../../model/jobs/jobs.ts';
+import { obstacleInHolds } from '../../model/holds/admission.ts';
+import { holdsOn } from '../../model/holds/hold.ts';
+import { scopeOfVolumes } from '../../model/holds/scope.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
+import { obstacleToBegin } from '../../model/volumes/beginning.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import type { OperationStep } from '../../model/volumes/operation-commands.ts';
 import {
   convertedAppOf,
   type Intent,
-  obstacleToBegin,
   obstacleToOperation,
   preparesTarget,
   replicasToEnd,
@@ -25,12 +27,11 @@ import type {
   VolumeOperation,
   VolumeResult,
 } from '../../model/volumes/status-schema.ts';
-import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { placeReplica } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
-import { stopping } from '../../server/state/apply/job-run.ts';
-import { letResume } from '../../server/state/apply/maintenance.ts';
+import { preemptUpdates } from '../../server/state/apply/preemption.ts';
 import { withdrawn } from '../../server/state/apply/succession.ts';
+import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { trialFor, versionToStart } from '../../server/state/trials.ts';
@@ -75,9 +76,17 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   }
   const outage = overlay.level >= 4 ? outageOf(command) : {};
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
-  const obstacle = obstacleToBegin(intent, overlay);
+  const scope = scopeOfVolumes(intent.volumes, overlay);
+  const undo = holdsOn(scope).find((hold) => hold.kind === 'undo' && id.startsWith(`${hold.id}.`));
+  const obstacle = obstacleToBegin(intent, overlay, undo?.id);
   if (obstacle !== undefined)
     return refused('CONFLICT', ['operation-blocked', name, kind, ['detail', obstacle]]);
+  preemptUpdates(
+    overlay,
+    kind === 'move' ? 'move' : 'restore',
+    scope,
+    `the ${kind} of the volume ${name} has begun`,
+  );
   return begin(overlay, intent, { id, ...outage }, sources);
 }
 
@@ -111,7 +120,9 @@ function beginConversion(
   const node = overlay.get('node', to);
   if (node !== undefined && !agentSupports(node, 'level4')) return blocked(`the agent of ${to} is too old`);
   const obstacle = obstacleToBegin({ kind: 'import', to, volumes: filled }, overlay, id);
-  return obstacle === undefined ? { kind: 'done' } : blocked(obstacle);
+  if (obstacle !== undefined) return blocked(obstacle);
+  preemptUpdates(overlay, 'restore', scopeOfVolumes(filled, overlay), 'the app is being protected');
+  return { kind: 'done' };
 }
 
 const movedWith = (volume: Volume, overlay: Overlay): readonly Volume[] =>
@@ -151,7 +162,8 @@ function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>):
   if (volume === undefined || overlay.get('node', volume.status.node ?? '')?.spec.drain === undefined)
     return stale(`volume "${name}" is not on a draining node`);
   const intent: Intent = { kind: 'move', to, volumes: movedWith(volume, overlay) };
-  const obstacle = obstacleToBegin(intent, overlay);
+  const obstacle =
+    obstacleInHolds('drain', scopeOfVolumes(intent.volumes, overlay)) ?? obstacleToBegin(intent, overlay);
   if (obstacle !== undefined) return stale(obstacle);
   return begin(overlay, intent, { id: `drain-${overlay.index.toString(36)}`, isForDrain: true });
 }
@@ -228,10 +240,7 @@ function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['st
 function stopUsers(overlay: Overlay, running: Running): ApplyResult {
   const obstacle = obstacleToOperation(running, overlay); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
-  for (const replica of replicasToEnd(running, overlay)) {
-    if (isAttempt(replica)) overlay.put('assignment', stopping(replica));
-    else if (replica.spec.evicted !== true) askToStop(overlay, replica, 'volume');
-  }
+  suspendApp(overlay, { kind: 'operation', intent: running });
   return enter(overlay, running, 'stopping');
 }
 
@@ -274,7 +283,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
     });
   }
   if (app !== undefined) switchToVolumes(overlay, app, originalsOf(overlay, running, command));
-  letResume(overlay, to, usersOf(volumes, overlay));
+  resumeApp(overlay, { kind: 'volumes', volumes, node: to });
   return { kind: 'done' };
 }
 
@@ -304,7 +313,7 @@ const originalsOf = (
 /** X1. The controllers then start the users where they were. */
 function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reason: string): ApplyResult {
   const error = reason.slice(0, volumeLimits.errorCharsMax);
-  const { members, replicas } = usersAsApp(volumes, overlay);
+  const { replicas } = usersAsApp(volumes, overlay);
   if (kind === 'move') {
     // X4. They never ran, so nothing has to wait for a target that may be unreachable.
     for (const one of replicas) if (preparesTarget(one, to)) overlay.delete(withdrawn(overlay, one));
@@ -313,8 +322,8 @@ function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reaso
     putResult(overlay, volume, { id, kind, error });
     const message = `the ${kind} ${kind === 'move' ? 'to' : 'on'} ${to} failed, and changed nothing: ${error}`;
     report(overlay, volume, { type: 'Warning', reason: reasons[kind].failed, message });
-    if (step !== 'preparing')
-      letResume(overlay, convertedAppOf(volumes) === undefined ? (volume.status.node ?? '') : to, members);
+    const node = convertedAppOf(volumes) === undefined ? (volume.status.node ?? '') : to;
+    if (step !== 'preparing') resumeApp(overlay, { kind: 'volumes', volumes, node });
   }
   return { kind: 'done' };
 }

@@ -2,6 +2,7 @@
 
 import { agentSupports } from '../../model/capabilities.ts';
 import type { ApplyResult } from '../../model/command.ts';
+import { blockingHold } from '../../model/holds/admission.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
@@ -62,7 +63,10 @@ function obstacleOnNode(overlay: Overlay, name: string): Reason | undefined {
 
 export function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): Reason | undefined {
   const [busy] = volumes.flatMap(
-    ({ status }) => status.operation ?? status.tasks?.find((one) => one.kind === kind) ?? [],
+    (volume) =>
+      blockingHold('task', { services: [], volumes: [volume] }) ??
+      volume.status.tasks?.find((one) => one.kind === kind) ??
+      [],
   );
   return busy && ['work-in-progress', busy.kind];
 }

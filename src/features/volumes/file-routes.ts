@@ -1,6 +1,8 @@
 // The routes that list, download and restore single files of a volume. They need the agents, so the leader serves them.
 
 import { OrionError } from '../../lib/errors.ts';
+import { obstacleInHolds } from '../../model/holds/admission.ts';
+import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Volume } from '../../model/objects.ts';
 import { namesInPath, pathOfNames } from '../../model/volumes/file-names.ts';
 import { volumeFilesSchema } from '../../model/volumes/files-schema.ts';
@@ -11,6 +13,7 @@ import { ReplyStream } from '../../server/api/reply-stream.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { FeatureHost } from '../../server/feature.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import { assertOwnEntry, assertUnprotected } from './access.ts';
 import { downloadHeaders, sendDownload } from './file-download.ts';
 import { fileSpec } from './file-spec.ts';
@@ -86,6 +89,9 @@ const restoreRoutes = (streams: FileStreams, restores: PathRestores): readonly H
     const id = operation + bodyDigest;
     const repeated = restores.find(volume.metadata.uid, id);
     if (repeated !== undefined) return sendJson(reply, 202, repeated);
+    const obstacle = obstacleInHolds('restoreFile', scopeOfData([volume], rowsOf(view)));
+    if (obstacle !== undefined)
+      throw new OrionError('CONFLICT', `No file can be restored now, because ${obstacle}.`);
     const to = streams.liveSite(volume, view);
     const entry = await streams.entryAt(volume, at);
     assertOwnEntry(request.raw, volume, entry);

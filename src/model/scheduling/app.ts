@@ -208,9 +208,12 @@ export function misfitOfApp(
   node: Node,
   free: FreeCapacity,
 ): AppMisfit | undefined {
+  // The jobs of an app that resumes after an update do not keep it from a cordoned node.
+  const resumes = app.members.some(({ status }) => status.resumesOn?.includes(node.metadata.name));
+  const open = resumes ? { ...node, spec: { ...node.spec, schedulable: true } } : node;
   for (const member of app.members.filter(({ spec }) => spec.stopped !== true)) {
     const asking = { ...member, spec: withoutAppPaths(member.spec, app.members) };
-    const filter = misfitWhileHeld(asking, node, free);
+    const filter = misfitWhileHeld(asking, open, free);
     if (filter === undefined) continue;
     const isOfNode = filter.name === 'ready' || filter.name === 'usable';
     return { filter, asking, member: isOfNode ? undefined : asking.metadata.name };

@@ -2,12 +2,14 @@
 // None while it is stopped. node-indexes.ts chooses the nodes.
 
 import type { Service } from '../objects.ts';
+import { isStopped } from '../services/updates.ts';
 
 type Asking = Pick<Service, 'spec' | 'status'>;
 
 /** The currently desired replica indexes of `service`, in order. */
-export function indexesOf({ spec, status }: Asking): readonly number[] {
-  if (spec.stopped === true) return [];
+export function indexesOf(service: Asking): readonly number[] {
+  const { spec, status } = service;
+  if (isStopped(service)) return [];
   if (spec.everyNode !== true) {
     const indexes: number[] = []; // `Array.from` takes several times as long
     for (let index = 0; index < spec.replicas; index += 1) indexes.push(index);
@@ -24,17 +26,15 @@ export function askedOf(service: Asking): {
   readonly size: number;
   readonly has: (index: number) => boolean;
 } {
-  const { everyNode, replicas, stopped } = service.spec;
-  if (everyNode === true || stopped === true) return new Set(indexesOf(service));
+  const { everyNode, replicas } = service.spec;
+  if (everyNode === true || isStopped(service)) return new Set(indexesOf(service));
   return { size: replicas, has: (index) => index < replicas };
 }
 
 /** Whether replica `index` may run on `node`; capacity aside. */
-export function isAskedFor(
-  { spec, status }: Asking,
-  { index, node }: { index: number; node: string },
-): boolean {
-  if (spec.stopped === true) return false;
+export function isAskedFor(service: Asking, { index, node }: { index: number; node: string }): boolean {
+  const { spec, status } = service;
+  if (isStopped(service)) return false;
   if (spec.everyNode !== true) return index < spec.replicas;
   return status.nodes?.some((one) => one.name === node && one.index === index) ?? false;
 }

@@ -37,13 +37,16 @@ export const blockedPorts = ({ status }: Node): Condition | undefined =>
  * Whether the user and the agent allow new replicas of `service` on the node. A service with `everyNode` also
  * runs on nodes that take no others.
  */
-export const isSchedulable = (node: Node, service: Pick<Service, 'metadata' | 'spec'>): boolean =>
+export const isSchedulable = (node: Node, service: Candidate): boolean =>
   node.status.leaving !== true &&
   (node.spec.schedulable !== false || service.spec.everyNode === true || mayResume(node, service));
 
-/** Whether the service may start on this node despite its cordon (M5 of src/server/state/apply/maintenance.ts). */
-const mayResume = ({ status }: Node, { metadata, spec }: Pick<Service, 'metadata' | 'spec'>): boolean =>
-  (spec.volumes ?? spec.app) !== undefined && status.resumable?.includes(metadata.name) === true;
+type Candidate = Pick<Service, 'metadata' | 'spec'> & Partial<Pick<Service, 'status'>>;
+
+/** Whether a hold has stopped the service, so that it may start on this node despite its cordon (src/server/state/apply/suspension.ts). */
+const mayResume = (node: Node, { metadata, spec, status }: Candidate): boolean =>
+  status?.resumesOn?.includes(node.metadata.name) === true ||
+  ((spec.volumes ?? spec.app) !== undefined && node.status.resumable?.includes(metadata.name) === true);
 
 export type ShownNodeState = NodeState | 'leaving' | 'cordoned' | 'draining' | 'drained';
 

@@ -31,6 +31,11 @@ export function stoppedAs(name: string): ConditionUpdate {
   return { type: progressingType, status: 'True', reason: stoppedReason, message };
 }
 
+/** The condition of a service while the hold `title` keeps it stopped. */
+export function suspendedBy(title: string): ConditionUpdate {
+  return { type: progressingType, status: 'True', reason: stoppedReason, message: `it waits for ${title}` };
+}
+
 /** The condition of a revision that reverts a failed one. It stays until a user changes the service. */
 export function revertOf(
   { reverts = 0, repeats = 0 }: RevisionRow,

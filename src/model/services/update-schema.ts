@@ -58,6 +58,13 @@ const runSchema = z.strictObject({
   image: exactImageSchema.optional().describe('The image that this service gets.'),
   returnsTo: z.int().optional().describe('The revision of this service that goes with the kept data.'),
   resumes: z.literal(true).optional().describe('The update has stopped this service, and starts it again.'),
+  edited: z
+    .enum(['settings', 'image', 'new'])
+    .optional()
+    .describe(
+      'A user has changed or added this service meanwhile, which stays if the app goes back. From level 5 on.',
+    ),
+  interruption: z.string().optional().describe('Why it is about to end. From level 5 on.'),
   skipsTrial: z.literal(true).optional().describe('The images are not tried first.'),
   keptAt: timestampSchema.optional().describe('Identifies the data from before the update.'),
   noReturn: z.string().optional().describe('Why orion does not restore images and data after a failure.'),

@@ -6,19 +6,20 @@ import { parseImageName } from './image-name.ts';
 import type { UpdateRun } from './update-schema.ts';
 
 /** The update or undo in which the service takes part. */
-export const activeUpdate = ({ status }: Service): UpdateRun | undefined => status.update?.run;
+export const activeUpdate = ({ status }: Pick<Service, 'status'>): UpdateRun | undefined =>
+  status.update?.run;
 
 /** Whether an update has stopped its app, and has not ended yet. */
-export const isHeldByUpdate = (service: Service): boolean =>
+export const isHeldByUpdate = (service: Pick<Service, 'status'>): boolean =>
   (activeUpdate(service)?.step ?? 'preparing') !== 'preparing';
 
 /** Whether an update has stopped it, and has yet to start it again. */
-export const awaitsUpdate = (service: Service): boolean =>
+export const awaitsUpdate = (service: Pick<Service, 'status'>): boolean =>
   isHeldByUpdate(service) && activeUpdate(service)?.step !== 'starting';
 
-/** Whether the jobs of the app must wait. */
-export const isAppHeld = (app: string | undefined, services: Iterable<Service>): boolean =>
-  [...services].some((one) => isHeldByUpdate(one) && appNameOf(one) === app);
+/** Whether it must have no replicas now: a user has stopped it, or an update has suspended its app. */
+export const isStopped = (service: Pick<Service, 'spec' | 'status'>): boolean =>
+  service.spec.stopped === true || awaitsUpdate(service);
 
 /** The parts of NAME:TAG@DIGEST. */
 export function partsOfImage(exact: string): Readonly<Record<'name' | 'tag' | 'digest', string>> {

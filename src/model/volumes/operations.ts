@@ -41,7 +41,7 @@ export interface OperationRows extends AppRows {
   /** The active feature level. */
   readonly level: number;
   get<Name extends keyof Tables>(table: Name, name: string): Tables[Name] | undefined;
-  all(table: 'volume'): readonly Volume[];
+  all<Name extends keyof Tables>(table: Name): readonly Tables[Name][];
   assignmentsOfNode(name: string): readonly Assignment[];
 }
 
@@ -280,22 +280,13 @@ function misfitOfTarget(to: string, app: App, rows: OperationRows): string | und
   return state === 'ready' ? misfitOfUsers(app, to, rows) : `${to} is ${state}`;
 }
 
-/** Why the operation cannot begin. `id`: its own, if its volumes have it already. */
-export function obstacleToBegin(intent: Intent, rows: OperationRows, id?: string): string | undefined {
-  const users = usersOf(intent.volumes, rows);
+/** `volumes`, the other volumes of their users, and those that a conversion of their apps fills. Some may come twice. */
+export function volumesTiedTo(volumes: readonly Volume[], rows: OperationRows): readonly Volume[] {
+  const users = usersOf(volumes, rows);
   const mounted = users.flatMap((user) => volumesOf(user, rows));
-  const apps = new Set([convertedAppOf(intent.volumes), ...users.map(({ spec }) => spec.app)]);
+  const apps = new Set([convertedAppOf(volumes), ...users.map(({ spec }) => spec.app)]);
   const converted = [...apps].flatMap((app) => (app === undefined ? [] : conversionOf(app, rows)));
-  const busy = [...intent.volumes, ...mounted, ...converted].find(
-    ({ status: { operation } }) => operation !== undefined && operation.id !== id,
-  );
-  if (busy !== undefined)
-    return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`;
-  return (
-    (intent.kind === 'move' ? obstacleAtSource(intent.volumes, rows) : undefined) ??
-    obstacleOnNode(intent.to, rows) ??
-    obstacleToOperation(intent, rows)
-  );
+  return [...volumes, ...mounted, ...converted];
 }
 
 /** Why `volumes` can move to no node. */

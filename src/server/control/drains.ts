@@ -3,11 +3,13 @@
 // Pure: the node's row holds the whole state of its drain, so a new leader continues it.
 // D1. A node is drained when it has no volume and no copy that another node could take, and runs nothing but replicas of services
 //     with `everyNode`. After the deadline, copies do not count. The shared address has left it, if another node can hold that.
-// D2. After the deadline the remaining replicas are asked to stop, in one entry.
+// D2. After the deadline the remaining replicas are asked to stop, in one entry. Those that an update has restarted follow when it has ended.
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
-// D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only programs that run once have yet to end.
+// D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only holds and programs that run once have yet to end.
 
 import type { ConditionUpdate } from '../../model/conditions.ts';
+import { type Action, blockingHold } from '../../model/holds/admission.ts';
+import { scopeOfVolumes } from '../../model/holds/scope.ts';
 import { hasYetToLeave, sharedAddressIn } from '../../model/network/shared-address.ts';
 import type { Assignment, Node, Service, Volume } from '../../model/objects.ts';
 import { appOf, canStartAgain, runsOnce } from '../../model/scheduling/app.ts';
@@ -57,7 +59,9 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
   const stays = ({ spec }: Assignment): boolean => view.services.get(spec.service)?.spec.everyNode === true;
   const left = view.assignmentsOfNode(name).filter((one) => isReserving(one) && !stays(one)); // D1
   const isOver = drain.deadline !== undefined && Date.parse(drain.deadline) <= draining.wallMs;
-  if (isOver && left.some((one) => isLive(one) && one.spec.evicted !== true)) {
+  const isDue = (one: Assignment): boolean =>
+    isLive(one) && one.spec.evicted !== true && !awaitsHold([one.spec.service], 'evict', view);
+  if (isOver && left.some(isDue)) {
     return { kind: 'node.evict', node: name, cause: 'deadline' }; // D2
   }
   const condition = conditionOf(left, isOver ? [] : evacuation.copiesToHandOver(node, view), node, draining);
@@ -65,6 +69,12 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
   if (existing?.status === condition.status && existing.message === condition.message) return undefined; // D3
   return { kind: 'node.drained', node: name, resourceVersion, condition };
 }
+
+/** Whether `action` waits for the update of one of these services. */
+const awaitsHold = (names: readonly string[], action: Action, view: View): boolean =>
+  view.level >= 5 &&
+  blockingHold(action, { services: names.flatMap((name) => view.services.get(name) ?? []), volumes: [] }) !==
+    undefined;
 
 function conditionOf(
   left: readonly Assignment[],
@@ -90,17 +100,22 @@ function conditionOf(
   const obstacles = [
     ...groups.flatMap((group) => {
       const obstacle = evacuation.obstacleToEvacuation(group, node, view);
-      const { replicas } = usersAsApp(group, rows);
+      const isPassing =
+        usersAsApp(group, rows).replicas.some(runsOnce) ||
+        blockingHold('drain', scopeOfVolumes(group, rows)) !== undefined;
       return obstacle === undefined
         ? []
-        : { text: `volume ${group[0].metadata.name}: ${obstacle}`, replicas };
+        : { text: `volume ${group[0].metadata.name}: ${obstacle}`, isPassing };
     }),
     ...left.flatMap((one) => {
       const { service, index, workload } = one.spec;
       const obstacle = users.has(service) ? undefined : obstacleTo(one, node, draining);
       if (obstacle === undefined) return [];
       const replicas = workload.app === undefined ? [one] : appOf(workload.app, view).replicas;
-      return { text: `${service} ${index}: ${obstacle}`, replicas };
+      return {
+        text: `${service} ${index}: ${obstacle}`,
+        isPassing: replicas.some(runsOnce) || awaitsHold([service], 'drain', view),
+      };
     }),
   ];
   const more = obstacles.length - obstaclesShownMax;
@@ -109,7 +124,7 @@ function conditionOf(
     ...obstacles.slice(0, obstaclesShownMax).map(({ text }) => text),
     ...(more > 0 ? [`${more} more wait, too`] : []),
   ];
-  const isBlocked = obstacles.some(({ replicas }) => !replicas.some(runsOnce)); // D4
+  const isBlocked = obstacles.some(({ isPassing }) => !isPassing); // D4
   const reason = isBlocked ? blockedReason : obstacles.length > 0 ? 'Waiting' : 'Moving';
   return { type, status: 'False', reason, message: drainMessageOf(parts) };
 }

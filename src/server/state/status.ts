@@ -9,6 +9,7 @@ import { nodesFor } from '../../model/scheduling/node-indexes.ts';
 import { stoppedReason } from '../../model/services/progress.ts';
 import { isCompleted, isLive, isReady } from '../../model/services/replica.ts';
 import { isAsleep, sleepingReason, sleepText } from '../../model/services/sleep.ts';
+import { isStopped } from '../../model/services/updates.ts';
 import { withConditions } from './conditions.ts';
 import { same } from './same.ts';
 
@@ -39,7 +40,7 @@ export function withServiceStatus(service: Service, options: StatusOptions): Ser
     return found;
   };
   const availability =
-    resting(spec) ??
+    resting(service) ??
     available({
       running: count(serving),
       completed: count(completed, serving),
@@ -90,10 +91,10 @@ function tally({ metadata, status }: Service, { assignments, isNodeReady, level 
 }
 
 /** The Available condition of a stopped or sleeping service. */
-function resting(spec: Service['spec']): ConditionUpdate | undefined {
+function resting(service: Service): ConditionUpdate | undefined {
+  const { spec } = service;
   const type = 'Available';
-  if (spec.stopped === true)
-    return { type, status: 'False', reason: stoppedReason, message: 'it is stopped' };
+  if (isStopped(service)) return { type, status: 'False', reason: stoppedReason, message: 'it is stopped' };
   return isAsleep(spec)
     ? { type, status: 'True', reason: sleepingReason, message: sleepText(spec) }
     : undefined;

@@ -4,12 +4,12 @@ import { asService } from '../../model/jobs/jobs.ts';
 import { supportedLevel } from '../../model/level.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { activeBindings, returnHint, unbindHint } from '../../model/services/binding.ts';
+import { obstacleToBegin } from '../../model/volumes/beginning.ts';
 import { groupsOf, holdersOf } from '../../model/volumes/groups.ts';
 import {
   directoryLeftBehind,
   misfitOfUsers,
   obstacleOnNode,
-  obstacleToBegin,
   type OperationRows,
   usersAsApp,
 } from '../../model/volumes/operations.ts';
@@ -27,7 +27,7 @@ function rowsOf(objects: Objects): OperationRows {
     level: supportedLevel,
     get: ((table: keyof typeof tables, name: string) =>
       tables[table].find(({ metadata }) => metadata.name === name)) as OperationRows['get'],
-    all: () => volumes,
+    all: ((table: keyof typeof tables) => tables[table]) as OperationRows['all'],
     membersOf: (app) => membersIn(objects).filter(({ spec }) => spec.app === app),
     assignmentsOfService: (name) => assignments.filter(({ spec }) => spec.service === name),
     assignmentsOfNode: (name) => assignments.filter(({ spec }) => spec.node === name),

@@ -1,6 +1,8 @@
 // What apply and the controllers need to know about an app that is updated. Pure.
 
 import { appNamed, appNameOf, type AppMembers, volumesOfApp } from '../../../model/apps.ts';
+import { obstacleInHolds } from '../../../model/holds/admission.ts';
+import { scopeOfApp } from '../../../model/holds/hold.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { isOfPreview } from '../../../model/preview-mark.ts';
@@ -83,12 +85,10 @@ export function obstacleToUpdate(
   return obstacleInVolumes(rows, app);
 }
 
+/** The operation on a volume of the app that keeps an update from stopping it. Below level 5, only volumes with data count. */
 export function obstacleInVolumes(rows: Rows, app: AppMembers): string | undefined {
-  const busy = volumesIn(rows, app).find(({ status }) => status.operation !== undefined);
-  return (
-    busy &&
-    `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`
-  );
+  const volumes = rows.level < 5 ? volumesIn(rows, app) : scopeOfApp(app, rows.all('volume')).volumes;
+  return obstacleInHolds('update', { services: [], volumes });
 }
 
 /** U5. Whether the app has other services or revisions than its update expects. */

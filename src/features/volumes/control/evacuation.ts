@@ -7,11 +7,14 @@
 // E3. Only a move of running users checks that the target can run them. After that check has failed, the volumes do not leave
 //     without it, such as when the deadline has stopped the users.
 
+import { blockingHold } from '../../../model/holds/admission.ts';
+import { scopeOfVolumes } from '../../../model/holds/scope.ts';
 import type { Assignment, Node } from '../../../model/objects.ts';
 import { runsOnce } from '../../../model/scheduling/app.ts';
 import { holdsSlot, isEnded } from '../../../model/services/replica.ts';
+import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { holdersOf } from '../../../model/volumes/groups.ts';
-import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
+import { obstacleAtSource, usersAsApp } from '../../../model/volumes/operations.ts';
 import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
 import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
 import type { Moving } from '../../../server/control/drains.ts';
@@ -56,8 +59,10 @@ export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
   const rows = rowsOf(view);
   const { replicas } = usersAsApp(volumes, rows);
   const once = replicas.find(runsOnce); // E2
+  const hold = blockingHold('drain', scopeOfVolumes(volumes, rows));
   const obstacle =
     obstacleAtSource(volumes, rows) ??
+    (hold && `it waits for ${hold.title}`) ??
     (once && `it waits for the end of ${once.spec.service}`) ??
     uncheckedMove(volumes, source, replicas);
   if (obstacle !== undefined) return { kind: 'blocked', obstacle };

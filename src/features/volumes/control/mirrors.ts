@@ -4,6 +4,8 @@
 // S2. The volumes of a group have one mirror. It is a holder if a failover needs copies, too. Otherwise it is none if possible, so
 //     that the data is on three nodes.
 
+import { blockingHold } from '../../../model/holds/admission.ts';
+import { scopeOfData } from '../../../model/holds/scope.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import type { MirrorChange } from '../../../model/volumes/copy-commands.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -16,6 +18,7 @@ import {
   obstacleToSync,
 } from '../../../model/volumes/mirrors.ts';
 import { disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import { canRun, isDown, volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
 import type { SpareBytesOf } from './holders.ts';
 import { deviceOn, isMixed, mayLackWrites, phaseOn } from './mirror-facts.ts';
@@ -37,7 +40,8 @@ export function mirrorSteps(
     const [volume, { device }] = [volumeEpoch(one), one.status];
     const isSync = one.spec.sync === true;
     const isDrafted = deviceOn(group.node, one, facts)?.drafted === (isSync ? 'device' : 'directory');
-    if (isSync !== (device !== undefined) && isIdle && isDrafted)
+    const isDue = isSync !== (device !== undefined) && isDrafted;
+    if (isDue && blockingHold('switchMirror', scopeOfData(group.volumes, rowsOf(view))) === undefined)
       return [{ kind: 'volume.switch', volume, isSync }];
     const change = changeOf(one, { group, chosen }, facts);
     return device === undefined || change === undefined

@@ -9,6 +9,8 @@
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../../lib/errors.ts';
+import { verdictUnder } from '../../../model/holds/admission.ts';
+import { holdOfVolume } from '../../../model/holds/hold.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import type { Evacuation, OperationStep } from '../../../model/volumes/operation-commands.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
@@ -125,7 +127,7 @@ export class OperationController implements Controller {
   }
 
   #stepOf(run: Run, running: Running): OperationStep | undefined {
-    const { id, kind, step, volumes } = running;
+    const { id, step, volumes } = running;
     const abort = { kind: 'volume.abort', name: volumes[0].metadata.name, id } as const;
     if (run.inherited.has(id)) return { ...abort, error: 'the leader changed' }; // C2
     const nowMs = this.#options.nowMs();
@@ -133,7 +135,7 @@ export class OperationController implements Controller {
     const progress = progressOf(running, this.#observed);
     const watch = run.watches.get(id) ?? { users, step, stepSinceMs: nowMs, progress, progressMs: nowMs };
     run.watches.set(id, watch);
-    if (kind === 'move' && users !== watch.users)
+    if (users !== watch.users && verdictUnder(holdOfVolume(volumes[0]), 'edit') === 'preempt')
       return { ...abort, error: 'a service or job that uses it was changed meanwhile' }; // C3
     if (step !== watch.step) watch.stepSinceMs = nowMs;
     if (step !== watch.step || progress !== watch.progress) watch.progressMs = nowMs;

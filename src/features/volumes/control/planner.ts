@@ -1,6 +1,6 @@
 // What the controllers of services and drains ask about volumes.
 
-import { suspendingVolume } from '../../../model/volumes/operations.ts';
+import { operationSuspending } from '../../../model/holds/scope.ts';
 import { appOfKey } from '../../../server/control/app-reconciler.ts';
 import type { VolumePlanner } from '../../../server/control/control.ts';
 import { claimOfApp } from '../../../server/control/scheduler/app-placement.ts';
@@ -28,7 +28,7 @@ function planOfSuspended(key: string, view: View): ServicePlan | undefined {
     phase,
     operation,
     node = operation?.to ?? '',
-  } = (first && suspendingVolume(first, rowsOf(view)))?.status ?? {};
+  } = (first && operationSuspending(first, rowsOf(view)))?.volume.status ?? {};
   // The users of a volume that has no data yet report what they wait for (dependencies.ts).
   if (phase !== 'ready' && (operation?.conversion === undefined || operation.step === 'preparing'))
     return undefined;

@@ -5,15 +5,18 @@
 // R4. Nothing moves to another architecture, where its data may be unreadable, unless a holder is there already.
 
 import { present } from '../../../lib/assert.ts';
+import { obstacleInHolds } from '../../../model/holds/admission.ts';
+import { scopeOfVolumes } from '../../../model/holds/scope.ts';
 import type { Assignment, Node, Volume } from '../../../model/objects.ts';
 import { type App, appOf, runsOnce } from '../../../model/scheduling/app.ts';
 import { shownNodeState } from '../../../model/scheduling/node.ts';
 import { isActiveReplica, isReady } from '../../../model/services/replica.ts';
+import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { copyCommandLevels } from '../../../model/volumes/copy-commands.ts';
 import { obstacleToCopyMove } from '../../../model/volumes/copy-moves.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
-import { misfitOfUsers, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
+import { misfitOfUsers, usersAsApp } from '../../../model/volumes/operations.ts';
 import type { DataMove, DataPlan, PlannedMove } from '../../../protocol/api/rebalance.ts';
 import {
   isWorthMoving,
@@ -189,7 +192,10 @@ function obstacleToMove(tenant: Tenant, to: Site, facts: SpaceFacts): string | u
     group: { volumes },
     app,
   } = tenant;
-  const obstacle = obstacleToBegin({ kind: 'move', to: to.name, volumes }, rowsOf(facts.view));
+  const rows = rowsOf(facts.view);
+  const obstacle =
+    obstacleInHolds('drain', scopeOfVolumes(volumes, rows)) ??
+    obstacleToBegin({ kind: 'move', to: to.name, volumes }, rows);
   if (obstacle !== undefined) return obstacle;
   const busy = app.replicas.find((one) => isActiveReplica(one) && (!isReady(one) || runsOnce(one)));
   if (busy !== undefined) return `${busy.spec.service} ${runsOnce(busy) ? 'has not ended' : 'is not ready'}`; // R1

@@ -3,6 +3,7 @@
 
 import type { Volume } from '../../../model/objects.ts';
 import type { App } from '../../../model/scheduling/app.ts';
+import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import {
@@ -10,7 +11,6 @@ import {
   misfitAfterFailover,
   misfitOfUsers,
   obstacleOnNode,
-  obstacleToBegin,
   stepBeforeFailover,
   usersAsApp,
   volumesLeftBehind,

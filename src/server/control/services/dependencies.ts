@@ -12,6 +12,8 @@
 // W8. A job waits while an update has stopped its app, and until that has ended.
 // W9. A service or job that has left a lost node waits for the lease of that node.
 
+import { blockingHold } from '../../../model/holds/admission.ts';
+import { operationSuspending, scopeOfUser } from '../../../model/holds/scope.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
@@ -28,8 +30,6 @@ import { awaitedLease } from '../../../model/services/leases.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
-import { isAppHeld } from '../../../model/services/updates.ts';
-import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import { currentOf, slotsOf } from './slots.ts';
@@ -43,11 +43,11 @@ export interface Wait {
 
 /** What `service`, or the job that it stands for, waits for; a failure comes first. Undefined if it may start. */
 export function awaited(service: Service, view: View): Wait | undefined {
-  const busy = suspendingVolume(service, rowsOf(view)); // W5
-  if (busy !== undefined)
-    return { subject: `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name}` };
-  if (isJobMember(service) && isAppHeld(service.metadata.owner, view.services.values()))
-    return { subject: 'the update of its app' }; // W8
+  const rows = rowsOf(view);
+  const hold =
+    operationSuspending(service, rows) ?? // W5
+    (isJobMember(service) ? blockingHold('job', scopeOfUser(service, rows)) : undefined); // W8
+  if (hold !== undefined) return { subject: hold.title };
   const lease = waitForLease(service, view);
   if (lease !== undefined) return lease;
   const { app } = service.spec;

@@ -14,6 +14,7 @@ import { wokeAt } from '../../../model/services/models.ts';
 import { resultOf } from '../../../model/services/progress.ts';
 import { holdsSlot, isLive, isReserving } from '../../../model/services/replica.ts';
 import { isOnDemand } from '../../../model/services/sleep.ts';
+import { isStopped } from '../../../model/services/updates.ts';
 import { byCodeUnits } from '../../state/row.ts';
 import type { View } from '../../state/view.ts';
 import { awaited } from './dependencies.ts';
@@ -78,7 +79,7 @@ const takesTurns = ({ model, app }: ServiceSpec): boolean => model !== undefined
 
 function needsReplica(service: Service, view: View): boolean {
   const { metadata, spec, status } = service;
-  if (!takesTurns(spec) || spec.replicas === 0 || spec.stopped === true) return false;
+  if (!takesTurns(spec) || spec.replicas === 0 || isStopped(service)) return false;
   const replicas = view.assignmentsOfService(metadata.name).filter(holdsSlot);
   if (replicas.some((one) => one.spec.revision === status.revision)) return false;
   const isHalted = status.rollout?.paused === true || resultOf(status.conditions) === 'failed';

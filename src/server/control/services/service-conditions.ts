@@ -3,6 +3,7 @@
 // They are written only when they change, so an idle cluster writes nothing.
 
 import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
+import { holdOfService } from '../../../model/holds/hold.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { spreadType, spreadWarning } from '../../../model/scheduling/spread.ts';
 import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
@@ -14,6 +15,7 @@ import {
   rolledOut,
   rollingOut,
   stoppedAs,
+  suspendedBy,
 } from '../../../model/services/progress.ts';
 import { isLive, isUnknown, messageOfReplica } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
@@ -86,8 +88,11 @@ function reportWaiting(service: Service, progressing: ConditionUpdate): Conditio
 }
 
 /** Like `reportOn`, for a stopped service. */
-export const reportStop = (service: Service): ConditionsCommand[] =>
-  conditionsCommand(service, [stoppedAs(service.metadata.name), ...spread(service, undefined)]);
+export function reportStop(service: Service): ConditionsCommand[] {
+  const hold = service.spec.stopped === true ? undefined : holdOfService(service);
+  const progressing = hold === undefined ? stoppedAs(service.metadata.name) : suspendedBy(hold.title);
+  return conditionsCommand(service, [progressing, ...spread(service, undefined)]);
+}
 
 function conditionsCommand(service: Service, conditions: readonly ConditionUpdate[]): ConditionsCommand[] {
   const { name, uid, generation } = service.metadata;

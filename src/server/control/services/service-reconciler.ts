@@ -27,6 +27,7 @@ import { failureOf, nodesUsable, nodesUsableType } from '../../../model/scheduli
 import { isEnded, isFaultOfNode, isLive } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
+import { isStopped } from '../../../model/services/updates.ts';
 import type { View } from '../../state/view.ts';
 import { type ControlCommand, stopping } from '../plan.ts';
 import { preempt } from '../scheduler/preemption.ts';
@@ -86,7 +87,7 @@ export function reconcileService(
   const slots = slotsOf(service, assignments);
   const unwanted = (): readonly ControlCommand[] =>
     excessOf({ service, slots, view, pass }).map((one) => stopping(one, service, 'unwanted'));
-  if (service.spec.stopped === true) {
+  if (isStopped(service)) {
     const stops = unwanted();
     if (stops.length > 0 && awaitsDependents(service, view, pass.wallMs))
       return {
@@ -94,7 +95,8 @@ export function reconcileService(
         unplaced: true,
         requeueAtMs: pass.wallMs + limits.controlTickMs,
       };
-    return { commands: [...stops, ...reportStop(service)], unplaced: false };
+    const claim = claimWhileSuspended(service, assignments);
+    return { commands: [...stops, ...reportStop(service)], unplaced: false, claim };
   }
   if (awaitsReport(assignments, view)) return { commands: [], unplaced: true }; // V12
   const overlaps = endOverlaps(service, assignments, view);
@@ -105,6 +107,15 @@ export function reconcileService(
   const wait = planWait(situation);
   if (wait !== undefined) return { ...wait, commands: [...excess, ...wait.commands] };
   return planReplicas(situation, excess);
+}
+
+/** Keeps its capacity from other services until an update starts it again. An app claims for its members. */
+function claimWhileSuspended(service: Service, replicas: readonly Assignment[]): Claim | undefined {
+  const { spec, status } = service;
+  const node = status.volumes?.[0]?.node ?? status.resumesOn?.[0];
+  const isAwaited =
+    spec.stopped !== true && spec.app === undefined && spec.replicas > 0 && !replicas.some(isLive);
+  return isAwaited && node !== undefined ? { service, node } : undefined;
 }
 
 /** The plan of a service whose replicas may start. `excess`: the stops of those that it does not ask for. */

@@ -11,6 +11,8 @@
 
 import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { commitVariables } from '../../../model/commit.ts';
+import { blockingHold } from '../../../model/holds/admission.ts';
+import { scopeOfUser } from '../../../model/holds/scope.ts';
 import { blockagesOf } from '../../../model/jobs/blocked.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
 import {
@@ -32,7 +34,6 @@ import { misfit, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { assignGpus } from '../../../model/scheduling/gpus.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
-import { isAppHeld } from '../../../model/services/updates.ts';
 import { rivalAttempt } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
@@ -87,7 +88,8 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
     return stale(`it does not fit node "${command.node}"`);
   const obstacle = obstacleFromOthers(overlay, owner, command.node);
   if (obstacle !== undefined) return stale(obstacle);
-  if (isAppHeld(job.metadata.owner, overlay.services())) return stale('its app is being updated');
+  if (blockingHold('job', scopeOfUser(owner, overlay)) !== undefined)
+    return stale('its app is being updated');
   overlay.put('assignment', {
     kind: 'Assignment',
     metadata: overlay.metadata({ name, labels: {} }),

@@ -8,6 +8,7 @@ import { beginBindings } from './binding.ts';
 import { beginMaintenance } from './maintenance.ts';
 import { beginPaths } from './node.ts';
 import { inheritAtUpgrade } from './privileges.ts';
+import { beginHolds } from './suspension.ts';
 import { labelMachineTokens } from './token.ts';
 import { inheritTrust } from './trust.ts';
 import { type CommandOf, stale } from './validate.ts';
@@ -24,5 +25,6 @@ export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>
   overlay.raiseLevel(level);
   if (overlay.level < 4) inheritTrust(overlay);
   if (overlay.level < 4 && level >= 4) beginPaths(overlay);
+  if (overlay.level < 5 && level >= 5) beginHolds(overlay);
   return { kind: 'done' };
 }

@@ -9,6 +9,8 @@
 //     drain.
 
 import type { ApplyResult } from '../../../model/command.ts';
+import { verdictUnder } from '../../../model/holds/admission.ts';
+import { holdOfService } from '../../../model/holds/hold.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
@@ -18,6 +20,7 @@ import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { withField } from '../with-field.ts';
 import { askToStop } from './assignment-stop.ts';
+import { preemptUpdates } from './preemption.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 /**
@@ -114,16 +117,43 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
     if (node.status.resumable !== undefined)
       overlay.put('node', { ...node, status: withField(node.status, 'resumable', undefined) }); // M5
   }
+  const isDeadline = command.cause === 'deadline';
+  const spared = isDeadline && overlay.level >= 5 ? closeNode(overlay, command.node) : new Set();
   for (const assignment of overlay.assignmentsOfNode(command.node)) {
     const { spec } = assignment;
+    if (spared.has(spec.service)) continue;
     if (isTrial(assignment)) askToStop(overlay, assignment, 'evicted');
     if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted(assignment))) continue; // M4
     const isOnEveryNode = overlay.get('service', spec.service)?.spec.everyNode === true;
-    if (isOnEveryNode && command.cause === 'deadline') continue;
+    if (isOnEveryNode && isDeadline) continue;
     if (spec.workload.restart !== 'never') askToStop(overlay, assignment, 'evicted');
     else overlay.put('assignment', { ...assignment, spec: { ...spec, evicted: true } }); // M3
   }
   return { kind: 'done' };
+}
+
+/** At the deadline of a drain, no service may resume on the node any more. Returns those for whose update the drain waits. */
+function closeNode(overlay: Overlay, name: string): ReadonlySet<string> {
+  const spared = new Set<string>();
+  for (const service of overlay.services()) {
+    const { metadata, status } = service;
+    if (verdictUnder(holdOfService(service), 'evict') === 'wait') spared.add(metadata.name);
+    else if (status.resumesOn?.includes(name) === true) {
+      const others = status.resumesOn.filter((one) => one !== name);
+      overlay.put('service', { ...service, status: withField(status, 'resumesOn', others) });
+    }
+  }
+  const services = overlay
+    .assignmentsOfNode(name)
+    .flatMap(({ spec }) => overlay.get('service', spec.service) ?? []);
+  const evicted = services.filter(({ spec }) => spec.everyNode !== true);
+  preemptUpdates(
+    overlay,
+    'evict',
+    { services: evicted, volumes: [] },
+    `the drain of ${name} has reached its deadline`,
+  );
+  return spared;
 }
 
 /** Lets these services start again on a cordoned node, until the deadline of its drain (M5). */

@@ -13,6 +13,7 @@ import { isBoundElsewhere, sharesData } from '../../../model/services/binding.ts
 import { isRecreated, runsAlone } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isServing, isUnknown, isWorking } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
+import { isStopped } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { moveAppBack } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
@@ -74,9 +75,9 @@ function contendingService(overlay: Overlay, replica: Assignment): Service | und
   return isOnlyWriter ? undefined : service;
 }
 
-/** B5. */
-const isSurplus = ({ spec }: Service, replica: Assignment): boolean =>
-  spec.stopped !== true &&
+/** Whether its service runs, but has been scaled down below its index (B5). */
+const isSurplus = ({ spec, status }: Service, replica: Assignment): boolean =>
+  !isStopped({ spec, status }) &&
   spec.everyNode !== true &&
   spec.replicas > 0 &&
   replica.spec.index >= spec.replicas;

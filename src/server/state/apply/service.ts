@@ -2,6 +2,8 @@
 
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
+import { verdictUnder } from '../../../model/holds/admission.ts';
+import { holdOfService } from '../../../model/holds/hold.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isExternalModel } from '../../../model/services/models.ts';
@@ -28,6 +30,7 @@ import {
 } from './revision.ts';
 import { keepScale } from './scaling.ts';
 import { keepStopped } from './stopping.ts';
+import { maybeEndResumption } from './suspension.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 import { refusedSharing, refusedWriters } from './writers.ts';
@@ -114,6 +117,8 @@ export function restartService(overlay: Overlay, command: CommandOf<'service.res
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
   if (service.spec.stopped === true) return refused('CONFLICT', ['service-stopped', command.name]);
+  if (verdictUnder(holdOfService(service), 'restart') === 'refuse')
+    return refused('CONFLICT', ['update-running', appNameOf(service)]);
   if (command.pull === true && service.spec.dockerfile !== undefined)
     return refused('CONFLICT', ['image-not-pulled', command.name]);
   if (command.pull === true && service.spec.image === undefined)
@@ -158,5 +163,6 @@ export function setServiceConditions(
   const wasComplete = isComplete();
   recordRolloutResult(overlay, observed);
   if (!wasComplete && isComplete()) restartDependents(overlay, observed);
+  maybeEndResumption(overlay, observed);
   return { kind: 'done' };
 }

@@ -2,12 +2,12 @@
 // S1. Only these two commands change `spec.stopped`: an apply, an undo and a revert leave it alone, so no
 //     revision contains it.
 // S2. A rollout in progress resumes when the service is started; its deadline counts from then.
-// S3. A service that an update has stopped cannot be started before its data and its image fit. A stop keeps the update from starting it.
+// S3. A service that an update has suspended starts only once its data and its image fit. A stop keeps the update from starting it.
 
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
-import { awaitsUpdate, activeUpdate } from '../../../model/services/updates.ts';
+import { activeUpdate, awaitsUpdate, isHeldByUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { currentOf } from './revision.ts';
@@ -19,29 +19,45 @@ export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined
 }
 
 export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>): ApplyResult {
-  return change(overlay, command, (service) => {
-    const { spec, status } = service;
-    const run = activeUpdate(service);
-    if (spec.stopped !== true) return { ...service, spec: { ...spec, stopped: true } };
-    if (run?.resumes !== true) return service;
-    return {
-      ...service,
-      status: { ...status, update: { ...status.update, run: withField(run, 'resumes', undefined) } },
-    }; // S3
-  });
+  return change(overlay, command, overlay.level < 5 ? stoppedAtLevel4 : stopped);
 }
+
+const stopped = (service: Service): Service =>
+  withResumes({ ...service, spec: { ...service.spec, stopped: true } }, undefined);
+
+/** An update borrows `spec.stopped`, so only a second stop is the user's. */
+const stoppedAtLevel4 = (service: Service): Service =>
+  service.spec.stopped === true
+    ? withResumes(service, undefined)
+    : { ...service, spec: { ...service.spec, stopped: true } };
 
 export function startService(overlay: Overlay, command: CommandOf<'service.start'>): ApplyResult {
   const held = overlay.get('service', command.name);
-  if (held !== undefined && awaitsUpdate(held))
+  if (overlay.level < 5 && held !== undefined && awaitsUpdate(held))
     return refused('CONFLICT', ['update-running', appNameOf(held)]); // S3
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
-    const { stopped: _stopped, ...spec } = service.spec;
-    const isRolledOut = currentOf(overlay, service)?.result === 'complete';
-    const rollout = isRolledOut ? {} : { rollout: { ...service.status.rollout, since: overlay.time } }; // S2
-    return { ...service, spec, status: { ...service.status, ...rollout } };
+    const started = withNewDeadline(overlay, {
+      ...service,
+      spec: withField(service.spec, 'stopped', undefined),
+    });
+    return overlay.level >= 5 && isHeldByUpdate(service) ? withResumes(started, true) : started; // S3
   });
+}
+
+/** Lets the deadline of an unfinished rollout count from now (S2). */
+export function withNewDeadline(overlay: Overlay, service: Service): Service {
+  if (currentOf(overlay, service)?.result === 'complete') return service;
+  const { status } = service;
+  return { ...service, status: { ...status, rollout: { ...status.rollout, since: overlay.time } } };
+}
+
+/** Records whether the update of its app, if it has one, is to start the service. */
+function withResumes(service: Service, resumes: true | undefined): Service {
+  const [run, { status }] = [activeUpdate(service), service];
+  if (run === undefined || run.resumes === resumes) return service;
+  const update = { ...status.update, run: withField(run, 'resumes', resumes) };
+  return { ...service, status: { ...status, update } };
 }
 
 function change(

@@ -1,0 +1,133 @@
+// Changes that users make to an app during its update, from level 5 on. One that does not end the update must not be lost when the
+// app returns to its earlier revisions, so it is noted, and made again afterwards.
+
+import { type AppMembers, appNameOf } from '../../model/apps.ts';
+import { type Action, verdictUnder } from '../../model/holds/admission.ts';
+import { holdOfService } from '../../model/holds/hold.ts';
+import type { Service, ServiceSpec } from '../../model/objects.ts';
+import type { RevisionRow } from '../../model/records.ts';
+import type { UpdateRun } from '../../model/services/update-schema.ts';
+import { activeUpdate } from '../../model/services/updates.ts';
+import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { same } from '../../server/state/same.ts';
+import { changeRun, putUpdate } from './apply-run.ts';
+import { appIn } from './state/facts.ts';
+
+/** The fields that name the version of a service, and so belong to its data. */
+const programOf = ({ runtime, image, dockerfile, source }: ServiceSpec): Partial<ServiceSpec> => ({
+  runtime,
+  ...(image !== undefined && { image }),
+  ...(dockerfile !== undefined && { dockerfile }),
+  ...(source !== undefined && { source }),
+});
+
+function withProgramOf(other: ServiceSpec, spec: ServiceSpec): ServiceSpec {
+  const { image: _image, dockerfile: _dockerfile, source: _source, ...settings } = spec;
+  return { ...settings, ...programOf(other) };
+}
+
+/** What a return to an earlier revision replaces. */
+function revisedPartOf({ metadata, spec }: Service): object {
+  const { replicas: _replicas, stopped: _stopped, ...rest } = spec;
+  return [rest, metadata.labels];
+}
+
+const hasSameProgram = (a: RevisionRow, b: RevisionRow): boolean =>
+  same(programOf(a.spec), programOf(b.spec)) &&
+  (a.image === undefined || b.image === undefined || a.image.id === b.image.id);
+
+/** Runs after each command. */
+export function noteEdits(overlay: Overlay): void {
+  if (overlay.level < 5) return;
+  const isChanged = overlay.changes('service', ({ metadata, spec, status }) => [
+    spec,
+    metadata.labels,
+    status.revision,
+  ]);
+  const held = isChanged ? overlay.services().filter(activeUpdate) : [];
+  for (const service of held) noteEdit(overlay, service);
+  for (const name of new Set(held.map(appNameOf))) noteMembers(overlay, appIn(overlay, name));
+}
+
+function noteEdit(overlay: Overlay, service: Service): void {
+  const before = overlay.before('service', service.metadata.name);
+  const [run, earlier] = [activeUpdate(service), before && activeUpdate(before)];
+  // An update changes its services only together with its step.
+  if (before === undefined || run === undefined || run.id !== earlier?.id || run.step !== earlier.step)
+    return;
+  const action = actionBetween(overlay, before, service);
+  if (action === undefined) return;
+  const edited =
+    action === 'editImage' ? 'image' : (run.edited ?? (action === 'edit' ? 'settings' : undefined));
+  // Another revision than that of the run ends the update.
+  const follows =
+    run.revision === before.status.revision && verdictUnder(holdOfService(service), action) !== 'preempt';
+  putUpdate(overlay, service.metadata.name, {
+    run: { ...run, ...(edited && { edited }), ...(follows && { revision: service.status.revision }) },
+  });
+}
+
+function actionBetween(
+  overlay: Overlay,
+  before: Service,
+  after: Service,
+): Extract<Action, 'editImage' | 'edit' | 'restart'> | undefined {
+  const [from, to] = [currentOf(overlay, before), currentOf(overlay, after)];
+  const isRevised = before.status.revision !== after.status.revision;
+  if (isRevised && from && to && (to.pullsImage === true || !hasSameProgram(from, to))) return 'editImage';
+  if (!same(revisedPartOf(before), revisedPartOf(after)) || (isRevised && to?.changedValues !== undefined))
+    return 'edit';
+  return isRevised ? 'restart' : undefined;
+}
+
+/** Lets an update go on without a deleted service, and with a new one, unless that preempts it. */
+function noteMembers(overlay: Overlay, app: AppMembers | undefined): void {
+  const hold = app?.services.map(holdOfService).find(Boolean);
+  if (app === undefined || hold === undefined) return;
+  const added = app.services.filter((one) => activeUpdate(one) === undefined);
+  if (added.length === 0 && hold.run.services === app.services.length) return;
+  if (verdictUnder(hold, added.length > 0 ? 'edit' : 'delete') === 'preempt') return;
+  const { image: _image, returnsTo: _returnsTo, ...shared } = hold.run;
+  for (const { metadata, status } of added) {
+    const run: UpdateRun = { ...shared, revision: status.revision, resumes: true, edited: 'new' };
+    putUpdate(overlay, metadata.name, { run });
+  }
+  changeRun(overlay, app, { services: app.services.length });
+}
+
+/**
+ * Makes the noted edits again, after the services have returned to their earlier revisions. `services`: their rows from before that.
+ * An edit that has kept its image gets the earlier one. So does a new service with the image of one that has returned.
+ */
+export function repeatEdits(overlay: Overlay, services: readonly Service[]): void {
+  const returned = services.filter((one) => activeUpdate(one)?.returnsTo !== undefined);
+  for (const service of services) {
+    const [{ edited } = {}, own] = [activeUpdate(service), currentOf(overlay, service)];
+    if (edited === undefined || own === undefined) continue;
+    const { name, labels } = service.metadata;
+    const model =
+      edited === 'new'
+        ? returned.find(({ spec }) => spec.image !== undefined && spec.image === service.spec.image)
+        : returned.find((one) => one === service);
+    const [now, earlier] = [
+      overlay.get('service', name),
+      overlay.revisionsOf(model?.metadata.name ?? '').at(-1),
+    ];
+    if (now === undefined || earlier === undefined) continue;
+    const version = edited === 'image' ? own : earlier;
+    const wanted = {
+      ...now,
+      metadata: { ...now.metadata, labels },
+      spec: withProgramOf(version.spec, service.spec),
+    };
+    if (edited === 'settings' && same(wanted, now) && same(own.kept, earlier.kept)) continue;
+    beginRevision(overlay, wanted, {
+      revision: now.status.revision + 1,
+      commit: own.commit,
+      kept: own.kept,
+      image: version.image,
+      pushed: version.pushed,
+    });
+  }
+}

@@ -1,0 +1,94 @@
+// A hold is a procedure that stops an app, changes its data or images, and starts it again. It is derived from the rows of the
+// services and volumes, and never stored. admission.ts says what may happen meanwhile. Loads without zod.
+
+import { type AppMembers, appNameOf, volumesOfApp } from '../apps.ts';
+import type { Service, Volume } from '../objects.ts';
+import type { UpdateRun } from '../services/update-schema.ts';
+import { activeUpdate } from '../services/updates.ts';
+import type { VolumeOperation } from '../volumes/status-schema.ts';
+
+/** The steps that all holds have in common. The app still runs in `preparing`, and is suspended in the next two. */
+export type Phase = 'preparing' | 'stopping' | 'changing' | 'starting';
+
+interface Common {
+  readonly id: string;
+  readonly phase: Phase;
+  /** Such as `the move of the volume data`. */
+  readonly title: string;
+}
+
+/** `undo`: a user's undo with data, or the way back of an update that has failed. */
+export interface UpdateHold extends Common {
+  readonly kind: 'update' | 'undo';
+  readonly step: UpdateRun['step'];
+  readonly run: UpdateRun;
+}
+
+/** Protecting an app is an import. */
+export interface OperationHold extends Common {
+  readonly kind: VolumeOperation['kind'];
+  readonly step: VolumeOperation['step'];
+  readonly volume: Volume;
+  /** The nodes without which it cannot go on. */
+  readonly nodes: readonly string[];
+}
+
+export type Hold = UpdateHold | OperationHold;
+
+/** The rows in which the holds on an app, or on a group of volumes (scope.ts), are recorded. */
+export interface HoldScope {
+  readonly services: readonly Service[];
+  readonly volumes: readonly Volume[];
+}
+
+const phases: Readonly<Record<Hold['step'], Phase>> = {
+  preparing: 'preparing',
+  stopping: 'stopping',
+  keeping: 'changing',
+  restoring: 'changing',
+  finishing: 'changing',
+  starting: 'starting',
+};
+
+export function holdOfService(service: Service): UpdateHold | undefined {
+  const run = activeUpdate(service);
+  if (run === undefined) return undefined;
+  const { id, step } = run;
+  const kind = run.isUndo === true ? 'undo' : 'update';
+  return { kind, id, step, phase: phases[step], title: `the ${kind} of the app ${appNameOf(service)}`, run };
+}
+
+export function holdOfVolume(volume: Volume): OperationHold | undefined {
+  const { operation, node } = volume.status;
+  if (operation === undefined) return undefined;
+  const { kind, id, step, to } = operation;
+  const title = `the ${kind} of the volume ${volume.metadata.name}`;
+  const nodes = kind === 'move' && node !== undefined ? [node, to] : [to];
+  return { kind, id, step, phase: phases[step], title, volume, nodes };
+}
+
+/** Whether the hold keeps the app from running now. */
+export const isSuspending = (hold: Hold | undefined): boolean =>
+  hold?.phase === 'stopping' || hold?.phase === 'changing';
+
+/** Each hold once, with updates first. There can be several, such as an undo and the restore that it has begun. */
+export function holdsOn({ services, volumes }: HoldScope): readonly Hold[] {
+  const holds = new Map<string, Hold>();
+  for (const hold of [...services.map(holdOfService), ...volumes.map(holdOfVolume)])
+    if (hold !== undefined && !holds.has(hold.id)) holds.set(hold.id, hold);
+  return [...holds.values()];
+}
+
+/** The hold that users are shown. */
+export const activeHold = (scope: HoldScope): Hold | undefined => holdsOn(scope)[0];
+
+/** `volumes`: those of the cluster. The app's include those that it mounts only once it is protected. */
+export function scopeOfApp(app: AppMembers, volumes: Iterable<Volume>): HoldScope {
+  const mounted = new Set(volumesOfApp(app));
+  return {
+    services: app.services,
+    volumes: [...volumes].filter(
+      ({ metadata, status }) => mounted.has(metadata.name) || status.operation?.conversion?.app === app.name,
+    ),
+  };
+}
