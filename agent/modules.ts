@@ -28,6 +28,7 @@ import { conversionModule } from './volumes/conversion/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
 import { VolumeReconciler } from './volumes/orders/reconciler.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
+import { versionModule } from './volumes/versions/module.ts';
 import { Volumes } from './volumes/volumes.ts';
 
 /** What the modules need from the core, beyond their host. */
@@ -53,6 +54,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const volumes = new Volumes({ ...host, orders: reconciler });
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
+  const versions = versionModule(host, { reconciler });
   const builds = new Builds(host);
   const files = namedFileModule(host, { members, tunnels });
   const otel = new Otel({ ...host, onChange: () => network.onOtelChange() });
@@ -106,6 +108,6 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     pausing,
     reconciler,
   ];
-  const forSteps = { pausing, hooks, sources, builds, files, volumes, keeper };
+  const forSteps = { pausing, hooks, sources, builds, files, volumes, keeper, versions };
   return { lifecycles, ...forSteps, reconciler, network, otel, maskedLogs, git, isolations };
 }

@@ -25,7 +25,7 @@ import type { ReplicaStep } from './step.ts';
 
 export function replicaSteps(
   { directory, runtimes, logs, records, lease, names, archives }: SharedParts,
-  { sources, builds, files, volumes, keeper, hooks, pausing }: Modules,
+  { sources, builds, files, volumes, keeper, versions, hooks, pausing }: Modules,
   { ports, healthFiles }: { readonly ports: PortBook; readonly healthFiles: HealthFiles },
 ): readonly ReplicaStep[] {
   const mounts = mountStep(directory, records, runtimes);
@@ -50,6 +50,7 @@ export function replicaSteps(
     portStep(ports),
     filesStep(runtimes),
     mounts,
+    versions.step,
     hookStep(hooks, records),
     new StartQueue([volumes.step, mounts]).step,
     pausing.step,

@@ -4,6 +4,7 @@
 // A2. Only the order of a leader starts work. It goes on without a leader: restic's locks keep two writers of a repository apart.
 // A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
 
+import { dirname } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
@@ -24,6 +25,7 @@ import type {
   VolumeHost,
 } from '../volumes/orders/extension.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
+import { labelVersion } from '../volumes/versions/store.ts';
 import { applyRetention } from './removal.ts';
 import {
   type Listed,
@@ -35,6 +37,7 @@ import {
 } from './repository.ts';
 import { type TestParts, testRestore } from './restore-test.ts';
 import { inResticSlot } from './slots.ts';
+import { dumpVersion } from './versions.ts';
 
 export interface BackupsOptions extends TestParts {
   readonly host: Pick<VolumeHost, 'layout' | 'orders' | 'withGenerations' | 'onChange'>;
@@ -104,9 +107,15 @@ export class Backups implements VolumeExtension {
       return Promise.reject(
         new Error(`the secrets of the backup target "${source.target}" did not arrive: set them again`),
       );
-    return inResticSlot('restore', work, async () =>
-      restoreSnapshot(await this.#open(repository, work.signal), { snapshot: source.snapshot, data }, work),
-    );
+    const { snapshot } = source;
+    return inResticSlot('restore', work, async () => {
+      const open = await this.#open(repository, work.signal);
+      const { version } = await restoreSnapshot(open, { snapshot, data }, work);
+      if (version === undefined) return;
+      // The data is worth more than its version, which is then unknown.
+      const text = await dumpVersion(open.restic, snapshot, work.signal).catch(() => undefined);
+      labelVersion(dirname(data), this.#options.host.layout.versions.add(text));
+    });
   }
 
   state(): ExtensionState {
@@ -217,14 +226,19 @@ export class Backups implements VolumeExtension {
       const time = this.#timeOf(present(held[0], 'a group has a volume'), runs[0]?.order.isOnOwner === true);
       for (const run of runs) {
         const { order, task, repository, earlier } = run;
-        const { data } = present(
+        const { data, version: id } = present(
           held.find(({ uid }) => uid === task.uid),
           'each volume is held',
         );
         const work = { ...this.#workOf([task]), signal };
         const others = volumes.map(({ name }) => name).filter((name) => name !== task.name);
         try {
-          run.outcome = await writeSnapshot(repository, { order, earlier, data, time, others }, work);
+          const version = this.#options.host.layout.versions.read(id);
+          run.outcome = await writeSnapshot(
+            repository,
+            { order, earlier, data, time, others, version },
+            work,
+          );
         } catch (cause) {
           if (signal.aborted) throw cause; // The host knows the reason.
           this.#end(task, { cause });

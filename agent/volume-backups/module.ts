@@ -6,13 +6,14 @@ import {
   sightBackupTarget,
   uploadState,
 } from '../../src/protocol/agent/backup-orders.ts';
+import { readBackupVersion } from '../../src/protocol/agent/versions.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { AgentModule } from '../module.ts';
 import type { Sources } from '../sources/sources.ts';
 import type { VolumeReconciler } from '../volumes/orders/reconciler.ts';
 import { Backups } from './backups.ts';
 import { sightTarget } from './identity.ts';
-import { checkRepository, listRepository } from './queries.ts';
+import { checkRepository, listRepository, readVersionInRepository } from './queries.ts';
 import { StateUpload } from './state-upload.ts';
 
 interface Needs {
@@ -29,6 +30,7 @@ export const volumeBackupModule: AgentModule<Needs, Lifecycle> = (host, { reconc
     sighting: await sightTarget(directory, place, manner, signal),
   }));
   serve(listBackups, (request, signal) => listRepository(node, request, signal));
+  serve(readBackupVersion, (request, signal) => readVersionInRepository(node, request, signal));
   serve(checkBackups, (request, signal) => checkRepository(node, request, signal));
   serve(uploadState, ({ step }, signal) => stateUpload.onStep(step, signal));
   return { onSessionEnd: () => stateUpload.onSessionEnd() };

@@ -1,6 +1,7 @@
 // Responds to the leader's requests about repositories. They change no backup, and take no lock.
 
 import { messageOf } from '../../src/lib/errors.ts';
+import { boundedSummaries } from '../../src/model/volumes/versions.ts';
 import {
   type checkBackups,
   checkMs,
@@ -8,10 +9,12 @@ import {
   snapshotsMax,
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
+import type { readBackupVersion } from '../../src/protocol/agent/versions.ts';
 import { within } from '../deadline.ts';
 import { listSnapshots, openRepository } from './repository.ts';
 import { openMs } from './restic.ts';
 import { inResticSlot } from './slots.ts';
+import { dumpVersion, summaryIn } from './versions.ts';
 
 type Node = Parameters<typeof openRepository>[0];
 
@@ -28,12 +31,39 @@ export async function listRepository(
         listSnapshots(await openRepository(node, repository, signal), signal),
       ),
     );
-    const snapshots = (listed ?? [])
-      .slice(0, snapshotsMax)
-      .map(({ snapshot, time, uid, isSuccessor }) => ({ snapshot, time, uid, isSuccessor }));
-    return { snapshots };
+    const newest = (listed ?? []).slice(0, snapshotsMax);
+    const tagsByVersion = new Map(
+      newest.flatMap(({ version, tags }) => (version === undefined ? [] : [[version, tags] as const])),
+    );
+    return {
+      snapshots: newest.map(({ snapshot, time, uid, isSuccessor, version }) => ({
+        snapshot,
+        time,
+        uid,
+        isSuccessor,
+        version,
+      })),
+      versions: boundedSummaries(Array.from(tagsByVersion, ([id, tags]) => [id, summaryIn(tags)])),
+    };
   } catch (error) {
     return { snapshots: [], error: describeError(error) };
+  }
+}
+
+export async function readVersionInRepository(
+  node: Node,
+  { repository, snapshot }: BodyOf<typeof readBackupVersion>,
+  session: AbortSignal,
+): Promise<ResultOf<typeof readBackupVersion>> {
+  try {
+    const text = await inResticSlot('query', { signal: session }, () =>
+      within(session, openMs, 'the repository could not be read in time', async (signal) =>
+        dumpVersion((await openRepository(node, repository, signal)).restic, snapshot, signal),
+      ),
+    );
+    return { text };
+  } catch (error) {
+    return { error: describeError(error) };
   }
 }
 

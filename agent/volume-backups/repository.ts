@@ -1,4 +1,4 @@
-// The backups of one volume name: a restic repository whose snapshots have the directory `data`.
+// The backups of one volume name: a restic repository whose snapshots have the directory `data`, and its version (versions.ts).
 //
 // R1. A snapshot is tagged with the uid of its volume, and retention touches only that uid. So a new volume never pushes out the
 //     backups of an earlier one of its name.
@@ -31,11 +31,12 @@ import { rename } from '../file-systems/operations.ts';
 import { freeBytesIn, withinFreeSpace } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeDeviceFiles } from '../volumes/device-files.ts';
-import { isDirectory } from '../volumes/directories.ts';
+import { isDirectory, unlessUnreadable } from '../volumes/directories.ts';
 import { dataName } from '../volumes/paths.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
 import { verifyTarget } from './identity.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
+import { prepareVersion, versionFileName, versionIdIn } from './versions.ts';
 
 const host = 'orion';
 const uidTag = 'uid:';
@@ -121,6 +122,7 @@ function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSc
     time: new Date(time).toISOString(),
     uid: tags.find((tag) => tag.startsWith(uidTag))?.slice(uidTag.length, 64) ?? '',
     isSuccessor: tags.includes(successorTag),
+    version: versionIdIn(tags),
     number: Number.isSafeInteger(number) ? number : undefined,
     reason: tags.includes('manual')
       ? 'manual'
@@ -167,12 +169,15 @@ export async function writeSnapshot(
     data,
     time,
     others = [],
+    version,
   }: {
     readonly order: BackupOrder;
     readonly earlier: readonly Listed[] | undefined;
     readonly data: string;
     readonly time: string;
     readonly others?: readonly string[];
+    /** The record of the version of `data`. */
+    readonly version?: string | undefined;
   },
   { signal, onProgress }: Work,
 ): Promise<BackupOutcome> {
@@ -187,14 +192,24 @@ export async function writeSnapshot(
   if (isSuccessor) args.push('--tag', successorTag);
   // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
   if (order.isOnOwner) args.push('--force');
+  const versionTags = prepareVersion(dirname(data), version);
+  const hasVersion = versionTags.length > 0;
+  for (const tag of versionTags) args.push('--tag', tag);
+  // restic looks for a parent with the same paths, and would read all files again.
+  const parent = earlier?.find((one) => one.uid === uid);
+  if (!order.isOnOwner && parent !== undefined && hasVersion !== (parent.version !== undefined))
+    args.push('--parent', parent.snapshot);
   args.push('--time', time.replace('T', ' ').replace('Z', ''), dataName);
+  if (hasVersion) args.push(versionFileName);
+  const versionBytes = hasVersion ? Buffer.byteLength(version ?? '') : 0;
   const deadline = deadlineOf(signal, stalledMs, 'the backup has made no progress for 30 minutes');
   const seen: { done: number; made?: Pick<BackupOutcome, 'snapshot' | 'sizeBytes'> } = { done: 0 };
   const onLine = (text: string): void => {
     const line = backupLineSchema.safeParse(parseJson(text)).data;
     if (line === undefined) return;
     if ('snapshot_id' in line) {
-      seen.made = { snapshot: line.snapshot_id.slice(0, 8), sizeBytes: line.total_bytes_processed };
+      const sizeBytes = Math.max(0, line.total_bytes_processed - versionBytes);
+      seen.made = { snapshot: line.snapshot_id.slice(0, 8), sizeBytes };
       return;
     }
     const { bytes_done: doneBytes, files_done: files, total_bytes: totalBytes } = line;
@@ -214,6 +229,7 @@ export async function writeSnapshot(
     throw error;
   } finally {
     deadline.end();
+    unlessUnreadable(() => fs.rmSync(join(dirname(data), versionFileName), { force: true }));
   }
   if (seen.made === undefined) throw new Error('restic reported no snapshot');
   return {
@@ -225,18 +241,19 @@ export async function writeSnapshot(
   };
 }
 
-/** Creates `data` with the files of a snapshot. */
+/** Creates `data` with the files of a snapshot, and returns that snapshot. */
 export async function restoreSnapshot(
   repository: OpenRepository,
   { snapshot, data }: { readonly snapshot: string; readonly data: string },
   work: Work,
-): Promise<void> {
+): Promise<Listed> {
   const { restic } = repository;
   const { signal } = work;
-  if ((await listSnapshots(repository, signal))?.some((one) => one.snapshot === snapshot) !== true)
-    throw new Error(`the backup ${snapshot} is not in its repository`);
+  const listed = (await listSnapshots(repository, signal))?.find((one) => one.snapshot === snapshot);
+  if (listed === undefined) throw new Error(`the backup ${snapshot} is not in its repository`);
   const totalBytes = await sizeOf(restic, [snapshot], signal);
   await unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
+  return listed;
 }
 
 /** Creates `data` with the files that match restic's patterns `include`, by default all. */

@@ -1,6 +1,7 @@
 // The directories of volumes, in `volumes/` of the agent's directory or on a named disk. Only the agent can change the first two levels.
 //
 //   NAME/volume.json   the marker, with the uid and the epoch
+//   NAME/version       the id of the version that has run on it (versions/store.ts)
 //   NAME/data/         the files of the services
 //   .new.NAME.*/       a volume that is being created
 //   .deleted.UID/      one that is being removed
@@ -19,7 +20,14 @@ import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/
 import { rename, syncDirectory, writeFile } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { hangs, hangsAt, sharesAround, sharesWithin, silenceOf } from '../shares/shares.ts';
-import { dataName, doubtName, linkedDirectoryOf, markerName, onDeviceName } from './paths.ts';
+import {
+  dataName,
+  doubtName,
+  linkedDirectoryOf,
+  markerName,
+  onDeviceName,
+  versionLabelName,
+} from './paths.ts';
 import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
@@ -98,7 +106,7 @@ export class VolumeDirectories {
     this.#moveIn(name, directory);
     syncDirectory(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
-      if (![dataName, doubtName, markerName, onDeviceName].includes(entry))
+      if (![dataName, doubtName, markerName, onDeviceName, versionLabelName].includes(entry))
         removeTreeSync(join(this.pathOf(name), entry));
   }
 

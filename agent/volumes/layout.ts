@@ -9,6 +9,7 @@
 //   .devices/UID/          the image of a synchronous volume (devices/record.ts)
 //   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside.
 //                          Large data is thin, and has no data/ (thin.ts). The restore of a path keeps only part/ (files/restore.ts)
+//   .versions/ID           the record of a version that has run on some data (versions/store.ts)
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
 //
 // Y1. Staged and kept data appears and disappears with one rename, so what is there is whole.
@@ -19,6 +20,7 @@ import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
+import { versionIdSchema } from '../../src/model/volumes/version-schema.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { rename, syncDirectory } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
@@ -27,6 +29,7 @@ import { entriesIn } from './directories.ts';
 import { changedName, dataName, markerName, partName, sealName } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 import { type Disks, type Site, Sites } from './places/sites.ts';
+import { versionLabelIn, VersionStore } from './versions/store.ts';
 
 export type Area = 'copies' | 'sending' | 'staged' | 'filling' | 'devices' | 'kept' | 'scratch';
 
@@ -45,6 +48,8 @@ const keptRecordSchema = z.object({
   copyEpoch: z.int().optional(),
   /** The restore or import that has replaced it. */
   operation: z.string().optional(),
+  /** The id of the version that has run on it. */
+  version: versionIdSchema.optional(),
   /** The volume collapsed after this generation. */
   collapse: z.object({ before: extentSchema, after: extentSchema }).optional(),
 });
@@ -73,8 +78,9 @@ export const keptRecordOf = (
 export const keptIdOf = ({ name, reason, cause }: KeptRecord): string =>
   `${name.slice(0, 63)}-${cause ?? reason}-${randomUUID().slice(0, 8)}`;
 
+/** Without a `version`, the record gets that of the label in `directory`. */
 export function writeKeptRecord(directory: string, record: KeptRecord): void {
-  writeWhole(join(directory, keptName), record);
+  writeWhole(join(directory, keptName), { ...record, version: record.version ?? versionLabelIn(directory) });
   fs.chmodSync(directory, 0o700);
 }
 
@@ -91,6 +97,10 @@ export class VolumeLayout {
   /** Dates kept data and backups. */
   readonly clock = new LeaderClock();
   readonly sites: Sites;
+  readonly versions = new VersionStore(() => {
+    this.sites.own.use();
+    return this.sites.own.root;
+  });
 
   constructor(agentDirectory: string, place?: PlaceGuard, disks?: Disks) {
     this.sites = new Sites(agentDirectory, place, disks);

@@ -48,6 +48,9 @@ export const dataName = 'data';
 /** Next to the marker, while the files are in an image (devices/record.ts). */
 export const onDeviceName = 'on-device';
 
+/** Next to data: the id of the version that has run on it (versions/store.ts). */
+export const versionLabelName = 'version';
+
 /** The record of the checksums of kept data (copier/seals.ts). */
 export const sealName = 'seal.json';
 

@@ -65,6 +65,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'address.probe': ['PUT /api/addresses/{name}'],
   'backups.check': [],
   'backups.list': backupRoutes,
+  'backups.readVersion': backupRoutes,
   'backups.sight': backupRoutes,
   'build.order': [],
   'checks.run': [],
@@ -83,6 +84,8 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'updates.try': [],
   'upgrade.order': ['POST /api/upgrades'],
   'usage.read': ['GET /api/services/{name}/usage', 'GET /api/nodes/{name}/usage'],
+  'versions.read': backupRoutes,
+  'versions.summarize': backupRoutes,
   'volumes.survey': ['POST /api/nodes/{name}/survey'],
 };
 

@@ -16,7 +16,7 @@ import { entriesIn } from '../directories.ts';
 import { dataName } from '../paths.ts';
 import { copierLimits } from './limits.ts';
 import type { PathFilter } from './path-filter.ts';
-import type { Sealed } from './records.ts';
+import type { Dated } from './records.ts';
 import { applyStoredPass, stashOf } from './stored-pass.ts';
 import type { Work } from './work.ts';
 
@@ -28,7 +28,7 @@ type Deferral = z.infer<typeof deferralSchema>;
 /** The state of a backlog in memory. A copier that starts applies each backlog that it finds. */
 export class Backlog {
   /** The generation that the files show. */
-  readonly base: Sealed & { readonly time: string };
+  readonly base: Dated;
   /** See `Incoming`. It covers all passes. */
   readonly touched: PathFilter;
   /** The most space that applying it takes, since each pass frees its own. */

@@ -72,6 +72,8 @@ export interface Source {
   readonly rot?: RotPolicy;
   readonly tracking?: { readonly tracker: Tracker; readonly openInodes: () => Promise<ReadonlySet<bigint>> };
   readonly pageSums?: PageSums | undefined;
+  /** Reads the id of the version that has run on it. */
+  readonly versionNow?: (() => string | undefined) | undefined;
 }
 
 export interface CaptureOptions {
@@ -96,6 +98,8 @@ export interface Captured {
   readonly pauseMs: number;
   /** Of each volume. */
   readonly sizeBytes: readonly number[];
+  /** Of each volume: the id of the version that had run on it at that moment. */
+  readonly versions: readonly (string | undefined)[];
   /** The CPU time of this process during the longest check for changes, without tracked volumes. */
   readonly checkCpuMs: number;
   readonly warnings: readonly string[];
@@ -112,6 +116,8 @@ interface Volume extends Source {
   isMapped: boolean;
   /** G4. If it is tracked: how many entries its next scan would visit. */
   visits: number;
+  /** At the last check or pause. */
+  version?: string | undefined;
 }
 
 type Pausing = NonNullable<CaptureOptions['pausing']>;
@@ -140,6 +146,7 @@ export async function capture(
     time: new Date(timeMs).toISOString(),
     uptimeMs: uptimeWithin(began, timeMs),
     sizeBytes: indexes.map(({ sizeBytes }) => sizeBytes),
+    versions: run.volumes.map(({ version }) => version),
     checkCpuMs: run.checkCpuMs,
     warnings: options.work.warnings,
   };
@@ -303,6 +310,7 @@ class Capture {
   /** Finds the volumes whose destinations do not have their data of `scanStart`. */
   async #check(): Promise<{ scanStart: ScanStart; changed: Volume[]; isMapped: boolean }> {
     const scanStart = await this.#scanStart();
+    this.#noteVersions();
     const changed: Volume[] = [];
     let [isMapped, cpuMs] = [false, 0];
     for (const volume of this.volumes) {
@@ -394,6 +402,7 @@ class Capture {
     };
     try {
       await work.within(pausing.pauseMs, givenUp, async () => {
+        this.#noteVersions();
         await this.#reviewIdle(scanStart, true);
         for (const volume of active) {
           const [file, place] = [this.#place(volume), this.#place(volume)];
@@ -446,6 +455,10 @@ class Capture {
     this.#isDelivering = false;
     volume.isSent = true;
     volume.hasPasses = true;
+  }
+
+  #noteVersions(): void {
+    for (const volume of this.volumes) volume.version = volume.versionNow?.();
   }
 
   #scanStart(): Promise<ScanStart> {

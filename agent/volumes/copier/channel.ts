@@ -14,6 +14,7 @@ import { z } from 'zod';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
 import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
+import { versionIdSchema } from '../../../src/model/volumes/version-schema.ts';
 import { FrameBuffer, FrameParser } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { keySchema } from './records.ts';
@@ -52,6 +53,8 @@ const messageSchema = z.discriminatedUnion('kind', [
     verified: z.object({ damage: z.string().optional() }).optional(),
     takesMoves: z.boolean().optional(),
     takesPatches: z.boolean().optional(),
+    /** The id of a version whose record the holder has. */
+    version: versionIdSchema.optional(),
   }),
   z.object({ kind: z.literal('pass'), uid: z.string() }),
   z.object({ kind: z.literal('end'), digest: z.string() }),
@@ -64,8 +67,11 @@ const messageSchema = z.discriminatedUnion('kind', [
         doubt: doubtSchema.optional(),
         replacedEpoch: z.int().optional(),
         keep: keepSchema.optional(),
+        version: versionIdSchema.optional(),
       }),
     ),
+    /** The records of those versions that the holder may lack. */
+    versions: z.array(z.string()).max(copierLimits.volumesMax).optional(),
     /** How long ago the owner captured them. Absent from an owner of 0.3.0. */
     ageMs: z.number().optional(),
   }),

@@ -14,6 +14,7 @@ import { link, rename, syncDirectory, syncFileSystem } from '../../file-systems/
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { keptRecordOf } from '../layout.ts';
 import { dependentsOf } from '../thin.ts';
+import { labelVersion, versionLabelIn } from '../versions/store.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
@@ -89,8 +90,14 @@ export class Copies {
     return [...this.#store.records.values()].flatMap(({ name, uid, whole }) => {
       const uptimeMs = this.#store.uptimes.get(uid);
       if (whole === undefined) return [];
-      const { generation } = whole;
-      return uptimeMs === undefined ? { name, uid, generation } : { name, uid, generation, uptimeMs };
+      const { generation, version } = whole;
+      return {
+        name,
+        uid,
+        generation,
+        ...(uptimeMs !== undefined && { uptimeMs }),
+        ...(version !== undefined && { version }),
+      };
     });
   }
 
@@ -246,6 +253,7 @@ export class Copies {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
+      labelVersion(dirname(copy.data), copy.version);
       await this.#unshare(uid);
       const hasEnded = await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
       await use({
@@ -279,8 +287,9 @@ export class Copies {
       if ((this.#store.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
       await this.#store.remove(uid);
       const files = filesOf(this.#store.directoryOf(uid), uid);
+      const whole = { generation, key, digest, version: versionLabelIn(dirname(data)) };
       this.#store.notes.noteUnread(uid);
-      this.#store.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
+      this.#store.add({ name, uid, epoch: generation.epoch, whole }, () => {
         link(file, files.index);
         syncDirectory(files.home);
         rename(data, files.data);
@@ -403,8 +412,8 @@ export class Copies {
     const { name = '', whole } = this.#store.records.get(uid) ?? {};
     if (whole === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
     const { data, index: file } = filesOf(this.#store.directoryOf(uid), uid);
-    const { generation, key, digest } = whole;
-    return { name, uid, generation, data, index: { file, key, digest } };
+    const { generation, key, digest, version } = whole;
+    return { name, uid, generation, version, data, index: { file, key, digest } };
   }
 
   #leave(uid: string, task: () => Promise<void>): Promise<void> {

@@ -118,7 +118,7 @@ export class CopyStore {
     if (whole !== undefined) writeSeal(home, { ...whole, file: filesOf(this.directoryOf(uid), uid).index });
     else fs.rmSync(join(home, sealName), { force: true });
     setHeirs(home, dependentsOf(this.keptOf(uid), uid));
-    writeKeptRecord(home, record);
+    writeKeptRecord(home, { ...record, version: whole?.version });
     moveDurably(home, join(this.keptOf(uid), keptIdOf(record)));
     await this.remove(uid);
   }

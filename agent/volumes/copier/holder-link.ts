@@ -24,6 +24,7 @@ interface Holding extends Pick<Destination, 'takesMoves' | 'takesPatches'> {
   readonly generation: Generation | undefined;
   /** Present if it has read its copy. */
   readonly verified: MessageOf<'base'>['verified'];
+  readonly version: string | undefined;
   sentBytes: number;
 }
 
@@ -31,6 +32,7 @@ export interface LinkOptions {
   readonly bytesPerSecond: number;
   readonly work: Work;
   readonly purpose?: Purpose | undefined;
+  readonly readVersion?: ((id: string | undefined) => string | undefined) | undefined;
   readonly onFailure: () => void;
 }
 
@@ -68,7 +70,8 @@ export class HolderLink {
         purpose: this.#options.purpose,
       });
       for (const { offer, own, theirs } of volumes) {
-        const { digest, generation, verified, takesMoves, takesPatches } = await channel.receive('base');
+        const { digest, generation, verified, takesMoves, takesPatches, version } =
+          await channel.receive('base');
         const file = digest === offer.digest ? own : theirs();
         if (file !== own) {
           fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
@@ -81,6 +84,7 @@ export class HolderLink {
           verified,
           takesMoves,
           takesPatches,
+          version,
           sentBytes: 0,
         });
       }
@@ -124,7 +128,13 @@ export class HolderLink {
 
   /** `capturedMs`: the moment of the volumes, as an uptime. */
   async commit(volumes: MessageOf<'commit'>['volumes'], capturedMs: number): Promise<void> {
-    await this.#try((channel) => channel.send({ kind: 'commit', volumes, ageMs: uptimeMs() - capturedMs }));
+    const known = new Set(Array.from(this.holdings.values(), ({ version }) => version));
+    const versions = [...new Set(volumes.map(({ version }) => version))]
+      .filter((id) => !known.has(id))
+      .flatMap((id) => this.#options.readVersion?.(id) ?? []);
+    await this.#try((channel) =>
+      channel.send({ kind: 'commit', volumes, versions, ageMs: uptimeMs() - capturedMs }),
+    );
     await this.#done;
   }
 

@@ -25,7 +25,7 @@ import { lossesBetween } from './losses.ts';
 import type { PathFilter } from './path-filter.ts';
 import { Peaks, type StoredPeak } from './peaks.ts';
 import { rebuild } from './rebuild.ts';
-import { filesOf, type Sealed } from './records.ts';
+import { type Dated, filesOf, type Sealed } from './records.ts';
 import { removeAll } from './removal.ts';
 import { Salvage, type Salvaged } from './salvage.ts';
 import { readSeal, writeSeal } from './seals.ts';
@@ -40,7 +40,7 @@ import { Damage, type Work } from './work.ts';
 /** What a transfer does to one copy. */
 export interface Step extends VolumeId {
   /** What its files show. */
-  readonly current: Sealed & { readonly time: string };
+  readonly current: Dated;
   readonly next: Sealed;
   readonly touched: PathFilter;
   /** Present if its passes go to a backlog: the last generation. Nothing can be kept then. */
@@ -179,7 +179,7 @@ export class Keeper {
         : undefined;
     const keepOf = (peak: StoredPeak, why: Step['cause'], before: Extent | undefined): Keep => {
       const collapse = before && { before, after: next };
-      const record = keptRecordOf(step, why ?? 'collapse', peak.time);
+      const record = { ...keptRecordOf(step, why ?? 'collapse', peak.time), version: peak.version };
       return { peak, record: { ...record, ...(collapse !== undefined && { collapse }) } };
     };
     const keeps: Keep[] = [];

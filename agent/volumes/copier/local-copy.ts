@@ -7,6 +7,7 @@ import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { syncDirectory } from '../../file-systems/operations.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
+import { labelVersion } from '../versions/store.ts';
 import { applyPass, claiming } from './applier.ts';
 import { newKey } from './blocks.ts';
 import { cloneFile, CloneRefused } from './capture-methods.ts';
@@ -32,6 +33,8 @@ export interface LocalCopy {
   readonly isSealed?: boolean;
   /** The named disk of `to`. */
   readonly disk?: string | undefined;
+  /** The parent of `to` gets the label of this version (../versions/store.ts). */
+  readonly versionNow?: Source['versionNow'];
 }
 
 /** Copies a group of volumes as it was at one moment. */
@@ -74,7 +77,10 @@ async function copyLocally(
         key: present(sources[position], 'each volume is a source').key,
       });
     }
-    for (const { to } of volumes) syncDirectory(dirname(to));
+    for (const [position, { to, versionNow }] of volumes.entries()) {
+      if (versionNow !== undefined) labelVersion(dirname(to), captured.versions[position]);
+      syncDirectory(dirname(to));
+    }
     return captured;
   } catch (error) {
     for (const { to } of volumes) await removeAll(to);
@@ -178,7 +184,7 @@ function validate({ data, to }: LocalCopy): void {
 }
 
 const sourceOf = (
-  { data, to, exclude = [] }: LocalCopy,
+  { data, to, exclude = [], versionNow }: LocalCopy,
   { key, scratch, index }: Pick<Source, 'key' | 'scratch' | 'index'>,
   work: Work,
 ): Source => ({
@@ -187,6 +193,7 @@ const sourceOf = (
   exclude,
   key,
   index,
+  versionNow,
   destinations: [
     {
       // Without a digest, since a draft may mix several moments.

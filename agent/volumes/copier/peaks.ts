@@ -13,7 +13,7 @@ import { link, syncDirectory } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import type { Extent, Peak } from './collapse.ts';
-import { keySchema, type Sealed } from './records.ts';
+import { type Dated, keySchema } from './records.ts';
 import { removeAll } from './removal.ts';
 
 export const peaksName = 'peaks';
@@ -23,6 +23,7 @@ const recordSchema = z.object({
   key: keySchema,
   digest: z.string(),
   time: z.iso.datetime(),
+  version: z.string().optional(),
   bytes: z.number(),
   files: z.number(),
   /** The monotonic clock of one process. For a later process, the peak is as old as that process. */
@@ -31,10 +32,8 @@ const recordSchema = z.object({
 
 const thisProcess = randomHex(8);
 
-export interface StoredPeak extends Peak, Sealed {
+export interface StoredPeak extends Peak, Dated {
   readonly savedBlockDirectory: string;
-  /** The moment that its data shows. */
-  readonly time: string;
 }
 
 export class Peaks {
@@ -58,8 +57,8 @@ export class Peaks {
   }
 
   /** Makes the current generation a peak, durably. It may be one already, after a transfer that has failed. */
-  open(generation: Sealed & { readonly time: string }, extent: Extent): StoredPeak {
-    const { file, key, digest, time } = generation;
+  open(generation: Dated, extent: Extent): StoredPeak {
+    const { file, key, digest, time, version } = generation;
     const last = this.savedBlockDirectories().at(-1);
     const same = this.list().find((peak) => peak.savedBlockDirectory === last && peak.digest === digest);
     const savedBlockDirectory =
@@ -75,13 +74,14 @@ export class Peaks {
       Math.max(extent.files, same?.files ?? 0),
     ];
     const opened = { process: thisProcess, atMs: performance.now() };
-    writeWhole(join(savedBlockDirectory, recordName), { key, digest, time, bytes, files, opened });
+    writeWhole(join(savedBlockDirectory, recordName), { key, digest, time, version, bytes, files, opened });
     return {
       savedBlockDirectory,
       file: join(savedBlockDirectory, 'index'),
       key,
       digest,
       time,
+      version,
       bytes,
       files,
       ageMs: 0,

@@ -13,6 +13,7 @@ import { syncDirectory } from '../../file-systems/operations.ts';
 import { clockReading } from '../clocks.ts';
 import { isDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
+import type { VersionStore } from '../versions/store.ts';
 import type { Access } from './access.ts';
 import { Backlog } from './backlog.ts';
 import { decodeChange } from './changes.ts';
@@ -43,6 +44,7 @@ export interface Host extends Pick<Transfer, 'isLegacy'> {
   readonly interruptReaders?: (uid: string) => void;
   /** A copy was read, as the owner has asked. */
   readonly onVerified?: (uid: string, damage: string | undefined) => void;
+  readonly versions?: Pick<VersionStore, 'read' | 'add'>;
 }
 
 export interface Reception extends Omit<Transfer, 'directory'>, Host {
@@ -77,6 +79,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;
       if (message.kind === 'commit') {
+        for (const text of message.versions ?? []) reception.versions?.add(text);
         await commitDated(volumes, message, reception);
         return await keepAsAsked(offers, message, reception);
       }
@@ -97,14 +100,16 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
 async function sendBase(
   volume: Incoming,
   verified: MessageOf<'base'>['verified'],
-  { channel, store, isLegacy }: Reception,
+  { channel, store, isLegacy, versions }: Reception,
 ): Promise<void> {
   await volume.prepare();
   const { file, digest } = volume.after;
   const generation = store.generationOf(volume.offer.uid);
   const takesMoves = volume.before !== undefined && isLegacy?.() !== true;
   const takesPatches = takesMoves && volume.backlog === undefined;
-  await channel.send({ kind: 'base', digest, generation, verified, takesMoves, takesPatches });
+  const labelled = volume.whole?.version;
+  const version = versions?.read(labelled) === undefined ? undefined : labelled;
+  await channel.send({ kind: 'base', digest, generation, verified, takesMoves, takesPatches, version });
   if (digest === volume.offer.digest) return;
   for (const body of readFrames(file)) await channel.sendData(body);
   await channel.send({ kind: 'end', digest });
@@ -199,7 +204,7 @@ function deferralOf(volume: Incoming, { store, access }: Reception): Commit[numb
     touched,
   } = volume;
   if (volume.backlog === undefined && passes > 0 && access.isPinned(uid) && before && whole) {
-    const base = { ...before, time: whole.generation.time };
+    const base = { ...before, time: whole.generation.time, version: whole.version };
     store.backlogs.set(uid, new Backlog(filesOf(store.directoryOf(uid), uid).backlog, base, touched));
   }
   return store.backlogs.get(uid)?.add(volume);
@@ -237,6 +242,7 @@ async function commit(
       !hasNewIndex &&
       whole !== undefined &&
       next !== undefined &&
+      whole.version === next.version &&
       compareGenerations(whole.generation, next.generation) === 0
     );
   };
@@ -310,7 +316,7 @@ async function keepWhatItReplaces(
   const step = {
     name,
     uid,
-    current: backlog?.base ?? { ...before, time },
+    current: backlog?.base ?? { ...before, time, version: volume.whole?.version },
     next,
     touched,
     spaceBytes,
@@ -344,8 +350,14 @@ function commitOf(
     throw new OrionError('CONFLICT', `the commit of ${name} does not match what has arrived`);
   if (volume.whole !== undefined && compareGenerations(next.generation, volume.whole.generation) < 0)
     throw new OrionError('CONFLICT', `its copy of ${name} is newer`);
+  const { generation, digest, version } = next;
   return {
-    record: { name, uid, epoch, whole: { generation: next.generation, digest: next.digest, key } },
+    record: {
+      name,
+      uid,
+      epoch,
+      whole: { generation, digest, key, ...(version !== undefined && { version }) },
+    },
     passes: volume.passes,
     isPlain: volume.isPlain,
   };

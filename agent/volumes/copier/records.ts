@@ -16,7 +16,15 @@ import { writeSmall } from './small-records.ts';
 export const keySchema = z.string().regex(/^[\da-f]{32}$/);
 
 export const recordSchema = volumeEpochSchema.extend({
-  whole: z.object({ generation: generationSchema, key: keySchema, digest: z.string() }).optional(),
+  whole: z
+    .object({
+      generation: generationSchema,
+      key: keySchema,
+      digest: z.string(),
+      /** The id of the version that has run on it (../versions/store.ts). */
+      version: z.string().optional(),
+    })
+    .optional(),
   /** Its index describes its files, but those are no generation: they are kept data (reuse.ts, revert.ts). */
   reused: z.object({ key: keySchema, digest: z.string() }).optional(),
   /** It was whole until damage was found. */
@@ -59,6 +67,17 @@ export const readRecord = (directory: string, uid: string): CopyRecord | undefin
 export const writeRecord = (directory: string, record: CopyRecord): void =>
   writeSmall(filesOf(directory, record.uid).record, record);
 
-export type WholeCopy = VolumeId & { readonly generation: Generation; readonly uptimeMs?: number };
+export type WholeCopy = VolumeId & {
+  readonly generation: Generation;
+  readonly uptimeMs?: number;
+  readonly version?: string | undefined;
+};
+
+/** A generation as its kept data would describe it. */
+export interface Dated extends Sealed {
+  /** The moment that its data shows. */
+  readonly time: string;
+  readonly version?: string | undefined;
+}
 
 export type OpenCopy = WholeCopy & { readonly data: string; readonly index: Sealed };

@@ -25,7 +25,15 @@ export async function addRolloutEntry(
   const copyEpoch = whole.generation.epoch;
   // The rollout may have changed the data on a former owner.
   if (earlier.some((one) => one.copyEpoch !== copyEpoch)) return;
-  const record: KeptRecord = { name, uid, reason: 'rollout', time, rollout, copyEpoch };
+  const record: KeptRecord = {
+    name,
+    uid,
+    reason: 'rollout',
+    time,
+    rollout,
+    copyEpoch,
+    version: whole.version,
+  };
   const entry = temporary();
   makeThin(entry, { ...whole, file: store.baseOf(uid).index });
   writeKeptRecord(entry, record);

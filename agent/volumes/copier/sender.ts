@@ -12,11 +12,11 @@ import { branchStampsOf } from '../../file-systems/branch-marks.ts';
 import { link } from '../../file-systems/operations.ts';
 import { Turns } from '../../turns.ts';
 import type { PauseLengths } from './capture-methods.ts';
-import { capture, type Captured, scanStartOf } from './capture.ts';
+import { capture, type Captured, scanStartOf, type Source } from './capture.ts';
 import type { Keep, MessageOf, Purpose } from './channel.ts';
 import { pathFrom } from './entry.ts';
 import { Findings, type Heritage } from './findings.ts';
-import { type Holder, HolderLink } from './holder-link.ts';
+import { type Holder, HolderLink, type LinkOptions } from './holder-link.ts';
 import { inheritIndex } from './inheritance.ts';
 import { type Ledger, readLedger, syncLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
@@ -43,6 +43,7 @@ export interface SentVolume {
   readonly descent?: Descent;
   /** See `Successor` in succession.ts. */
   readonly replacedEpoch?: number | undefined;
+  readonly versionNow?: Source['versionNow'];
 }
 
 export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
@@ -59,6 +60,8 @@ export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
   readonly isFinal?: boolean;
   /** What the holders are asked to keep. `time`: of the capture. */
   readonly keepOf?: (uid: string, time: string) => Keep | undefined;
+  /** Returns the record of a version, for a holder that lacks it. */
+  readonly readVersion?: LinkOptions['readVersion'];
   /** The volumes have further holders, which may have the intact version of a rotten file (P2 of pass.ts). */
   readonly hasOtherHolders?: boolean;
   /** A holder has read its copy, for the purpose `verify`. */
@@ -299,7 +302,7 @@ export class Sender {
         if (verified) push.onVerified?.({ node, uid, damage: verified.damage });
     signal.throwIfAborted();
 
-    const sources = volumes.map(({ name, uid, epoch, data, exclude, ledger: { key, index } }) => {
+    const sources = volumes.map(({ name, uid, epoch, data, exclude, versionNow, ledger: { key, index } }) => {
       const destinations = links.flatMap((link) => link.destinationOf(uid) ?? []);
       const rot: RotPolicy = {
         hasAllHolders: () => push.hasOtherHolders !== true && links.every(({ error }) => error === undefined),
@@ -316,6 +319,7 @@ export class Sender {
         key,
         index,
         destinations,
+        versionNow,
         rot,
         tracking: { tracker, openInodes: () => push.writers.openInodes(name) },
         pageSums: this.#pageSums.get(uid),
@@ -360,6 +364,7 @@ export class Sender {
         doubt: findings.doubt,
         replacedEpoch,
         keep: push.keepOf?.(uid, captured.time),
+        version: captured.versions[position],
       });
     }
     await Promise.all(links.map((link) => link.commit(commit, captured.uptimeMs)));

@@ -22,6 +22,7 @@ import type { VolumeDirectories } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
+import { versionLabelIn } from '../versions/store.ts';
 import { runJob, type Transfer } from './helper.ts';
 import type { ReadJob } from './jobs.ts';
 import { parcelEnd } from './parcel.ts';
@@ -113,7 +114,8 @@ export class FileRequests implements VolumeExtension {
       .flatMap(({ workload }) => workload.volumes ?? [])
       .flatMap((mount) => (mount.volume === volume.name ? (mount.subPath ?? []) : []));
     const time = new Date(layout.clock.nowMs()).toISOString();
-    const record = { ...keptRecordOf(volume, 'replaced', time), only: path };
+    const version = versionLabelIn(this.#host.directories.pathOf(volume.name));
+    const record = { ...keptRecordOf(volume, 'replaced', time), only: path, version };
     await layout.withScratch((scratch) => {
       const to = { data, scratch, kept: layout.keptNextTo(scratch), mounted, record };
       return runJob({ action: 'restore', path, to }, transfer).finally(() => this.#host.onChange());

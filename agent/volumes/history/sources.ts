@@ -12,6 +12,7 @@ import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Staging, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { stageRevert } from '../orders/moved-original.ts';
+import { labelVersion } from '../versions/store.ts';
 import { assertUnused, directoryOf, type ImportEngine, type ImportSource } from './import-source.ts';
 
 interface Options {
@@ -69,6 +70,7 @@ async function stageKept(
 ): Promise<string | undefined> {
   const kept = host.layout.kept().find((one) => one.id === id && one.name === volume);
   if (kept !== undefined) assertWhole(volume, kept);
+  labelVersion(dirname(staging.data), kept?.version);
   if (kept?.isThin === true) {
     const { name, uid, path } = kept;
     const { sites } = host.layout;
@@ -111,6 +113,7 @@ async function stageCopy(
     { ...staging, isExclusive: true },
     async ([held], signal) => {
       if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
+      labelVersion(dirname(staging.data), held.version);
       return copyAndVerify(host, held.data, { ...staging, signal });
     },
   );

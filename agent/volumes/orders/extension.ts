@@ -14,6 +14,8 @@ export interface HeldGeneration extends VolumeId {
   readonly generation: Generation;
   /** Of a copy: its moment as an uptime of this node, if that was measured. */
   readonly uptimeMs?: number;
+  /** The id of the version that has run on it. */
+  readonly version?: string | undefined;
 }
 
 export interface VolumeHost {

@@ -5,6 +5,7 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { localCopyIn } from '../layout.ts';
 import { dataName } from '../paths.ts';
+import { versionLabelIn } from '../versions/store.ts';
 import type { VolumeHost } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
@@ -62,6 +63,7 @@ export function createGenerationReader(
         uid,
         data: join(localCopyIn(directory, uid), dataName),
         generation: { epoch, number: 1, time },
+        version: versionLabelIn(localCopyIn(directory, uid)),
       }));
       return read(held, work.signal);
     });

@@ -22,6 +22,7 @@ import { causeToKeepDiscarded } from '../copier/succession.ts';
 import type { Live } from '../copier/thin-data.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import type { PlaceGuard } from '../places/guard.ts';
+import type { VersionStore } from '../versions/store.ts';
 import type { CopierConfig, CopierState, Loan } from './calls.ts';
 import type { Work } from './jobs.ts';
 
@@ -37,6 +38,7 @@ type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise
 interface HoldingOptions {
   readonly nodeId: string;
   readonly copies: Copies;
+  readonly versions: VersionStore;
   readonly place: PlaceGuard;
   readonly onError: (error: unknown) => void;
   readonly onChange: () => void;
@@ -150,6 +152,7 @@ export class Holding {
           isLegacy: () => this.#held.some(({ keepers }) => keepers === undefined),
           isArriving: (uid) => this.#moveOf(uid) !== undefined,
           interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
+          versions: this.#options.versions,
           termsOf: (uid) => this.#ordered(uid),
           onVerified: (uid, damage) => {
             const move = this.#moveOf(uid);

@@ -25,6 +25,7 @@ import type { VolumeDirectories } from '../directories.ts';
 import { localCopyIn, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Senders } from '../places/spare.ts';
+import { versionLabelIn } from '../versions/store.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
 import type { Descents } from './descents.ts';
 import { Figures } from './figures.ts';
@@ -247,6 +248,7 @@ export class Owning {
         to: join(home, dataName),
         exclude,
         isSealed: true,
+        versionNow: () => this.#versionOf(volume),
         disk: this.#options.layout.sites.around(home).disk,
       };
     });
@@ -392,12 +394,14 @@ export class Owning {
           ...volume,
           data: this.#dataOf(volume),
           descent: descents.of(volume),
+          versionNow: () => this.#versionOf(volume),
           replacedEpoch: this.#replacedEpochOf(order, volume.uid),
         }));
         const pushed = await sender.push({
           ...terms,
           volumes,
           holders,
+          readVersion: (id) => this.#options.layout.versions.read(id),
           hasOtherHolders: holders.length < order.holders.length,
           writers,
           pauseMs: order.pauseSeconds * 1_000,
@@ -436,6 +440,10 @@ export class Owning {
       for (const [at, { uid, epoch }] of volumes.entries())
         this.#figures.get(`${uid}.${epoch}`)?.add(pushed, at, endedMs);
     this.#options.onChange();
+  }
+
+  #versionOf({ name }: VolumeId): string | undefined {
+    return versionLabelIn(this.#options.directories.pathOf(name));
   }
 
   #replacedEpochOf({ volumes }: GroupOrder, uid: string): number | undefined {

@@ -71,7 +71,7 @@ const transport = new NodeTransport({
 let diskErrors = 0;
 const onError = (error: unknown): void => void (diskErrors += Number(isDiskError(error)));
 const descents = new Descents({ layout, directories, memory: memoryDirectoryOf(directory), onChange });
-const holding = new Holding({ nodeId, copies, place, onError, onChange, log });
+const holding = new Holding({ nodeId, copies, versions: layout.versions, place, onError, onChange, log });
 const owning = new Owning({
   nodeId,
   sender,
@@ -91,7 +91,16 @@ const lend =
   (held: readonly HeldGeneration[], signal?: AbortSignal): Promise<void> =>
     link.call(
       'read',
-      { id, held: held.map(({ name, uid, generation, data }) => ({ name, uid, generation, data })) },
+      {
+        id,
+        held: held.map(({ name, uid, generation, data, version }) => ({
+          name,
+          uid,
+          generation,
+          data,
+          version,
+        })),
+      },
       signal && { signal },
     );
 

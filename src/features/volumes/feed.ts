@@ -15,6 +15,7 @@ import { checksFor } from './control/faults.ts';
 import { type CopyOrders, ordersByNode } from './control/orders.ts';
 import { VolumeStates } from './control/states.ts';
 import { VolumeReports } from './reports.ts';
+import { VersionFeed } from './versions/feed.ts';
 
 interface FeedHost extends Pick<FeatureHost, 'agents' | 'clock' | 'log'> {
   readonly peer: ControlPlane;
@@ -65,6 +66,7 @@ export class VolumeFeed {
       },
       onTerm: () => this.states.reset(),
     });
+    new VersionFeed(host).listen();
   }
 
   addOrders(source: OrderSource): void {

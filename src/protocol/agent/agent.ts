@@ -28,6 +28,7 @@ import { tunnelOrder } from './tunnel.ts';
 import { checkRegistry, keepForUpdate, tryUpdate } from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
+import { groupVersionOrder, readBackupVersion, readVersion, summarizeVersions } from './versions.ts';
 import { volumeFilesOrder } from './volume-files.ts';
 import { volumeOrders, volumeReports } from './volume-orders.ts';
 
@@ -56,6 +57,9 @@ export const calls = [
   orderUpgrade,
   readUsage,
   surveyOriginals,
+  summarizeVersions,
+  readVersion,
+  readBackupVersion,
 ];
 
 /** The other messages of agents. */
@@ -78,6 +82,7 @@ const orders = [
   ...networkOrders,
   ...volumeOrders,
   volumeFilesOrder,
+  groupVersionOrder,
   ...fileOrders,
   ...logOrders,
   buildProgress,

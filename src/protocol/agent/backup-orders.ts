@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';
+import { versionIdSchema, versionSummariesSchema } from '../../model/volumes/version-schema.ts';
 import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
 import { agentCall } from './declare.ts';
 
@@ -134,12 +135,14 @@ const snapshotSchema = z.strictObject({
   uid: z.string().max(64),
   /** Of a young volume, while the repository had backups of an earlier volume of its name. */
   isSuccessor: z.boolean(),
+  /** Level 5. The id of the version that has run on its data. Absent: it is unknown. */
+  version: versionIdSchema.optional(),
 });
 
 export const snapshotsMax = 4_096;
 
 export const backupOutcomeSchema = z.strictObject({
-  ...snapshotSchema.omit({ uid: true }).shape,
+  ...snapshotSchema.omit({ uid: true, version: true }).shape,
   sizeBytes: z.number().min(0),
   target: z.string().max(253),
   isNewRepository: z.boolean(),
@@ -153,7 +156,12 @@ export const listBackups = agentCall({
   response: 'backups.listed',
   capability: 'level3',
   body: { repository: repositorySchema },
-  result: { snapshots: z.array(snapshotSchema).max(snapshotsMax), error: errorSchema },
+  result: {
+    snapshots: z.array(snapshotSchema).max(snapshotsMax),
+    /** Level 5. Of the newest snapshots. */
+    versions: versionSummariesSchema.optional(),
+    error: errorSchema,
+  },
   timeoutMs: listMs,
 });
 

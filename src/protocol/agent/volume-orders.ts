@@ -19,6 +19,7 @@ import {
   pauseSchema,
   progressSchema,
 } from '../../model/volumes/status-schema.ts';
+import { versionIdSchema } from '../../model/volumes/version-schema.ts';
 import { setVersionSchema } from './assigned-schema.ts';
 import { backupOrdersSchema, backupOutcomeSchema } from './backup-orders.ts';
 import { agentMessage } from './declare.ts';
@@ -28,6 +29,9 @@ const listMax = 4_096;
 
 /** Level 4. The named disk that has the data. Absent: the default place. */
 const foundOn = z.string().max(63).optional();
+
+/** Level 5. The id of the version that has run on the data (versions.ts). Absent: it is unknown. */
+const ranOnIt = versionIdSchema.optional();
 
 /** Sent to the owner, to each holder, and to the target of an operation. */
 const groupOrderSchema = z.strictObject({
@@ -132,7 +136,12 @@ const volumeStateShape = {
   /** Every whole copy. `uptimeMs`: `generation.time` as an uptime of this node, if it has measured that. */
   copies: z
     .array(
-      volumeIdSchema.extend({ generation: generationSchema, uptimeMs: z.number().optional(), disk: foundOn }),
+      volumeIdSchema.extend({
+        generation: generationSchema,
+        uptimeMs: z.number().optional(),
+        disk: foundOn,
+        version: ranOnIt,
+      }),
     )
     .max(listMax),
   kept: z
@@ -140,6 +149,7 @@ const volumeStateShape = {
       keptSchema.extend({
         ...volumeIdSchema.shape,
         disk: foundOn,
+        version: ranOnIt,
         /** Level 4. A new copy of the volume on this node starts from these files, and needs no space of its own. */
         isReusable: z.literal(true).optional(),
         /** Level 4. The `rollout` of the order to keep it. */

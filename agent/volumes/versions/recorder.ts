@@ -1,0 +1,109 @@
+// Records which version runs on each volume of this node, from the leader's descriptions (src/protocol/agent/versions.ts).
+//
+// A replica is recorded before it can write, and after the data from before its rollout was kept. So no generation with its writes
+// has an earlier version, also without a leader. Members that the leader reports as started are recorded, too: that adds the
+// digest of an image, members on other nodes, and replicas that have run since before an upgrade.
+
+import { dirname } from 'node:path';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
+import { membersAfterStart, parseRecord, recordTextOf } from '../../../src/model/volumes/versions.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { GroupVersion } from '../../../src/protocol/agent/versions.ts';
+import type { Records } from '../../replicas/records.ts';
+import type { ReplicaStep } from '../../replicas/step.ts';
+import { readRecord } from '../copier/records.ts';
+import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
+import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import { labelVersion, versionLabelIn } from './store.ts';
+
+const pruneMs = 3_600_000;
+
+interface Options {
+  readonly host: Pick<VolumeHost, 'layout'> & { readonly directories: VolumeDirectories };
+  readonly records: Pick<Records, 'hasStarted'>;
+  readonly log: Log;
+}
+
+type Members = GroupVersion['members'];
+
+export class VersionRecorder implements VolumeExtension {
+  readonly #options: Options;
+  /** By uid: the last description of each volume's group. */
+  readonly #described = new Map<string, { readonly volume: VolumeEpoch; readonly members: Members }>();
+  #prunedMs = -Infinity;
+
+  readonly step: ReplicaStep = { name: 'version', run: ({ replica }) => this.#onStart(replica.assigned) };
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  onDescription({ volumes, members }: GroupVersion): void {
+    for (const volume of volumes) {
+      this.#described.set(volume.uid, { volume, members });
+      if (members.length === 0) this.#forget(volume);
+      else this.#record(volume, members);
+    }
+  }
+
+  onOrders(): void {
+    if (performance.now() - this.#prunedMs < pruneMs) return;
+    this.#prunedMs = performance.now();
+    const { host, log } = this.#options;
+    try {
+      if (host.layout.sites.own.obstacle() === undefined) host.layout.versions.prune(() => this.#usedIds());
+    } catch (error) {
+      log({ error: messageOf(error) }, 'failed to remove old records of versions');
+    }
+  }
+
+  #onStart(replica: Assigned): void {
+    if (this.#options.records.hasStarted(replica.assignmentId)) return;
+    for (const claim of replica.volumes ?? [])
+      if (this.#described.get(claim.uid)?.volume.epoch !== claim.epoch) this.#forget(claim);
+    for (const { volume, members } of this.#described.values()) {
+      const own = members.find(({ member }) => member.name === replica.service);
+      if (own === undefined) continue;
+      const { revision = replica.revision } = own;
+      if (revision < replica.revision) this.#forget(volume);
+      // A replica of an earlier revision runs what is recorded already.
+      else if (revision === replica.revision)
+        this.#record(volume, members.with(members.indexOf(own), { ...own, hasStarted: true }));
+    }
+  }
+
+  #record(volume: VolumeEpoch, described: Members): void {
+    const { versions } = this.#options.host.layout;
+    this.#label(volume, (id) => {
+      const recorded = parseRecord(versions.read(id) ?? '')?.members ?? [];
+      const members = membersAfterStart(recorded, described);
+      return members === undefined ? id : versions.add(recordTextOf(members));
+    });
+  }
+
+  /** A version runs that the leader has not described. Its next description records it. */
+  #forget(volume: VolumeEpoch): void {
+    this.#label(volume, () => undefined);
+  }
+
+  #label({ name, uid, epoch }: VolumeEpoch, next: (id: string | undefined) => string | undefined): void {
+    const { host } = this.#options;
+    const marker = unlessUnreadable(() => host.directories.markerOf(name));
+    if (marker?.uid !== uid || marker.epoch !== epoch) return;
+    const directory = host.directories.pathOf(name);
+    labelVersion(directory, next(versionLabelIn(directory)));
+  }
+
+  #usedIds(): readonly (string | undefined)[] {
+    const { layout, directories } = this.#options.host;
+    const ofCopy = (uid: string): string | undefined =>
+      unlessUnreadable(() => readRecord(dirname(layout.pathOf('copies', uid)), uid))?.whole?.version;
+    return [
+      ...directories.list().map(({ name }) => versionLabelIn(directories.pathOf(name))),
+      ...layout.entriesOf('copies').map(ofCopy),
+      ...layout.kept().map(({ version }) => version),
+    ];
+  }
+}
