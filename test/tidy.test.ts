@@ -330,6 +330,11 @@ const bans: readonly Ban[] = [
     pattern: /\bsocket\.setTimeout\b/,
     instead: 'declare the deadline of the route in src/protocol/api/deadlines.ts',
   },
+  {
+    where: (file) => file.startsWith('src/features/'),
+    pattern: /\b(letResume|suspendingVolume|isHeldByUpdate|awaitsUpdate)\b/,
+    instead: 'ask src/model/holds/, and stop or start an app with src/server/state/apply/suspension.ts',
+  },
   { where: () => true, pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'do it, or open an issue' },
   { where: () => true, pattern: /@ts-(ignore|nocheck|expect-error)/, instead: 'make the types say it' },
   {

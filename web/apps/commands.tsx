@@ -58,13 +58,14 @@ export function appCommands(app: AppMembers): readonly Command[] {
         (client) => client.restartApp(name),
         `This restarts ${namesText(running, namedMax)}.`,
       ),
-    isIdle && running.length < services.length && command('Start', (client) => client.startApp(name)),
+    (running.length < services.length || jobs.some(({ status }) => status.stopped !== undefined)) &&
+      command('Start', (client) => client.startApp(name)),
     running.length > 0 &&
       command(
         'Stop',
         (client) => client.stopApp(name),
         `This stops ${namesText(running, namedMax)} until you start the app again. Its data stays.`,
-        jobs.length > 0 && 'Its jobs keep their schedules.',
+        jobs.length > 0 && 'Its jobs stop, too.',
       ),
     isIdle && { ...deletion, isDestructive: true },
   ];

@@ -1,9 +1,10 @@
-// The update of an app: its progress, its result, or that one is available.
+// The hold on an app, such as an update or a move. Without one, the result of its last update, or that one is available.
 
 import type { VNode } from 'preact';
 import type { AppMembers } from '../../src/model/apps.ts';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
-import { listUpdates, activeUpdate, updateActivity } from '../../src/model/services/updates.ts';
+import { listUpdates } from '../../src/model/services/updates.ts';
+import { type ShownHold, shownHoldIn } from '../../src/views/explain/hold-text.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
@@ -22,7 +23,15 @@ const outcomes = {
   failed: ['bad', 'The update has failed'],
 } as const satisfies Record<UpdateResult['outcome'], readonly [keyof typeof shownMs, string]>;
 
-/** `isBrief`: it shows only an update in progress. */
+const holdLabels: Readonly<Record<ShownHold['kind'], string>> = {
+  update: 'Updating',
+  undo: 'Going back',
+  move: 'Moving',
+  restore: 'Restoring',
+  import: 'Importing',
+};
+
+/** `isBrief`: it shows only a hold. */
 export function UpdateStatus({
   app,
   isBrief,
@@ -30,12 +39,12 @@ export function UpdateStatus({
   readonly app: AppMembers;
   readonly isBrief: boolean;
 }): VNode | null {
-  const run = app.services.map(activeUpdate).find(Boolean);
-  if (run !== undefined)
+  const hold = shownHoldIn(store.world, app);
+  if (hold !== undefined)
     return (
       <p class="notice accent" role="status">
-        <strong>{run.isUndo ? 'Going back' : 'Updating'}:</strong> {updateActivity(run)}. You can leave this
-        page.
+        <strong>{holdLabels[hold.kind]}:</strong> {hold.activity}.{' '}
+        {hold.waitsFor !== undefined && `It waits for ${hold.waitsFor}. `}You can leave this page.
       </p>
     );
   if (isBrief) return null;

@@ -41,6 +41,7 @@ export function overdueText(
   { noSuccessSeconds = 0 }: Rule,
 ): string | undefined {
   const { name, createdAt } = job.metadata;
+  if (job.status.stopped !== undefined) return undefined;
   // Before level 3, only the run recorded a success.
   const last =
     job.status.lastSuccess ??

@@ -6,6 +6,7 @@ import { holdOfService, isSuspending } from '../../model/holds/hold.ts';
 import type { Service } from '../../model/objects.ts';
 import { pastedFormName } from '../../model/pasted-form.ts';
 import { isCompleted } from '../../model/services/replica.ts';
+import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
 import { deleteSetting } from '../../server/state/apply/setting.ts';
@@ -76,6 +77,7 @@ function changeServices(
 const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 
 function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
+  stopJobs(overlay, app.name);
   // Below level 5, an update suspends a service with the same flag.
   const mayBeBorrowed = (service: Service): boolean =>
     overlay.level < 5 && isSuspending(holdOfService(service));
@@ -88,6 +90,7 @@ function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
 
 /** The reconciler holds each service back until its dependencies are available. */
 function startApp(overlay: Overlay, app: AppMembers): ApplyResult {
+  startJobs(overlay, app.name);
   return changeServices(app, (name, service) =>
     isStopped(service) ? startService(overlay, { kind: 'service.start', name }) : undefined,
   );

@@ -42,10 +42,11 @@ const action = <Body extends BodyName>(
 
 export const appActionSpec = {
   stop: action('stop', 'StopBody', {
-    summary: 'Stop all services of an app',
-    description: 'Its jobs keep their schedules and triggers.',
+    summary: 'Stop all services and jobs of an app',
+    description:
+      'Until it is started, its jobs run only on request. Below feature level 5, they keep their schedules and triggers.',
   }),
-  start: action('start', 'StartBody', { summary: 'Start the stopped services of an app' }),
+  start: action('start', 'StartBody', { summary: 'Start the stopped services and jobs of an app' }),
   restart: action('restart', 'RestartBody', {
     summary: 'Restart the services of an app',
     description: 'Skips stopped services, and completed ones unless their image is pulled.',

@@ -8,6 +8,7 @@ import { parseImageName } from '../../model/services/image-name.ts';
 import type { UpdateResult, UpdateRun } from '../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
+import { stopJobs } from '../../server/state/apply/job-stop.ts';
 import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
 import { specOfUndo, undoService } from '../../server/state/apply/service.ts';
 import { stopService } from '../../server/state/apply/stopping.ts';
@@ -94,6 +95,7 @@ function startApp(overlay: Overlay, app: AppMembers): void {
 /** The data may fit no images, so only a user starts the app again. Below level 5, the update has set the flags already. */
 function leaveStopped(overlay: Overlay, app: AppMembers): void {
   if (overlay.level < 5) return;
+  stopJobs(overlay, app.name);
   for (const { metadata } of app.services)
     stopService(overlay, { kind: 'service.stop', name: metadata.name });
 }

@@ -120,6 +120,10 @@ export const jobStatusSchema = z.strictObject({
     .optional()
     .describe('Feature level at which it was created or last changed. Absent: below 3.'),
   commit: commitSchema.optional().describe('The commit that last changed it, if it came from git.'),
+  stopped: z
+    .strictObject({ afterRun: z.int().min(0).describe('The number of its last run before that.') })
+    .optional()
+    .describe('Present while its app is stopped: only a user starts runs. From feature level 5 on.'),
   nextTick: timestamp.optional().describe('When the schedule is due next.'),
   missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
   missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),

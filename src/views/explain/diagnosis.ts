@@ -3,6 +3,7 @@
 import { groupBy } from '../../lib/group-by.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, byRunNumber, isActive, isFailure } from '../../model/jobs/jobs.ts';
+import { stoppedJobText } from '../../model/jobs/stopped.ts';
 import type { Assignment, Job, Run, Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
@@ -17,6 +18,7 @@ import { plural } from '../model/wording.ts';
 import { objectOf, type World } from '../model/world.ts';
 import { withLocalTimes } from '../time.ts';
 import { failureLine, failureOf, parseFailure } from './failure.ts';
+import { holdText } from './hold-text.ts';
 import { stepAfter, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
 import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
@@ -202,7 +204,7 @@ const replicaText = ({ spec, status: { restarts } }: Assignment): string =>
 /** The state of a service already covers these conditions. */
 const summarised = new Set(['Placed', 'Available', progressingType]);
 
-function notesOf({ conditions, replicas, app, bindings }: Why, cause: string): readonly string[] {
+function notesOf({ conditions, replicas, hold, app, bindings }: Why, cause: string): readonly string[] {
   const warnings = [
     ...conditions
       .filter(({ type, status, message }) => status === 'False' && !summarised.has(type) && message !== cause)
@@ -211,7 +213,9 @@ function notesOf({ conditions, replicas, app, bindings }: Why, cause: string): r
       .flatMap(({ ready, message }) => (ready ? message.split('\n') : []))
       .filter((line) => line.startsWith(warningPrefix)),
   ];
-  return [...new Set(warnings), ...app, ...bindings].map(readable);
+  return [...(hold === undefined ? [] : [holdText(hold)]), ...new Set(warnings), ...app, ...bindings].map(
+    readable,
+  );
 }
 
 export function diagnoseJob(job: Job, objects: JobObjects): Diagnosis {
@@ -226,6 +230,8 @@ export function diagnoseJob(job: Job, objects: JobObjects): Diagnosis {
     notes: details.filter((line) => !line.startsWith(' ')).map(withLocalTimes), // Indented lines are output.
   };
   if (blockagesOf(job, objects.assignments).length > 0) return { ...usual, state: 'blocked' };
+  if (job.status.stopped !== undefined && !runs.some(({ status }) => status.state === 'running'))
+    return { ...usual, state: 'stopped', needsAttention: false, cause: stoppedJobText(job), notes: [] };
   if (nodes.length > 0) {
     const placement = placementOf('A run', nodes);
     return withVolumeStep(

@@ -3,11 +3,13 @@
 import { jobLimits } from '../../lib/limits.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, byRunNumber, isActive, isFailure, missedWords } from '../../model/jobs/jobs.ts';
+import { stoppedJobText } from '../../model/jobs/stopped.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
 import { plural } from '../model/wording.ts';
+import { holdText, shownHoldOn } from './hold-text.ts';
 import { appLines, withApp } from './why-app.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
 import { checkNodes, type WhyObjects, withBinding } from './why.ts';
@@ -48,6 +50,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
       ? []
       : [runText(failed), ...(failed.status.lastLines ?? []).map((line) => `  ${line}`)]),
   ];
+  const hold = shownHoldOn(job, objects);
   const others = active.filter((run) => run !== unplaced);
   const [summary = '', ...details] = [
     ...problems,
@@ -55,9 +58,10 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
     ...(others.length > runsShownMax
       ? [`and ${plural(others.length - runsShownMax, 'more active run')}`]
       : []),
-    ...causes(job),
+    ...(job.status.stopped === undefined ? causes(job) : [stoppedJobText(job)]),
+    ...(hold === undefined ? [] : [holdText(hold)]),
     ...bindingLines(service),
-    ...volumeLines(volumesOf(service, objects.services, objects.volumes)),
+    ...volumeLines(volumesOf(service, objects.services, objects.volumes), hold?.id),
     ...appLines(service, objects),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
     ...missed(job),

@@ -6,6 +6,7 @@ import { dependenciesOf } from '../../model/services/dependencies.ts';
 import { severityOf } from '../apps/apps.ts';
 import { stateTones } from '../model/states.ts';
 import { diagnose, diagnoseJob, type Diagnosis } from './diagnosis.ts';
+import { type ShownHold, shownHoldOf } from './hold-text.ts';
 import type { JobObjects } from './why-job.ts';
 
 export interface MemberDiagnosis extends Omit<Diagnosis, 'placement'> {
@@ -21,6 +22,8 @@ export interface Problem extends MemberDiagnosis {
 }
 
 export interface AppWhy {
+  /** The procedure that holds the app, if any. */
+  readonly hold?: ShownHold;
   /** The most serious first. */
   readonly problems: readonly Problem[];
   readonly members: readonly MemberDiagnosis[];
@@ -58,7 +61,9 @@ export function whyApp(app: AppMembers, objects: JobObjects): AppWhy {
     );
     return Object.assign({ alike: namesOf(others), waiting: namesOf(waiting) }, first.diagnosis);
   });
+  const hold = shownHoldOf(app, objects);
   return {
+    ...(hold && { hold }),
     problems: problems.toSorted((a, b) => severityOf(stateTones[b.state]) - severityOf(stateTones[a.state])),
     members: all.map(({ diagnosis }) => diagnosis),
   };

@@ -16,10 +16,10 @@ export function volumesOf(
   return volumes.filter(({ metadata }) => specs.some((one) => mountsVolume(one, metadata.name)));
 }
 
-/** One line for each operation that stops it, and for each warning. */
-export const volumeLines = (volumes: readonly Volume[]): readonly string[] =>
+/** One line for each warning, and for each operation that stops it. `shown`: the id of the hold that has a line of its own. */
+export const volumeLines = (volumes: readonly Volume[], shown: string | undefined): readonly string[] =>
   volumes.flatMap(({ metadata: { name }, status: { operation, warnings = [] } }) => [
-    ...(operation === undefined || operation.step === 'preparing'
+    ...(operation === undefined || operation.step === 'preparing' || operation.id === shown
       ? []
       : [`it is stopped until the ${operation.kind} of the volume ${name} has ended`]),
     ...warnings.map((warning) => `volume ${name}: ${warning}`),

@@ -33,6 +33,7 @@ import {
 } from '../../model/services/replica.ts';
 import { isFailedTrial, trialFailure } from '../../model/services/trials.ts';
 import { placeProblem } from '../../model/volumes/places.ts';
+import { type ShownHold, shownHoldOn } from './hold-text.ts';
 import { appLines, type AppObjects, withApp } from './why-app.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
 
@@ -63,6 +64,8 @@ export interface Why {
   readonly missing: readonly number[];
   /** One line for each replica that is bound to a node by its data, and for each problem of its volumes. */
   readonly bindings: readonly string[];
+  /** The procedure that holds its app, if any. */
+  readonly hold?: ShownHold;
   /** Lines about its app, if it is in one. */
   readonly app: readonly string[];
   /** In the order of indexes. */
@@ -95,6 +98,7 @@ export function whyService(service: Service, objects: WhyObjects): Why {
   const { name } = service.metadata;
   const own = assignments.filter((one) => one.spec.service === name);
   const volumes = volumesOf(service, objects.services, objects.volumes);
+  const hold = shownHoldOn(service, objects);
   return {
     kind: 'Service',
     name,
@@ -107,7 +111,8 @@ export function whyService(service: Service, objects: WhyObjects): Why {
       ...unprepared(service, assignments),
     ],
     missing: missingReplicas(service, assignments),
-    bindings: [...bindingLines(service), ...volumeLines(volumes)],
+    bindings: [...bindingLines(service), ...volumeLines(volumes, hold?.id)],
+    ...(hold && { hold }),
     app: appLines(service, objects),
     replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
     nodes: validatePlaces(service, objects),

@@ -1,5 +1,6 @@
 // Summarises a service as one word, and one line about its problem or what it waits for.
 
+import { holdOfService, isSuspending } from '../../model/holds/hold.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { spreadWarning } from '../../model/scheduling/spread.ts';
 import { dependencyFailed, dependencyMissing } from '../../model/services/dependencies.ts';
@@ -50,6 +51,8 @@ export const stateIn = (world: World, service: Service): ServiceState =>
 /** Without `replicas`, it reports only what the conditions show. */
 export function serviceState(service: Service, replicas: readonly Assignment[]): ServiceState {
   if (service.spec.stopped === true) return state(service.status.running === 0 ? 'stopped' : 'stopping');
+  const hold = holdOfService(service);
+  if (isSuspending(hold)) return state('updating', `it waits for ${hold?.title}`);
   if (isExternalModel(service.spec)) return state('external');
   // A failure of an earlier revision is outdated by the rollout that replaces it, unless that is waiting.
   const isHeld = (conditionOf(service, progressingType)?.reason ?? '') in heldWords;

@@ -4,6 +4,7 @@ import type { AppView } from '../../../src/protocol/api/apps.ts';
 import { type App, appsOf } from '../../../src/views/apps/apps.ts';
 import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
 import { survivalText, survivalTone } from '../../../src/views/apps/survival.ts';
+import { holdText } from '../../../src/views/explain/hold-text.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { valueOf } from '../../../src/views/model/response.ts';
@@ -29,7 +30,9 @@ function linesOf({ world }: ViewContext): readonly Line[] {
   return [
     ...(response !== undefined && 'error' in response ? [[span(` ${response.error}`, 'bad')]] : []),
     [span(` ${'NAME'.padEnd(width)}${'STATE'.padEnd(11)}${'SURVIVES'.padEnd(verdictWidth)}DATA`, 'title')],
-    ...apps.flatMap((app) => [rowOf(app, { width, verdictWidth })].concat(obstacleLines(app.view))),
+    ...apps.flatMap((app) =>
+      [rowOf(app, { width, verdictWidth })].concat(holdLines(app), obstacleLines(app.view)),
+    ),
   ];
 }
 
@@ -48,6 +51,9 @@ const rowOf = (
     'dim',
   ),
 ];
+
+const holdLines = ({ hold }: App): readonly Line[] =>
+  hold === undefined ? [] : [[span(`   ${holdText(hold)}`, 'warn')]];
 
 /** Consecutive obstacles with the same hint show it once. */
 const obstacleLines = (view: AppView | undefined): readonly Line[] =>

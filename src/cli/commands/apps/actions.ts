@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import type { AppMembers } from '../../../model/apps.ts';
+import { type AppMember, type AppMembers, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { appNameIn, appNear, findApp, findTargets, readApp, readMembers } from '../../apps.ts';
@@ -24,8 +24,9 @@ const nameOf = ({ kind, metadata }: Service | Job): string => objectName(kind, m
 const isChanged = ({ changes }: ApplyResponse, { metadata }: Service): boolean =>
   changes.some(({ name, action }) => name === metadata.name && action === 'updated');
 
-const listed = (services: readonly Service[]): string =>
-  services.map(({ metadata }) => metadata.name).join(', ');
+const listed = (members: readonly AppMember[]): string => members.map(serviceNameOfMember).join(', ');
+
+const isStopped = ({ status }: Job): boolean => status.stopped !== undefined;
 
 /** The app was found just before, so a peer that does not find it lacks the route. */
 export function explainOldPeer(error: unknown): never {
@@ -39,26 +40,31 @@ const startsItself = ({ spec }: Job): boolean => (spec.schedule ?? spec.triggers
 export async function stopApp(client: OrionClient, { name }: AppMembers): Promise<AppOutcome> {
   await client.stopApp(name).catch(explainOldPeer);
   const { services, jobs } = await readApp(client, name);
+  const stopped = [...services, ...jobs.filter(isStopped)];
   return {
     services,
     lines: [
-      services.length === 0
+      stopped.length === 0
         ? `app/${name} has no services to stop`
-        : `app/${name} stopped (${listed(services)}): orion start app/${name}`,
+        : `app/${name} stopped (${listed(stopped)}): orion start app/${name}`,
     ],
     warnings: jobs
-      .filter(startsItself)
+      .filter((job) => startsItself(job) && !isStopped(job))
       .map(
         (job) =>
-          `${nameOf(job)} still gets new runs: a job cannot be stopped, only deleted with orion delete ${nameOf(job)}`,
+          `${nameOf(job)} still gets new runs: stopping it needs feature level 5, and an admin if it is privileged`,
       ),
   };
 }
 
-async function startApp(client: OrionClient, { name }: AppMembers): Promise<AppOutcome> {
+async function startApp(client: OrionClient, { name, jobs: before }: AppMembers): Promise<AppOutcome> {
   const response = await client.startApp(name).catch(explainOldPeer);
-  const { services } = await readApp(client, name);
-  const started = services.filter((one) => isChanged(response, one));
+  const { services, jobs } = await readApp(client, name);
+  const wasStopped = new Set(before.filter(isStopped).map(nameOf));
+  const started = [
+    ...services.filter((one) => isChanged(response, one)),
+    ...jobs.filter((one) => wasStopped.has(nameOf(one)) && !isStopped(one)),
+  ];
   const line =
     started.length === 0
       ? `app/${name} was not stopped: orion restart app/${name} replaces its replicas`

@@ -263,6 +263,10 @@ export class StartCommand extends FollowCommand {
       } else if (!prune)
         this.say(`note: ${objectName(one.kind, name)} is not in the file, and stays: --prune deletes it`);
     }
+    // The jobs of an app start with its last service, so only an app without services needs this.
+    const members = programs.filter((one) => ownerOf(one) === draft.name);
+    if (members.length > 0 && members.every((one) => one.kind === 'Job' && one.status.stopped !== undefined))
+      await client.startApp(draft.name);
     await this.show(response, applyViews);
     await this.#retryFailed(client, response);
     this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));

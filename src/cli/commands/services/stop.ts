@@ -13,10 +13,10 @@ export class StopCommand extends FollowCommand {
     category: 'Services',
     description: 'Stop all replicas of services or apps, and keep the replica count.',
     details:
-      'A stopped service stays stopped when its manifest is applied again. `orion start` runs it with as many replicas as before. The jobs of an app keep their schedules.',
+      'A stopped service stays stopped when its manifest is applied again. `orion start` runs it with as many replicas as before. The jobs of a stopped app run only on request.',
     examples: [
       ['Stop a service', '$0 stop hello'],
-      ['Stop all services of an app', '$0 stop app/photos'],
+      ['Stop all services and jobs of an app', '$0 stop app/photos'],
       ['Stop two services and wait for their processes to exit', '$0 stop web db --wait'],
     ] as [string, string][],
   };

@@ -4,7 +4,10 @@ import type { FastifyReply } from 'fastify';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { appNameOf } from '../../../model/apps.ts';
 import type { CommandBody, CommandResult, Manifest } from '../../../model/command.ts';
+import { verdictUnder } from '../../../model/holds/admission.ts';
+import { holdOfService } from '../../../model/holds/hold.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
 import { releasedManifest } from '../../../model/manifest/released-form.ts';
@@ -144,13 +147,21 @@ async function tried(
   };
 }
 
-/** Services that stay stopped: an apply starts none. */
+/** Services and jobs that do not run as applied yet: an apply starts none, and may have to wait for an undo. */
 const stopped = (view: View, { changes }: ApplyResponse): readonly string[] =>
-  changes.flatMap(({ kind, name, action }) =>
-    kind === 'Service' && action !== 'deleted' && view.services.get(name)?.spec.stopped === true
-      ? [`service "${name}" is stopped and stays so: \`orion start ${name}\` runs it`]
-      : [],
-  );
+  changes.flatMap(({ kind, name, action }) => {
+    if (action === 'deleted') return [];
+    const job = kind === 'Job' ? view.table('job').get(name) : undefined;
+    if (job?.status.stopped !== undefined)
+      return `job "${name}" is stopped and stays so: \`orion start app/${appNameOf(job)}\` runs it`;
+    const service = kind === 'Service' ? view.services.get(name) : undefined;
+    if (service?.spec.stopped === true)
+      return `service "${name}" is stopped and stays so: \`orion start ${name}\` runs it`;
+    const hold = service && action !== 'unchanged' ? holdOfService(service) : undefined;
+    return view.level >= 5 && verdictUnder(hold, 'edit') === 'wait'
+      ? `service "${name}" changes after ${hold?.title}`
+      : [];
+  });
 
 /** Routes that lose their service: those of other owners, which stay. */
 export function idleRoutes(view: View, { changes }: ApplyResponse): readonly string[] {

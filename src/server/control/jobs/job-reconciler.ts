@@ -22,11 +22,13 @@ import {
   startDeadlineMs,
   uncountedAttempts,
 } from '../../../model/jobs/jobs.ts';
+import { awaitsStart, stoppedJobText } from '../../../model/jobs/stopped.ts';
 import type { Assignment, Job, Run, Service } from '../../../model/objects.ts';
 import { nodesUsable } from '../../../model/scheduling/avoidance.ts';
 import { bindingOf } from '../../../model/services/binding.ts';
 import { isReasonOfNode } from '../../../model/services/replica.ts';
 import { rivalAttempt } from '../../../model/volumes/writers.ts';
+import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { ControlCommand } from '../plan.ts';
 import type { PluginScores } from '../scheduler/plugin-scores.ts';
@@ -71,6 +73,10 @@ export class JobReconciler {
         continue;
       }
       requeueAtMs = Math.min(requeueAtMs, deadlineMs);
+      if (awaitsStart(job, run, rowsOf(this.#view))) {
+        commands.push(...waiting(run, 'DEPENDENCY', stoppedJobText(job)));
+        continue;
+      }
       if (blockingRun(job, run.spec.number, { runs, attempts }) !== undefined) {
         commands.push(...waiting(run, 'OVERLAP', blockage ?? 'it waits for an earlier run to end'));
         continue;

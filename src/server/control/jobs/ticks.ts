@@ -29,14 +29,14 @@ interface Advance extends Pick<TickCommand, 'due' | 'missed'> {
 }
 
 /**
- * Returns a command, or the time at which the next one is due. Returns neither for a job without a schedule.
+ * Returns a command, or the time at which the next one is due. Returns neither for a job without a schedule, or a stopped one.
  */
 export function planTicks(
   job: Job,
   wallMs: number,
 ): { readonly command?: TickCommand; readonly nextMs?: number } {
   const { metadata, spec, status } = job;
-  if (spec.schedule === undefined) return {};
+  if (spec.schedule === undefined || status.stopped !== undefined) return {};
   const { settled: settledBefore = [] } = status;
   const before = settledBefore.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to) }));
   const advance = advanceOf(job, before, wallMs);

@@ -28,6 +28,7 @@ import {
   serviceSpecOf,
   startDeadlineMs,
 } from '../../../model/jobs/jobs.ts';
+import { awaitsStart } from '../../../model/jobs/stopped.ts';
 import type { Assignment, Job, Run, Workload } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import { misfit, freeCapacityOf } from '../../../model/scheduling/fit.ts';
@@ -88,6 +89,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
     return stale(`it does not fit node "${command.node}"`);
   const obstacle = obstacleFromOthers(overlay, owner, command.node);
   if (obstacle !== undefined) return stale(obstacle);
+  if (awaitsStart(job, run, overlay)) return stale('its app is stopped');
   if (blockingHold('job', scopeOfUser(owner, overlay)) !== undefined)
     return stale('its app is being updated');
   overlay.put('assignment', {

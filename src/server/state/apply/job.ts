@@ -140,6 +140,7 @@ export function tickJob(overlay: Overlay, command: CommandOf<'job.tick'>): Apply
   if (
     planned?.metadata.uid !== command.uid ||
     planned.metadata.generation !== command.generation ||
+    planned.status.stopped !== undefined ||
     !same(planned.status.settled ?? [], command.settledBefore)
   ) {
     return stale(`job "${command.job}" has changed`);

@@ -3,6 +3,7 @@
 //     revision contains it.
 // S2. A rollout in progress resumes when the service is started; its deadline counts from then.
 // S3. A service that an update has suspended starts only once its data and its image fit. A stop keeps the update from starting it.
+// S4. The jobs of a stopped app start with its last service, because `orion start FILE` starts one service after the other.
 
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
@@ -10,6 +11,7 @@ import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { activeUpdate, awaitsUpdate, isHeldByUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
+import { startJobs } from './job-stop.ts';
 import { currentOf } from './revision.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
@@ -35,6 +37,7 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
   const held = overlay.get('service', command.name);
   if (overlay.level < 5 && held !== undefined && awaitsUpdate(held))
     return refused('CONFLICT', ['update-running', appNameOf(held)]); // S3
+  if (held?.spec.stopped === true && isLastStopped(overlay, held)) startJobs(overlay, appNameOf(held)); // S4
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
     const started = withNewDeadline(overlay, {
@@ -44,6 +47,11 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
     return overlay.level >= 5 && isHeldByUpdate(service) ? withResumes(started, true) : started; // S3
   });
 }
+
+const isLastStopped = (overlay: Overlay, service: Service): boolean =>
+  overlay
+    .services()
+    .every((one) => one === service || appNameOf(one) !== appNameOf(service) || one.spec.stopped !== true);
 
 /** Lets the deadline of an unfinished rollout count from now (S2). */
 export function withNewDeadline(overlay: Overlay, service: Service): Service {

@@ -1,0 +1,32 @@
+// Stops and starts the jobs of an app together with its services (src/model/jobs/stopped.ts). Below level 5, jobs cannot be stopped.
+
+import { appNameOf } from '../../../model/apps.ts';
+import { serviceNameOf } from '../../../model/jobs/jobs.ts';
+import type { Job } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import { Privileges } from '../privileged.ts';
+import { withField } from '../with-field.ts';
+import { stopping } from './job-run.ts';
+
+/** A developer may stop and start the services of an app, but not its privileged jobs. */
+function jobsOf(overlay: Overlay, app: string): readonly Job[] {
+  const jobs = overlay.level < 5 ? [] : overlay.jobs().filter((one) => appNameOf(one) === app);
+  return jobs.filter(
+    (one) => !overlay.byDeveloper || new Privileges(overlay).protectionOf(one) === undefined,
+  );
+}
+
+/** A stopped attempt is retried by the rules of its job. Without `nextTick`, the schedule does not catch up after the start. */
+export function stopJobs(overlay: Overlay, app: string): void {
+  for (const job of jobsOf(overlay, app)) {
+    const status = withField(job.status, 'nextTick', undefined);
+    overlay.put('job', { ...job, status: { ...status, stopped: { afterRun: status.runs } } });
+    for (const attempt of overlay.assignmentsOfService(serviceNameOf(job.metadata.name)))
+      overlay.put('assignment', stopping(attempt));
+  }
+}
+
+export function startJobs(overlay: Overlay, app: string): void {
+  for (const job of jobsOf(overlay, app))
+    overlay.put('job', { ...job, status: withField(job.status, 'stopped', undefined) });
+}
