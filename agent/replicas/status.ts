@@ -105,6 +105,7 @@ export function withWarnings(status: Status, warnings: readonly string[] = []): 
 export function forFirstRelease({
   data: _data,
   image: _image,
+  tagged: _tagged,
   preparation: _preparation,
   ...status
 }: Status): Status {

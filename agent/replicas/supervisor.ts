@@ -854,7 +854,8 @@ export class Supervisor {
     if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
     if (unit.output !== undefined) unit.status = { ...unit.status, ...unit.output };
     const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
-    if (image !== undefined) unit.status = { ...unit.status, image };
+    const tagged = image && this.#runtimeOf(unit).taggedIdOf?.(replica.assigned);
+    if (image !== undefined) unit.status = { ...unit.status, image, ...(tagged !== undefined && { tagged }) };
     const { exposed = [] } = this.#runtimeOf(unit).endpointOf?.(replica.assigned) ?? {};
     if (exposed.length > 0) unit.status = { ...unit.status, exposed: [...exposed] };
     unit.status = withWarnings(unit.status, this.#runtimeOf(unit).warningsOf?.(replica.assigned));

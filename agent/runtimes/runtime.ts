@@ -228,6 +228,8 @@ export interface Runtime {
   newImagePathsOf?(assigned: Assigned): Promise<readonly string[]>;
   /** The image of a replica that was started or found. */
   imageOf?(assigned: Assigned): ReplicaImage | undefined;
+  /** The id of the image that had its tag on this node at its first start. Empty if none had. */
+  taggedIdOf?(assigned: Assigned): string | undefined;
   /** Undefined unless it runs on a shared network. */
   endpointOf?(assigned: Assigned): Endpoint | undefined;
   /** What a start is missing although the service asks for it, such as a memory limit that the kernel does not support. */

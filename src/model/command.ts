@@ -114,6 +114,8 @@ export type AssignmentReport = ReplicaReport & {
   readonly assignmentId: string;
   /** Of a successful attempt, in base64. */
   readonly output?: string | undefined;
+  /** With `image`: the id of the image that had its tag on the node at its first start. Empty if none had. */
+  readonly tagged?: string | undefined;
 };
 
 /** An event that occurred `count` times since it was last recorded. */

@@ -51,6 +51,7 @@ import {
   leftUpdatesSchema,
   replicaImageSchema,
   replicaPinSchema,
+  taggedSchema,
 } from './services/image-pin.ts';
 import { leaseShape, nodeLeaseShape } from './services/lease-schema.ts';
 import { metricsSchema } from './services/metrics-schema.ts';
@@ -606,7 +607,12 @@ const assignmentSchema = z.strictObject({
       pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
       fallbackImage: imageIdSchema
         .optional()
-        .describe('The image that it runs if its node lacks the tag and cannot pull it.'),
+        .describe('The image that it runs if its node cannot pull the tag.'),
+      knownTag: taggedSchema
+        .optional()
+        .describe(
+          'Id of the image that had the tag on its node. If a user has moved the tag, it overrides `pin`.',
+        ),
       pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
       mountRules: mountRulesSchema
         .optional()

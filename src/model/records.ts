@@ -99,6 +99,8 @@ export interface RevisionRow {
   readonly pushed?: readonly ImageVariant[];
   /** Its first replicas pull the tag: `orion restart --pull`. From level 3 on. */
   readonly pullsImage?: true;
+  /** Until its first replica reports: a tag that a user has moved on its node replaces `image`. From level 5 on. */
+  readonly followsTag?: true;
   /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. From level 3 on. */
   readonly overridesImageSignal?: true;
   /** From level 4 on. */

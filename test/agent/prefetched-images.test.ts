@@ -16,7 +16,7 @@ const workload = script('', {
   container: { pull: 'always' },
 });
 
-test('the fallback runs only if the tag is absent and cannot be pulled', async () => {
+test('the fallback runs only if the tag cannot be pulled, and then also in place of a tag that the node has', async () => {
   const stored = new Map<string, string>();
   const images = new Images({ isPodman: async () => false } as never, {} as never, {} as never, {} as never);
   vi.spyOn(images, 'locate').mockImplementation(async (reference) =>
@@ -32,6 +32,12 @@ test('the fallback runs only if the tag is absent and cannot be pulled', async (
   expect(await start()).toBe('old');
   pull.mockImplementation(async () => void stored.set('dns:1', 'new'));
   expect(await start()).toBe('new');
+  replica.assignmentId = 'b';
+  pull.mockResolvedValue({ message: 'no such host' });
+  expect(await start()).toBe('old');
+  replica.assignmentId = 'c';
+  pull.mockResolvedValue({ message: 'there is no such image', isNotServed: true });
+  expect(await start()).toBe('new'); // It is a local build.
 });
 
 test('a prefetch without an engine is inconclusive', async () => {

@@ -42,6 +42,8 @@ export interface ContainerEnd {
 /** What an assignment took from its image. Unlike the run file, this survives restarts and power cuts. */
 export interface ImageUse {
   readonly image: ImageId;
+  /** The id of the image that had its tag at the first start, or an empty string. Absent if an earlier release started it. */
+  readonly tagged?: string;
   readonly volumes: VolumeNames;
   /** Replaces SIGTERM. */
   readonly stopSignal?: number;

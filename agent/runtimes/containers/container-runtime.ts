@@ -196,6 +196,10 @@ export class ContainerRuntime implements Runtime {
     return use?.healthcheck === undefined ? use?.image : { ...use.image, hasCheck: true };
   }
 
+  taggedIdOf({ assignmentId }: Assigned): string | undefined {
+    return this.#containers.useOf(assignmentId)?.tagged;
+  }
+
   imageVolumesOf({ assignmentId }: Assigned): readonly string[] {
     return Object.keys(this.#containers.useOf(assignmentId)?.volumes ?? {});
   }

@@ -171,7 +171,7 @@ export class Containers {
     const stopSignal = stopSignalOf(workload, facts);
     const healthcheck = imageCheckOf(workload, facts);
     writeImageUse(this.#useFileOf(assignmentId), {
-      image: idOf(facts, workload.image ?? ''),
+      ...(await this.#imageUseOf(assigned, facts)),
       volumes,
       ...(stopSignal !== undefined && { stopSignal }),
       ...(healthcheck !== undefined && { healthcheck }),
@@ -250,6 +250,15 @@ export class Containers {
       [labelNames.command]: this.#id,
       [labelNames.volumes]: 'removable',
     };
+  }
+
+  async #imageUseOf(
+    { assignmentId, workload }: Assigned,
+    facts: ImageFacts,
+  ): Promise<Pick<ImageUse, 'image' | 'tagged'>> {
+    const { image = '' } = workload;
+    const tagged = this.useOf(assignmentId)?.tagged ?? (await this.#images.taggedId(image));
+    return { image: idOf(facts, image), tagged };
   }
 
   async #baseOf(assigned: Assigned): Promise<Base> {
@@ -426,6 +435,12 @@ export class Containers {
     const base = isEarly
       ? { facts: await this.#factsOf(assigned, undefined), volumes: {} }
       : await this.#baseOf(assigned);
+    // The hook may migrate data, so its replica reports this image, and starts with no other.
+    if (this.useOf(assigned.assignmentId) === undefined)
+      writeImageUse(this.#useFileOf(assigned.assignmentId), {
+        ...(await this.#imageUseOf(assigned, base.facts)),
+        volumes: {},
+      });
     const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
     const workload = { ...assigned.workload, command: [...argv], args: [], ports: [] };
     const hook = this.#withUsableUrls({ ...assigned, workload });

@@ -70,8 +70,8 @@ export class Images {
   readonly #pulled: PulledImages;
   readonly #archives: FetchOptions['archives'];
   readonly #pulls = new Map<string, Pull>();
-  /** When replicas last pulled their tag, by assignment. Entries expire after `imageRepullMs`. */
-  readonly #pulledAtMs = new Map<string, number>();
+  /** By assignment: the last pull of its tag, and whether the registry failed. Entries expire after `imageRepullMs`. */
+  readonly #lastPulls = new Map<string, { readonly atMs: number; readonly isUnanswered: boolean }>();
 
   constructor(
     engine: Engine,
@@ -107,13 +107,12 @@ export class Images {
   async resolve(assigned: Assigned, last: ImageId | undefined): Promise<ImageFacts> {
     const { image = '' } = assigned.workload;
     const { storedImage } = assigned;
-    const pin = storedImage === undefined ? pinOf(assigned, last) : undefined;
+    const pin = storedImage === undefined ? await this.#pinOf(assigned, last) : undefined;
     const pinned = pin && (await this.#findPinned(assigned, pin, last));
     if (pinned === undefined && pin?.hasRunHere === true) throw new Error(pinnedIsGone(assigned, pin));
     const facts =
       pinned ??
-      (await (storedImage ? this.#findStored(storedImage, image, last) : this.find(image))) ??
-      (await this.#findFallback(assigned));
+      (await (storedImage ? this.#findStored(storedImage, image, last) : this.#findTag(assigned, last)));
     if (facts === undefined) throw new Error(`this node does not have the image ${image}`);
     if (!(await this.#engine.isPodman())) return facts;
     const { Healthcheck = null } = await this.#podmanFacts(facts);
@@ -130,8 +129,34 @@ export class Images {
         ? undefined
         : (await this.pull(replica, workload.image ?? storedImage.config.digest))?.message;
     }
-    const pin = pinOf(replica.assigned, last);
+    const pin = await this.#pinOf(replica.assigned, last);
     return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin, last);
+  }
+
+  /** The id of the image that has the name `image` on this node, or an empty string. */
+  async taggedId(image: string): Promise<string> {
+    const found = await this.locate(image);
+    if (found !== undefined) this.#pulled.noteTag(found.facts.Id, found.reference);
+    return found?.facts.Id ?? '';
+  }
+
+  /** As `pinOf`, but a tag that a user has moved overrides the pin. A pull for another service is no such request. */
+  async #pinOf(assigned: Assigned, last: ImageId | undefined): Promise<ReplicaPin | undefined> {
+    const { knownTag, workload } = assigned;
+    const found =
+      knownTag === undefined || last !== undefined ? undefined : await this.locate(workload.image ?? '');
+    const isMoved =
+      found !== undefined &&
+      found.facts.Id !== knownTag &&
+      !this.#pulled.hasTagged(found.facts.Id, found.reference);
+    return isMoved ? undefined : pinOf(assigned, last);
+  }
+
+  /** After a pull that has failed, the tag may be older than the image that the service has run, so that one comes first. */
+  async #findTag(assigned: Assigned, last: ImageId | undefined): Promise<ImageFacts | undefined> {
+    const tag = await this.find(assigned.workload.image ?? '');
+    if (tag !== undefined && this.#lastPulls.get(assigned.assignmentId)?.isUnanswered !== true) return tag;
+    return (await this.#findFallback(assigned, last)) ?? tag;
   }
 
   /** I1. `last` has been accepted before. */
@@ -179,10 +204,9 @@ export class Images {
     return found.find((facts) => facts !== undefined && isNative(facts));
   }
 
-  async #findFallback(assigned: Assigned): Promise<ImageFacts | undefined> {
-    const { fallbackImage, storedImage } = assigned;
-    if (fallbackImage === undefined || storedImage !== undefined) return undefined;
-    return this.#findPinned(assigned, fallbackImage, undefined);
+  async #findFallback(assigned: Assigned, last?: ImageId): Promise<ImageFacts | undefined> {
+    const { fallbackImage } = assigned;
+    return fallbackImage && this.#findPinned(assigned, last ?? fallbackImage, last);
   }
 
   async #obtainPinned(
@@ -229,11 +253,13 @@ export class Images {
     }
     if (isHere && !isPullable(found.reference)) return undefined;
     if (isHere && container?.pull !== 'always' && pullsImage !== true) return undefined;
-    for (const [id, atMs] of this.#pulledAtMs)
-      if (performance.now() - atMs >= agentLimits.imageRepullMs) this.#pulledAtMs.delete(id);
-    if (isHere && this.#pulledAtMs.has(assignmentId)) return undefined;
-    const failure = (await this.pull(replica, image))?.message;
-    if (replica.isWanted()) this.#pulledAtMs.set(assignmentId, performance.now());
+    for (const [id, { atMs }] of this.#lastPulls)
+      if (performance.now() - atMs >= agentLimits.imageRepullMs) this.#lastPulls.delete(id);
+    if (isHere && this.#lastPulls.has(assignmentId)) return undefined;
+    const { message: failure, isNotServed } = (await this.pull(replica, image)) ?? {};
+    // An image that the registry does not serve is a local build, which the user may have replaced.
+    const isUnanswered = failure !== undefined && isNotServed !== true;
+    if (replica.isWanted()) this.#lastPulls.set(assignmentId, { atMs: performance.now(), isUnanswered });
     if (failure === undefined || !replica.isWanted()) return failure;
     if (!isHere && (await this.#findFallback(replica.assigned)) === undefined) return failure;
     replica.note(`${failure}; it starts with the one that this node has`);
@@ -372,6 +398,8 @@ const isOtherVariant = (facts: ImageFacts, reference: string): boolean =>
 
 function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: string): string {
   const problem = `this node does not have ${imageText(pin)}, the version of ${workload.image} that this revision runs`;
-  const hint = `restore it, or run the tag's current version with \`orion restart ${service} --pull\``;
+  const renewal =
+    workload.run === undefined ? `\`orion restart ${service} --pull\`` : '`container.pull: always`';
+  const hint = `restore it, or run the tag's current version with ${renewal}`;
   return `${problem}: ${hint}${failure === undefined ? '' : ` (${failure})`}`;
 }

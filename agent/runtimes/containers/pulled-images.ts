@@ -54,6 +54,18 @@ export class PulledImages {
     };
   }
 
+  /** Whether a pull of this agent gave `tag` to the image `id`, and not a user. */
+  hasTagged(id: string, tag: string): boolean {
+    return this.#tags[id]?.some((one) => isSameTag(one, tag)) === true;
+  }
+
+  /** Notes that the image `id` has `tag` now. If the tag returns to another image, a user has moved it. */
+  noteTag(id: string, tag: string): void {
+    const former = Object.keys(this.#tags).find((other) => other !== id && this.hasTagged(other, tag));
+    if (former === undefined) return;
+    this.#save({ ...this.#tags, [former]: this.#tags[former]?.filter((one) => !isSameTag(one, tag)) ?? [] });
+  }
+
   /** Those that it may remove. Throws EngineError or EngineGone. */
   async list(): Promise<readonly NamedImage[]> {
     return (await this.#removable()).map((image) => ({
@@ -118,6 +130,8 @@ export class PulledImages {
     }
   }
 }
+
+const isSameTag = (one: string, other: string): boolean => fullImageName(one) === fullImageName(other);
 
 /** Docker lists `<none>:<none>` for none, and Podman also lists the digests that it pulled by. */
 const tagsOf = ({ RepoTags }: ListedImage): readonly string[] =>

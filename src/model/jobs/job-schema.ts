@@ -6,6 +6,7 @@ import { commitSchema } from '../commit.ts';
 import { nameSchema } from '../name-schema.ts';
 import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
+import { lastImageSchema } from '../services/image-pin.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
 import { neededDisksSchema, needsSyncSchema, placedVolumesSchema } from '../services/volume-schema.ts';
 
@@ -115,6 +116,7 @@ export const jobStatusSchema = z.strictObject({
   needsSync: needsSyncSchema,
   appNode: appNodeSchema,
   pushedImage: pushedImageSchema,
+  lastImage: lastImageSchema,
   level: z
     .int()
     .optional()

@@ -29,19 +29,38 @@ export const replicaPinSchema = z.strictObject({
     ),
 });
 
+/** The id of the image that has a tag on a node. Empty if none has. */
+export const taggedSchema = z.string().max(160);
+
+export const lastImageSchema = z
+  .strictObject({
+    name: z.string().describe('Its name in the manifest.'),
+    ...imageIdSchema.shape,
+    node: z.string().describe('The node that ran it.'),
+    tagged: taggedSchema.describe('Id of the image that had this name on that node. Empty: none.'),
+  })
+  .optional()
+  .describe(
+    'The image of its last attempt, if its app or its data ties it to a node. The next one runs it, too.',
+  );
+
 const leftUpdateSchema = z.strictObject({
   app: z.string().describe('Name of the app.'),
   service: z.string().describe('Name of the service.'),
   from: z.string().describe('The image that its file names.'),
-  image: z.string().describe('The image that the update has chosen.'),
+  image: z.string().describe('The image that it ran, which an update may have chosen.'),
   pin: imageIdSchema.optional().describe('The exact image.'),
+  tags: z
+    .record(z.string(), taggedSchema)
+    .optional()
+    .describe('By node: id of the image that had the tag there. Empty: none.'),
 });
 
 export const leftUpdatesSchema = z
   .array(leftUpdateSchema)
   .optional()
   .describe(
-    'The updates of apps with data here, as of their last deletion. A service that is created again keeps its update.',
+    'The images of apps with data here, as of their last deletion. A service that is created again keeps its image.',
   );
 
 export type LeftUpdate = z.infer<typeof leftUpdateSchema>;
@@ -52,6 +71,8 @@ export type ReplicaPin = z.infer<typeof replicaPinSchema>;
 export interface RevisionPin extends ImageId {
   /** The id that each node has run, by node. Local builds differ between nodes, and so do architectures. */
   readonly nodes: Readonly<Record<string, string>>;
+  /** By node: the id that had the tag when the service arrived there, or an empty string. From level 5 on. */
+  readonly tags?: Readonly<Record<string, string>>;
   /** It was taken over from an earlier revision, or from the record of a revision that was not pinned. */
   readonly isInherited?: true;
 }

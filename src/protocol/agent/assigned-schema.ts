@@ -6,7 +6,7 @@ import { mountRulesSchema } from '../../model/services/container-schema.ts';
 import { replicaDataSchema } from '../../model/services/data-schema.ts';
 import { healthSchema } from '../../model/services/health.ts';
 import { hooksSchema } from '../../model/services/hooks.ts';
-import { imageIdSchema, replicaPinSchema } from '../../model/services/image-pin.ts';
+import { imageIdSchema, replicaPinSchema, taggedSchema } from '../../model/services/image-pin.ts';
 import { imageVariantSchema } from '../../model/services/stored-image.ts';
 import { volumeClaimsSchema } from '../../model/services/volume-schema.ts';
 import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
@@ -70,8 +70,10 @@ export const assignedSchema = z.strictObject({
   /** Only to agents with `level3`: the image of its revision, once a replica has resolved the tag. */
   pin: replicaPinSchema.optional(),
   pullsImage: z.literal(true).optional(),
-  /** Only to agents with `level5`: it runs if the node lacks the tag and cannot pull it. */
+  /** Only to agents with `level5`: it runs if the node cannot pull the tag. */
   fallbackImage: imageIdSchema.optional(),
+  /** Only to agents with `level5`: if a user has given the tag another image than this one, that runs in place of `pin`. */
+  knownTag: taggedSchema.optional(),
   /** Only to agents with `level3`: fetch and build, but do not start it. `gpus` comes with the release. */
   held: z.literal(true).optional(),
 });

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { jobLimits } from '../../lib/limits.ts';
 import { replicaReportShape } from '../../model/objects.ts';
 import { hookEndSchema, hookRunSchema } from '../../model/services/hooks.ts';
+import { taggedSchema } from '../../model/services/image-pin.ts';
 import { assignedSchema } from './assigned-schema.ts';
 import { agentMessage } from './declare.ts';
 
@@ -30,6 +31,8 @@ export const replicaReports = [
       reason: z.string().max(64).optional(),
       message: z.string().max(4_096).optional(),
       output: z.base64().max(outputCharsMax).optional(),
+      /** From agents with `level5`. */
+      tagged: taggedSchema.optional(),
     },
   }),
   /** A hook has ended in the environment of this assignment. */

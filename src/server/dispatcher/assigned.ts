@@ -84,6 +84,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(buildFailure !== undefined && { buildFailure }),
     ...(pullsImage !== undefined && { pullsImage }),
     ...(spec.fallbackImage !== undefined && { fallbackImage: spec.fallbackImage }),
+    ...(spec.knownTag !== undefined && { knownTag: spec.knownTag }),
     ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
     ...(mountRules !== undefined && { mountRules }),

@@ -253,6 +253,57 @@ describe.skipIf(obstacle !== undefined)(
       expect(await run(rig, { assignmentId: `${assignmentId}-moved` })).toBe('broken');
     });
 
+    test('a tag overrides the pin if a user has moved it, but not if it was there or an agent has pulled it', async () => {
+      const registry = await Registry.open(engine().files);
+      onTestFinished(() => registry.close());
+      const image = `${registry.address}/public/tool:1`;
+      engine().build(image, 'ENV BUILD=pinned');
+      const rig = new RuntimeRig(make, shell('echo ${BUILD:-pulled}', { image }));
+      const { assignmentId, workload } = rig.assigned;
+      const runAs = (name: string, changes: Partial<Assigned> = {}): Promise<string | undefined> =>
+        run(rig, { assignmentId: `${assignmentId}-${name}`, ...changes });
+      const tagged = (): string | undefined => make(rig.options).taggedIdOf(rig.assigned);
+      expect(await runAs('first')).toBe('pinned');
+      const pin = present(make(rig.options).imageOf(rig.assigned), 'it has started');
+      expect(tagged()).toBe(pin.id);
+
+      engine().build(image, 'ENV BUILD=other');
+      expect(await runAs('arrived', { pin })).toBe('pinned');
+      const other = tagged();
+      expect(await runAs('edited', { knownTag: other })).toBe('pinned');
+      expect(await runAs('moved', { knownTag: pin.id })).toBe('other');
+
+      const pulling = { ...workload, container: { pull: 'always' } } as const;
+      expect(await runAs('neighbour', { workload: pulling, pin: undefined, knownTag: undefined })).toBe(
+        'pulled',
+      );
+      const pulled = present(tagged(), 'it has started');
+      onTestFinished(() => void engine().podman('rmi', '--force', pulled));
+      expect(await runAs('beside', { workload, pin, knownTag: other })).toBe('pinned');
+
+      engine().podman('tag', pin.id, image);
+      await runAs('back', { knownTag: pulled });
+      engine().podman('tag', pulled, image);
+      expect(await runAs('forth', { knownTag: pin.id })).toBe('pulled');
+    });
+
+    test('a replica reports the image of its hook, and starts with that one', async () => {
+      const image = 'localhost/hooked:latest';
+      engine().build(image, 'ENV BUILD=first');
+      const rig = new RuntimeRig(make, shell('echo $BUILD', { image }));
+      const hook = {
+        assigned: rig.assigned,
+        ports: {},
+        argv: ['/bin/sh', '-c', ':'],
+        variables: {},
+        logFile: '/dev/null',
+      };
+      await make(rig.options).runHook(hook, new AbortController().signal);
+      expect(make(rig.options).imageOf(rig.assigned)).toBeDefined();
+      engine().build(image, 'ENV BUILD=second');
+      expect(await run(rig)).toBe('first');
+    });
+
     test('a pinned image that was pruned is pulled by its digest, and only a local build replaces another', async () => {
       const registry = await Registry.open(engine().files);
       onTestFinished(() => registry.close());

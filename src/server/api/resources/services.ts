@@ -74,6 +74,7 @@ function revisionView(row: RevisionRow): RevisionView {
     isFailureTold: _isTold,
     level: _level,
     pullsImage: _pulls,
+    followsTag: _followsTag,
     pushed: _pushed,
     overridesImageSignal: _overrides,
     kept: _kept,

@@ -10,7 +10,9 @@ import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
 import { recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
+import { recordJobImage } from './job-image.ts';
 import { maybeRecordWriter } from './later-writers.ts';
+import { recordTag } from './moved-tags.ts';
 import type { CommandOf } from './validate.ts';
 
 export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): ApplyResult {
@@ -22,10 +24,12 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     const reported = withReport(assignment, report, overlay);
     bindReported(overlay, reported);
     if (isAttempt(assignment)) {
+      recordJobImage(overlay, assignment, report);
       reportAttempt(overlay, reported, report);
       continue;
     }
     if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
+    recordTag(overlay, assignment, report);
     maybeRecordWriter(overlay, reported);
     maybeRecordEnd(overlay, reported);
     maybeRecordTried(overlay, reported);

@@ -1,18 +1,19 @@
 // Pins revisions to images, from level 3 on.
 // I1. The first image that a replica reports becomes the pin of its revision, and later replicas use it.
-// I2. A revision that repeats another one inherits its pin. A restart does not inherit an image that never
-//     completed a rollout, because the tag may point to a fixed image by now.
+// I2. A later revision may inherit the pin (inherited-image.ts).
 // I3. A revision from below level 3 only records its latest image, for an undo or a revert. From level 4 on,
 //     so does one with `pull: always`, and both are pinned to that image when the next revision begins.
 // I4. So is a replica of theirs that fails over to a node which has fetched the image. That node lacks the tag.
 //     Any other gets it as a fallback. From level 5 on, the record keeps only the nodes of the latest replicas, which tells the two apart.
 
-import type { Assignment, Service } from '../../../model/objects.ts';
+import type { Assignment, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
 import { hasImageOn, prefetchedLevel } from '../../../model/services/prefetched.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
+import { pinOrTag } from './moved-tags.ts';
 
 /** The first image that a replica reports becomes the pin of its revision (I1). */
 export function recordImage(overlay: Overlay, replica: Assignment, { id, digests }: ImageId): void {
@@ -74,8 +75,12 @@ export function pinForNew(
   service: Service,
   row: RevisionRow | undefined,
   node: string,
-): Pick<Assignment['spec'], 'pin' | 'pullsImage' | 'fallbackImage'> {
-  if (row?.image === undefined || !hasFallback(overlay, row)) return pinFor(row, node);
+): Pick<Assignment['spec'], 'pin' | 'pullsImage' | 'fallbackImage' | 'knownTag'> {
+  if (row === undefined) return {};
+  const plain = pinFor(row, node);
+  if (plain.pin !== undefined) return pinOrTag(overlay, row, { node, pin: plain.pin });
+  if (row.image === undefined) return { ...plain, ...imageBeforePull(overlay, row) };
+  if (!hasFallback(overlay, row)) return plain;
   const { id, digests, nodes } = row.image;
   const isAway = (name: string): boolean => {
     const status = overlay.get('node', name)?.status;
@@ -87,6 +92,14 @@ export function pinForNew(
   return isFailover && hasImageOn(service, node, row.image)
     ? { pin: { id, digests } }
     : { fallbackImage: { id, digests } };
+}
+
+/** If the pull of `row` fails, the service keeps its image. The tag on its node may be an earlier one. */
+function imageBeforePull(overlay: Overlay, row: RevisionRow): Pick<Assignment['spec'], 'fallbackImage'> {
+  if (overlay.level < versionLevel || (row.pullsImage !== true && !pullsAlways(row))) return {};
+  const { spec, image } = overlay.revisionsOf(row.service).findLast((one) => one.image !== undefined) ?? {};
+  const isUsable = image !== undefined && image.digests.length > 0 && spec?.image === row.spec.image;
+  return isUsable ? { fallbackImage: { id: image.id, digests: image.digests } } : {};
 }
 
 /** I3. Its replicas may start again while the next revision has moved the tag. */
@@ -104,10 +117,11 @@ export function pinOutgoing(overlay: Overlay, row: RevisionRow): void {
 /** Whether a replica runs the image to which `row` is pinned, or will. One that has yet to resolve its tag may get any. */
 export function runsImageOf(row: RevisionRow | undefined, { spec, status }: Assignment): boolean {
   const { pin } = pinFor(row, spec.node);
-  return pin === undefined || pin.id === (status.image ?? spec.pin)?.id;
+  const runs = status.image ?? (spec.knownTag === undefined ? spec.pin : undefined);
+  return pin === undefined || pin.id === runs?.id;
 }
 
-/** The pin that a restart inherits. An image that never completed a rollout is resolved again (I2). */
+/** The pin of `row`, if it has completed a rollout or was inherited. */
 export const provenImageOf = (row: RevisionRow | undefined): RevisionPin | undefined =>
   row !== undefined &&
   isPinned(row) &&
@@ -116,7 +130,8 @@ export const provenImageOf = (row: RevisionRow | undefined): RevisionPin | undef
     ? row.image
     : undefined;
 
-const pullsAlways = ({ spec }: RevisionRow): boolean => spec.container?.pull === 'always';
+export const pullsAlways = ({ spec }: { readonly spec: Pick<ServiceSpec, 'container'> }): boolean =>
+  spec.container?.pull === 'always';
 
 /** False if it only records its image (I3). */
 const isPinned = (row: RevisionRow): boolean =>

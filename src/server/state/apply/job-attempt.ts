@@ -45,11 +45,11 @@ import { knownDataFor } from './binding.ts';
 import { builtVariants } from './built-images.ts';
 import { recordEvent } from './event.ts';
 import { isUncounted } from './failed-start.ts';
+import { withImageOfApp } from './job-image.ts';
 import { putRun, stopping } from './job-run.ts';
 import { collectOutput } from './pipeline.ts';
 import { mountRulesFor } from './privileges.ts';
 import { findPushed, storedImageFor } from './stored-images.ts';
-import { withImageOfApp } from './updated-image.ts';
 import { workloadNow } from './uses.ts';
 import { type CommandOf, stale } from './validate.ts';
 

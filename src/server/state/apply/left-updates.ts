@@ -1,20 +1,28 @@
-// Lets an update outlive its service, as the migrated data does (U4 of updated-image.ts). The record is stored with that data: on the
+// Lets the image of a service outlive it, as the data that it has migrated does (U4 of updated-image.ts). The record is stored with that data: on the
 // volumes of the app, and on the nodes that have its directories. It counts only while its service does not exist.
 
-import { appNamed, appNameOf, membersOf, volumesOfApp } from '../../../model/apps.ts';
-import type { Node, Service, Volume } from '../../../model/objects.ts';
+import { appNamed, appNameOf, membersOf, serviceNameOfMember, volumesOfApp } from '../../../model/apps.ts';
+import type { Job, Node, Service, Volume } from '../../../model/objects.ts';
 import { sharedMountsOf } from '../../../model/services/binding.ts';
 import type { LeftUpdate } from '../../../model/services/image-pin.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { withField } from '../with-field.ts';
+import { withKnownTags } from './moved-tags.ts';
 
-/** Call it before members of the app are deleted. It records all its updates: one service may have migrated the data of another. */
+/** Call it before members of the app are deleted. It records all its images: one service may have migrated the data of another. */
 export function leaveUpdates(overlay: Overlay, name: string): void {
   const app = overlay.level < 4 ? undefined : appNamed(name, [...overlay.services(), ...overlay.jobs()]);
   if (app === undefined) return;
-  const updates = app.services.flatMap((one) => updateOf(overlay, one) ?? []);
+  const updates =
+    overlay.level < versionLevel
+      ? app.services.flatMap((one) => recordAtLevel4(overlay, one) ?? [])
+      : [
+          ...app.jobs.flatMap((one) => recordOfJob(one) ?? []),
+          ...app.services.flatMap((one) => recordOfService(overlay, one) ?? []),
+        ];
   // A service with the same image has run on since an earlier record, and may have been updated again, or have gone back.
   const images = new Set([...app.services.map(({ spec }) => spec.image), ...updates.map(({ from }) => from)]);
   const isCurrent = (one: LeftUpdate): boolean =>
@@ -49,7 +57,33 @@ export const leftUpdatesOf = (overlay: Overlay, app: string): readonly LeftUpdat
 const isDeleted = (overlay: Overlay, { app, service }: LeftUpdate): boolean =>
   overlay.get('service', service)?.metadata.owner !== app;
 
-function updateOf(overlay: Overlay, service: Service): LeftUpdate | undefined {
+function recordOfService(overlay: Overlay, service: Service): LeftUpdate | undefined {
+  const { name } = service.metadata;
+  const { image } = service.spec;
+  const rows = overlay.revisionsOf(name);
+  const known = rows.findLast((row) => row.image !== undefined);
+  const pin =
+    known?.spec.image === image && known?.pushed === undefined ? known && withKnownTags(known) : undefined;
+  if (image === undefined || pin === undefined) return recordAtLevel4(overlay, service);
+  const { id, digests, tags } = pin;
+  const from = rows.at(-1)?.updatedFrom ?? image;
+  return { app: appNameOf(service), service: name, from, image, pin: { id, digests }, ...(tags && { tags }) };
+}
+
+function recordOfJob(job: Job): LeftUpdate | undefined {
+  if (job.status.lastImage === undefined) return undefined;
+  const { name, id, digests } = job.status.lastImage;
+  return {
+    app: appNameOf(job),
+    service: serviceNameOfMember(job),
+    from: name,
+    image: name,
+    pin: { id, digests },
+  };
+}
+
+/** Only an update is recorded. */
+function recordAtLevel4(overlay: Overlay, service: Service): LeftUpdate | undefined {
   const { name } = service.metadata;
   const { updatedFrom: from, image: pin } = overlay.revisionsOf(name).at(-1) ?? {};
   const { image } = service.spec;

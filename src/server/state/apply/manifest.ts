@@ -26,6 +26,7 @@ import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
 import { withImageMounts } from './image-volumes.ts';
+import { imageForEdit } from './inherited-image.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { changedValues } from './kept-values.ts';
 import { leaveUpdates } from './left-updates.ts';
@@ -49,7 +50,7 @@ import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
 import { keepStopped } from './stopping.ts';
-import { inheritedUpdateOf, updatedPinOf, withUpdatedImage } from './updated-image.ts';
+import { imageOfNewService, withUpdatedImage } from './updated-image.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 import { storeValues } from './values.ts';
@@ -227,10 +228,9 @@ function applyService(
   const isRevised = hasOtherValues || (existing !== undefined && mayFix(overlay, existing, spec));
   const wanted = absorbDefaults(overlay, existing, { ...written, spec }, isRevised);
   if (existing === undefined) {
-    const update = inheritedUpdateOf(overlay, { name: written.name, owner }, spec);
-    const own = update === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image: update.image } };
-    const updated = update && { image: update.pin, updatedFrom: spec.image };
-    beginRevision(overlay, newService(overlay, owner, own), { revision: 1, commit, ...updated });
+    const { name: image, ...inherited } = imageOfNewService(overlay, { name: written.name, owner }, spec);
+    const own = image === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image } };
+    beginRevision(overlay, newService(overlay, owner, own), { revision: 1, commit, ...inherited });
     return 'created';
   }
   const kept = isEdit ? row?.kept : undefined; // M5
@@ -246,12 +246,11 @@ function applyService(
   };
   const nextCommit = commitAfter(existing, wanted.spec, commit);
   if (!hasSameRevision(existing.spec, wanted.spec)) {
-    const image = updatedPinOf(row, wanted.spec);
     beginRevision(overlay, updated, {
       revision: existing.status.revision + 1,
       commit: nextCommit,
       kept,
-      image,
+      ...imageForEdit(overlay, written.name, wanted.spec),
     });
   } else if (isRevised) {
     reviseValues(overlay, updated, { kept, commit: nextCommit });

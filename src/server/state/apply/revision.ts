@@ -20,7 +20,6 @@ import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import type { KeptValues, RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { withStopFirst } from '../../../model/services/compose-defaults.ts';
-import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
@@ -34,7 +33,8 @@ import { bindRunning } from './binding.ts';
 import { withCommit } from './commit.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
-import { pinOutgoing, provenImageOf } from './image-pin.ts';
+import { pinOutgoing } from './image-pin.ts';
+import { imageForRestart, type InheritedImage } from './inherited-image.ts';
 import { changedValues, keepSettings, keptFor, keptWithout } from './kept-values.ts';
 import { findPushed, withPushed } from './stored-images.ts';
 import { updatedFromOf, withoutFindings } from './updated-image.ts';
@@ -59,17 +59,15 @@ export function beginRevision(
       ? findPushed(overlay, service.spec.image)?.spec.variants
       : undefined,
     pullsImage,
+    followsTag,
     kept: inherited,
     updatedFrom,
-  }: {
+  }: InheritedImage & {
     readonly revision: number;
     readonly commit: Commit | undefined;
     readonly repeats?: number;
     readonly reverts?: number;
     readonly level?: number;
-    readonly image?: RevisionPin | undefined;
-    readonly pushed?: RevisionRow['pushed'];
-    readonly pullsImage?: true | undefined;
     readonly kept?: KeptValues | undefined;
     readonly updatedFrom?: string | undefined;
   },
@@ -125,6 +123,7 @@ export function beginRevision(
     ...(image !== undefined && { image: { ...image, isInherited: true } }),
     ...(pushed !== undefined && { pushed }),
     ...(pullsImage !== undefined && { pullsImage }),
+    ...(followsTag !== undefined && { followsTag }),
     ...(kept !== undefined && { kept }),
     ...(changed.length > 0 && { changedValues: changed }),
     ...updated,
@@ -151,7 +150,6 @@ function evictOldest(overlay: Overlay, service: string): void {
  */
 export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: true): void {
   const row = currentOf(overlay, service);
-  const image = provenImageOf(row);
   beginRevision(
     overlay,
     { ...service, spec: withStopMark(service.spec, row) },
@@ -161,7 +159,7 @@ export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: 
       kept: row?.kept,
       ...(pullsImage === true
         ? { pullsImage }
-        : { repeats: originOf(overlay, service), image, pushed: image && row?.pushed }),
+        : { repeats: originOf(overlay, service), ...imageForRestart(overlay, row) }),
     },
   );
 }
@@ -176,11 +174,10 @@ export function reviseValues(
   }: { readonly kept: KeptValues | undefined; readonly commit?: Commit | undefined },
 ): void {
   const row = currentOf(overlay, service);
-  const image = provenImageOf(row);
   beginRevision(
     overlay,
     { ...service, spec: withStopMark(service.spec, row) },
-    { revision: service.status.revision + 1, commit, kept, image, pushed: image && row?.pushed },
+    { revision: service.status.revision + 1, commit, kept, ...imageForRestart(overlay, row) },
   );
 }
 

@@ -15,6 +15,7 @@ import { leaveData } from './binding.ts';
 import { keepImageVolumes } from './image-volumes.ts';
 import { leaveUpdates } from './left-updates.ts';
 import { withCurrentModel } from './models.ts';
+import { withoutKnownTags } from './moved-tags.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withCurrentNetworking } from './ports.ts';
 import { restartDependents } from './restart-with.ts';
@@ -70,7 +71,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   beginRevision(overlay, undone, {
     revision: revision + 1,
     repeats,
-    image: target.image,
+    image: withoutKnownTags(overlay, target),
     pushed: target.pushed,
     kept: target.kept,
     commit: target.commit,

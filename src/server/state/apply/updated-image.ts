@@ -1,17 +1,22 @@
 // Keeps the image that an update has chosen. The nodes still have the earlier one under the tag, and the manifest may name an earlier
 // tag. Either would start on data that the later version has migrated.
 // U1. A manifest that still names the image from before the update stands for the updated one. Once it names another, it decides again.
-// U2. A new revision with the same image name inherits the pin.
+// U2. A new revision with the same image name inherits the pin (inherited-image.ts).
 // U3. A job or a new service of the app that names the same image runs the updated one, too.
 // U4. So does a service that is created again after its deletion, as long as the app has data (left-updates.ts).
+//
+// From level 5 on, the last two also hold for an image that no update has chosen.
 
-import type { Assignment, Job, Service, ServiceSpec } from '../../../model/objects.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import type { RevisionPin } from '../../../model/services/image-pin.ts';
+import type { LeftUpdate } from '../../../model/services/image-pin.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
-import { pinFor } from './image-pin.ts';
+import { pullsAlways } from './image-pin.ts';
+import type { InheritedImage } from './inherited-image.ts';
 import { leftUpdatesOf } from './left-updates.ts';
+import { findPushed } from './stored-images.ts';
 
 /** U1. `row`: the current revision. An edit changes what runs, and says nothing about the manifest. */
 export function withUpdatedImage(
@@ -24,10 +29,6 @@ export function withUpdatedImage(
   if (spec.image === row.spec.image) overlay.putRevision({ ...row, updatedFrom: spec.image });
   return spec.image === row.updatedFrom ? { ...spec, image: row.spec.image } : spec;
 }
-
-/** U2. */
-export const updatedPinOf = (row: RevisionRow | undefined, { image }: ServiceSpec): RevisionPin | undefined =>
-  row?.updatedFrom !== undefined && row.spec.image === image ? row.image : undefined;
 
 /** `updatedFrom` of a new revision. `rows`: the earlier ones. `isRepeated`: it runs the workload of one of them again. */
 export function updatedFromOf(
@@ -45,27 +46,51 @@ export function withoutFindings(status: Service['status']): Service['status'] {
   return withField(status, 'update', Object.keys(update).length === 0 ? undefined : update);
 }
 
-/** U3. The current revision of a service of `owner` that an update has taken from `image`, or to it. */
-function updatedSiblingOf(
+export const isTiedToNode = ({
+  app,
+  volumes,
+  mounts,
+}: Pick<ServiceSpec, 'app' | 'volumes' | 'mounts'>): boolean => (app ?? volumes ?? mounts) !== undefined;
+
+type Named = Pick<ServiceSpec, 'image' | 'container'>;
+
+/** Whether a service or job gets the image of its app even if no update has chosen that. */
+const sharesImage = (overlay: Overlay, spec: Named): boolean =>
+  overlay.level >= versionLevel && !pullsAlways({ spec }) && findPushed(overlay, spec.image) === undefined;
+
+/** U3. The current revision of a service of `owner` that runs the image of `spec`, or that an update has taken from it. */
+export function siblingWithImage(
   overlay: Overlay,
   owner: string | undefined,
-  image: string | undefined,
+  spec: Named,
 ): RevisionRow | undefined {
+  const { image } = spec;
   if (image === undefined || owner === undefined || overlay.level < 4) return undefined;
-  return overlay
+  const rows = overlay
     .services()
     .filter(({ metadata }) => metadata.owner === owner)
-    .flatMap(({ metadata }) => overlay.revisionsOf(metadata.name).at(-1) ?? [])
-    .find((one) => one.updatedFrom !== undefined && [one.updatedFrom, one.spec.image].includes(image));
+    .flatMap(({ metadata }) => overlay.revisionsOf(metadata.name).at(-1) ?? []);
+  const updated = rows.find(
+    (one) => one.updatedFrom !== undefined && [one.updatedFrom, one.spec.image].includes(image),
+  );
+  if (updated !== undefined || !sharesImage(overlay, spec)) return updated;
+  return rows.find((one) => one.spec.image === image && one.image !== undefined && one.pushed === undefined);
 }
 
-/** U3, U4. What the new service `name` runs in place of the image in `spec`. Its own update counts first. */
-export function inheritedUpdateOf(
+interface FirstImage extends InheritedImage {
+  /** In place of the name in the manifest. */
+  readonly name?: string | undefined;
+  readonly updatedFrom?: string | undefined;
+}
+
+/** U3, U4. What the new service `name` runs for the image in `spec`. What it ran before its deletion counts first. */
+export function imageOfNewService(
   overlay: Overlay,
   { name, owner }: { readonly name: string; readonly owner: string },
-  { image, app, volumes, mounts }: ServiceSpec,
-): { readonly image: string | undefined; readonly pin: RevisionPin | undefined } | undefined {
-  if (image === undefined || overlay.level < 4) return undefined;
+  spec: ServiceSpec,
+): FirstImage {
+  const { image } = spec;
+  if (image === undefined || overlay.level < 4) return {};
   // A member that has run on since then may have been updated again, or have gone back with the data.
   const isOutdated = overlay
     .services()
@@ -79,16 +104,23 @@ export function inheritedUpdateOf(
     ? []
     : leftUpdatesOf(overlay, owner).filter((one) => [one.from, one.image].includes(image));
   const own = left.findLast(({ service }) => service === name);
-  const sibling =
-    (app ?? volumes ?? mounts) === undefined ? undefined : updatedSiblingOf(overlay, owner, image);
-  if (own === undefined && sibling !== undefined) return { image: sibling.spec.image, pin: sibling.image };
-  const update = own ?? left.at(-1);
-  return update && { image: update.image, pin: update.pin && { ...update.pin, nodes: {} } };
+  const sibling = isTiedToNode(spec) ? siblingWithImage(overlay, owner, spec) : undefined;
+  if (own === undefined && sibling !== undefined) {
+    const updatedFrom = sibling.updatedFrom === undefined ? undefined : image;
+    return { name: sibling.spec.image, image: sibling.image, followsTag: sibling.followsTag, updatedFrom };
+  }
+  const record = own ?? left.at(-1);
+  return record === undefined ? {} : imageOfRecord(overlay, record, spec);
 }
 
-/** U3. `spec`: of an attempt of `job`. */
-export function withImageOfApp(overlay: Overlay, job: Job, spec: Assignment['spec']): Assignment['spec'] {
-  const row = updatedSiblingOf(overlay, job.metadata.owner, job.spec.image);
-  if (row === undefined) return spec;
-  return { ...spec, workload: { ...spec.workload, image: row.spec.image }, ...pinFor(row, spec.node) };
+function imageOfRecord(
+  overlay: Overlay,
+  { from, image: name, pin, tags }: LeftUpdate,
+  spec: Named,
+): FirstImage {
+  const image = pin && { ...pin, nodes: {}, ...(tags !== undefined && { tags }) };
+  if (overlay.level < versionLevel) return { name, image, updatedFrom: spec.image };
+  const updatedFrom = from === name ? undefined : spec.image;
+  const isPinned = image !== undefined && sharesImage(overlay, spec);
+  return { name, updatedFrom, ...(isPinned && { image, followsTag: true }) };
 }

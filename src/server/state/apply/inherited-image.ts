@@ -1,0 +1,64 @@
+// Decides which image a new revision inherits, so that a service changes its version only when that is asked for.
+//
+// A revision that names the same image keeps the pin. It resolves the name again only for `--pull`, `pull: always` and a pushed image.
+// A user may also have given the tag another image on the node. Only the agent can see that (moved-tags.ts).
+
+import type { ServiceSpec } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { fullImageName } from '../../../model/services/image-name.ts';
+import type { RevisionPin } from '../../../model/services/image-pin.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
+import type { Overlay } from '../overlay.ts';
+import { provenImageOf, pullsAlways } from './image-pin.ts';
+import { withKnownTags } from './moved-tags.ts';
+import { findPushed } from './stored-images.ts';
+
+/** The options of `beginRevision` that choose the image. Without any, the first replica resolves the name. */
+export interface InheritedImage {
+  readonly image?: RevisionPin | undefined;
+  readonly pushed?: RevisionRow['pushed'];
+  readonly pullsImage?: true | undefined;
+  readonly followsTag?: true | undefined;
+}
+
+/** For a revision of the service `name` that has the changed workload `spec`. */
+export function imageForEdit(overlay: Overlay, name: string, spec: ServiceSpec): InheritedImage {
+  const rows = overlay.revisionsOf(name);
+  if (overlay.level < versionLevel) return imageForEditAtLevel4(rows.at(-1), spec);
+  if (spec.image === undefined || pullsAlways({ spec }) || findPushed(overlay, spec.image) !== undefined)
+    return {};
+  // A revision without an image has not run, such as one with a mistyped tag.
+  const known = rows.findLast(({ image }) => image !== undefined);
+  const awaitsPull = rows.some(
+    (row) =>
+      row.revision > (known?.revision ?? 0) && row.pullsImage === true && row.spec.image === spec.image,
+  );
+  if (awaitsPull) return { pullsImage: true };
+  if (known === undefined || known.pushed !== undefined || !namesImageOf(known, spec.image)) return {};
+  return { image: withKnownTags(known), followsTag: true };
+}
+
+/** Only the image that an update has chosen is kept. */
+const imageForEditAtLevel4 = (row: RevisionRow | undefined, { image }: ServiceSpec): InheritedImage =>
+  row?.updatedFrom !== undefined && row.spec.image === image ? { image: row.image } : {};
+
+/**
+ * For a restart of the current revision `row`, or a change of its values. It ignores a tag that a user has moved, unless the rollout
+ * has not succeeded: then that tag may be the fix.
+ */
+export function imageForRestart(overlay: Overlay, row: RevisionRow | undefined): InheritedImage {
+  const image = provenImageOf(row);
+  const proven = { image, pushed: image && row?.pushed };
+  if (overlay.level < versionLevel || row?.spec.image === undefined || row.pushed !== undefined)
+    return proven;
+  const hasFailed = row.result === 'failed' && row.reverts === undefined;
+  const isSettled = image !== undefined && !hasFailed && row.followsTag !== true;
+  return isSettled ? proven : imageForEdit(overlay, row.service, row.spec);
+}
+
+/** A short name may mean a local build, which its full name does not. */
+const namesImageOf = ({ spec, image }: RevisionRow, name: string): boolean =>
+  spec.image === name ||
+  (spec.image !== undefined &&
+    image?.digests.length !== 0 &&
+    fullImageName(spec.image) === fullImageName(name));
