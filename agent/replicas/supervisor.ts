@@ -230,6 +230,7 @@ export class Supervisor {
       this.#changeHealth(unit, assigned);
       this.#changeIsolation(unit, assigned);
       changeNextStart(unit, assigned);
+      changeRestartBar(unit, assigned);
       changeVolumes(unit, assigned);
       addImageMounts(unit, assigned);
       release(unit, assigned);
@@ -918,6 +919,13 @@ function release(unit: Unit, { held, gpus }: Assigned): void {
   if (wasHeld === undefined || held !== undefined) return;
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...(gpus !== undefined && { gpus }) } };
   unit.endHold?.();
+}
+
+/** Like `changeNextStart`. An abort of the rollout lifts the bar. */
+function changeRestartBar(unit: Unit, { mustNotRestart }: Assigned): void {
+  const { mustNotRestart: before, ...assigned } = unit.replica.assigned;
+  if (before === mustNotRestart) return;
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...(mustNotRestart && { mustNotRestart }) } };
 }
 
 /** Like `changeNextStart`. A volume that is not listed any more must not be used. */

@@ -8,6 +8,11 @@ import type { Runtimes } from './runtimes.ts';
 export const imageStep = (runtimes: Runtimes): ReplicaStep => ({
   name: 'image',
   async run({ replica: { assigned }, isWanted, onProgress, waitFor }) {
+    if (assigned.mustNotRestart === true)
+      return failureIf(
+        'IMAGE_FAILED',
+        `a later image has run on its data, so this one does not start again: see \`orion why ${assigned.service}\``,
+      );
     const pull = runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted, (amount) =>
       onProgress(amount && `its image: ${amount}`),
     );

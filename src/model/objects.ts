@@ -613,6 +613,12 @@ const assignmentSchema = z.strictObject({
         .describe(
           'Id of the image that had the tag on its node. If a user has moved the tag, it overrides `pin`.',
         ),
+      mustNotRestart: z
+        .literal(true)
+        .optional()
+        .describe(
+          'A later image has run on its data and has failed. It keeps running, but does not start again.',
+        ),
       pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
       mountRules: mountRulesSchema
         .optional()

@@ -109,6 +109,8 @@ export interface RevisionRow {
   readonly changedValues?: readonly string[];
   /** The indexes on whose data a later revision has run while this one was the last complete one. From level 4 on. */
   readonly laterWriters?: readonly number[];
+  /** Another image has run on its data while it was the last complete one. From level 5 on. */
+  readonly hasLaterImage?: true;
   /** A replica with `restart: on-failure` has run to its end. From level 4 on. */
   readonly hasEnded?: true;
   /** An update has chosen its image, in place of this one of its manifest. From level 4 on, as the next three. */

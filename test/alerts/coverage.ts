@@ -181,7 +181,7 @@ export const coverage: readonly Entry[] = [
      Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
-     Service.fallback.revision Repository.deployments.files Repository.deployments.accepted
+     Service.fallback.revision Service.fallback.appRevision Repository.deployments.files Repository.deployments.accepted
      Event.count Event.firstSeen Event.lastSeen
      Job.runs Job.active Job.lastRun.name Job.lastRun.createdAt Job.lastSuccess Job.bindings Job.volumes Job.disks.name Job.disks.exceptOn Job.appNode
      Job.appNode.reason Job.pushedImage Job.lastImage Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick

@@ -1,9 +1,16 @@
 // An app changes its version only when that is asked for, and no earlier image starts by itself on the data of a later one.
 
 import { describe, expect, test } from 'vitest';
+import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
+import { keptAtOf } from '../../src/features/updates/state/kept-at.ts';
+import { present } from '../../src/lib/assert.ts';
+import { appNamed } from '../../src/model/apps.ts';
 import { listNames } from '../../src/model/capabilities.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { rowsOf } from '../../src/server/state/rows.ts';
+import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import type { Members } from './app-world.ts';
+import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 import { VersionWorld } from './version-world.ts';
 
@@ -221,5 +228,154 @@ describe('a job', () => {
     );
     await world.deployApp(file, options);
     expect([await runJob(world), world.versions('blog')]).toEqual(['a', ['b']]);
+  });
+});
+
+describe('after a later image has failed', () => {
+  const checked = { ports: [{ name: 'http', target: 80 }], health: { ready: { http: '/' } } };
+  const db = { image: 'db:db', ...mounting('data') };
+  /** By where the data of `web` is. */
+  const layouts: Readonly<Record<string, (web: object) => Members>> = {
+    'a volume': (web) => ({ web: { ...checked, ...mounting('data'), ...web } }),
+    'a directory': (web) => ({ web: { ...checked, mounts: [mount], ...web } }),
+    'its database': (web) => ({ db, web: { ...checked, dependsOn: ['db'], ...web } }),
+    nowhere: (web) => ({ db, web: { ...checked, ...web } }),
+  };
+  const withData = ['a volume', 'a directory', 'its database'];
+  const fileOf = (layout: string, web: object): Members => present(layouts[layout], 'it is a layout')(web);
+
+  async function failed(layout: string, web: object = {}, level = 5): Promise<VersionWorld> {
+    const world = new VersionWorld(level);
+    world.broken.add('2');
+    await world.deployApp(fileOf(layout, { image: 'app:1' }));
+    await world.deployApp(fileOf(layout, { image: 'app:2', ...web }));
+    return world;
+  }
+
+  const isReverted = (world: VersionWorld): boolean =>
+    world.lab.state.revisionsOf('web').at(-1)?.reverts !== undefined;
+  const startsOf = (world: VersionWorld): string =>
+    world.starts.filter((one) => one.startsWith('web')).join(' ');
+
+  async function reboot(world: VersionWorld): Promise<void> {
+    await world.pullPlug('n1');
+    world.connect('n1');
+    await world.settle();
+  }
+
+  function hintOf({ lab }: VersionWorld): string | undefined {
+    const [services, nodes] = [[...lab.state.services.values()], [...lab.state.nodes.values()]];
+    return diagnose(lab.service('web'), {
+      services,
+      nodes,
+      jobs: [],
+      assignments: [],
+      events: [],
+      wallMs: lab.time,
+    }).next;
+  }
+
+  test.for(withData)('the earlier one does not start on the data in %s', async (layout) => {
+    const world = await failed(layout);
+    world.newTerm(['n1', 'n2', 'n3']);
+    await world.submit({ kind: 'service.restart', name: 'web' });
+    await world.deployApp(fileOf(layout, { image: 'app:missing' }));
+    await reboot(world);
+    expect(isReverted(world)).toBe(false);
+    expect(startsOf(world)).toMatch(/^web:1( web:2)+$/);
+    await world.deployApp(fileOf(layout, { image: 'app:3' }));
+    expect(world.versions()).toEqual(['3']);
+  });
+
+  test.for<[string, string, object, number?]>([
+    ['the service has no data', 'nowhere', {}],
+    ['the user has asked for that', 'a volume', { rollout: { onFailure: 'revert' } }],
+    ['it has never started', 'a volume', { image: 'app:missing' }],
+    ['the level is 4', 'a volume', {}, 4],
+  ])('the rollout reverts if %s', async ([, layout, web, level]) => {
+    const world = await failed(layout, web, level);
+    expect([isReverted(world), world.versions()]).toEqual([true, ['1']]);
+  });
+
+  test.for(withData)('a failed change of a variable still reverts, with data in %s', async (layout) => {
+    const world = new VersionWorld();
+    world.nodeFault = ({ spec }) =>
+      spec.workload.env['LEVEL'] === 'typo' && spec.held !== true
+        ? { reason: 'CRASH_LOOP', message: 'no such level', exitCode: 1 }
+        : undefined;
+    await world.deployApp(fileOf(layout, {}));
+    await world.deployApp(fileOf(layout, { env: { LEVEL: 'typo' } }));
+    expect([isReverted(world), world.versions()]).toEqual([true, ['1']]);
+  });
+
+  test.for(['a pull', 'a moved tag'])('the same holds for %s', async (cause) => {
+    const world = await installed(fileOf('a volume', { image: 'app:latest' }));
+    world.broken.add('2');
+    if (cause === 'a moved tag') world.tagOn('n1', '2');
+    if (cause === 'a pull') await world.submit(pull);
+    else await world.deployApp(fileOf('a volume', { image: 'app:latest', env: { LEVEL: 'debug' } }));
+    expect([isReverted(world), startsOf(world)]).toEqual([false, 'web:1 web:2']);
+  });
+
+  test('a replica that may have started without a report prevents the revert', async () => {
+    const world = new VersionWorld();
+    const rollout = { deadlineSeconds: 10 };
+    await world.deployApp(fileOf('a volume', { rollout }));
+    const agent = world.agent.bind(world);
+    world.agent = (node) =>
+      !world.rows('web').some(({ spec }) => spec.revision === 2 && spec.held !== true) && agent(node);
+    await world.deployApp(fileOf('a volume', { rollout, image: 'app:2' }));
+    world.run(world.lab.reporting(world.rows('web').at(-1)?.metadata.name ?? '', 'starting'));
+    for (let round = 0; round < 4; round += 1) await world.settle();
+    expect([world.condition('web', 'Progressing'), isReverted(world)]).toEqual([
+      expect.stringMatching(/^False DeadlineExceeded/),
+      false,
+    ]);
+  });
+
+  test('an earlier replica serves on, but is barred from a restart until a user aborts the rollout', async () => {
+    const world = await failed('its database');
+    const bars = (): unknown[] => world.running('web').map(({ spec }) => spec.mustNotRestart);
+    expect([world.versions(), bars()]).toEqual([['1'], [true]]);
+    await world.submit({ kind: 'service.rollout', name: 'web', action: 'abort' });
+    expect([startsOf(world), bars()]).toEqual(['web:1 web:2', [undefined]]);
+  });
+
+  test('a failed migration in a step keeps the earlier image from its database', async () => {
+    const file = (image: string): Members => ({
+      db,
+      migrate: { image, restart: 'never', dependsOn: ['db'] },
+      web: { image, dependsOn: ['migrate'] },
+    });
+    const world = new VersionWorld();
+    await world.deployApp(file('app:1'));
+    await world.exit('migrate');
+    await world.deployApp(file('app:2'));
+    await world.exit('migrate', 1);
+    await reboot(world);
+    expect([world.where(), startsOf(world)]).toEqual([['db@n1'], 'web:1']);
+    expect(hintOf(world)).toMatch(/--with-data/);
+  });
+
+  test('the hint returns to the last good image and to the data from before the first one that ran', async () => {
+    const file = (image: string, db = 'db:db'): Members => ({
+      web: { image, ...mounting('data') },
+      db: { image: db },
+    });
+    const world = new VersionWorld();
+    world.broken.add('2').add('3');
+    for (const next of [
+      file('app:1'),
+      file('app:1', 'db:next'),
+      ...['missing', '2', '3'].map((tag) => file(`app:${tag}`, 'db:next')),
+    ])
+      await world.deployApp(next);
+    const [, revision] =
+      /`orion rollout undo app\/shop --to-revision (\d+) --with-data`/.exec(hintOf(world) ?? '') ?? [];
+    const { state } = world.lab;
+    const app = present(appNamed('shop', [...state.services.values()]), 'it runs');
+    const plan = planUndo(app, state, Number(revision));
+    expect(plan).toMatchObject({ targets: [{ service: 'web', revision: 1 }] });
+    expect(keptAtOf(app, rowsOf(state), Number(revision) + 1)).toBe(state.revisionsOf('web')[2]?.time);
   });
 });

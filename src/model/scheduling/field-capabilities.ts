@@ -24,6 +24,7 @@ const fieldCapabilities = {
   pullsImage: 'level3',
   fallbackImage: 'level5',
   knownTag: 'level5',
+  mustNotRestart: 'level5',
 } as const satisfies Record<string, Capability>;
 
 /**

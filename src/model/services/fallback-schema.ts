@@ -9,6 +9,12 @@ export const fallbackSchema = z
       .literal(true)
       .optional()
       .describe('A later revision has run on the data of a replica, so that one does not start with it.'),
+    appRevision: z
+      .int()
+      .optional()
+      .describe(
+        'A later image has run on its volumes. An undo with data to this revision of its app restores both.',
+      ),
     failure: z
       .strictObject({
         replica: z.string().describe('The assignment. It may be gone.'),

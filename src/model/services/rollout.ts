@@ -6,6 +6,7 @@
 // R3. Only the Progressing condition decides whether a rollout has failed. The result of the revision is recorded from
 //     it, so all readers see a failure at the same time.
 
+import { appNameOf } from '../apps.ts';
 import { listsCapability } from '../capabilities.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
 import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
@@ -41,6 +42,8 @@ export interface Rollout {
   readonly failed: readonly FailedReplica[];
   /** Why the reverted revision failed: a replica's message, with its last lines of output. */
   readonly reverted?: string;
+  /** The command that goes back with the data, if a later image has run on it. */
+  readonly undoWithData?: string;
 }
 
 /** `assignments` must include all with the service's name. Others are ignored. */
@@ -50,6 +53,7 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
   const current = own.filter((one) => holdsSlot(one) && one.spec.revision === status.revision);
   const wanted = current.filter((one) => isAskedFor(service, one.spec));
   const failed = wanted.filter(hasFailed).map(failureOf);
+  const undoWithData = undoWithDataOf(service);
   return {
     service: metadata.name,
     revision: status.revision,
@@ -59,7 +63,16 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
     ready: status.ready,
     old: own.length - wanted.length,
     failed,
+    ...(undoWithData !== undefined && { undoWithData }),
   };
+}
+
+/** The command that restores the images and the data from before a failed rollout. Undefined if no later image has run on volumes. */
+export function undoWithDataOf(service: Service): string | undefined {
+  const { appRevision } = service.status.fallback ?? {};
+  return appRevision === undefined
+    ? undefined
+    : `orion rollout undo app/${appNameOf(service)} --to-revision ${appRevision} --with-data`;
 }
 
 /** Complete once no replica runs on a node that is not down. */

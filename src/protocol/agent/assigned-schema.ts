@@ -74,6 +74,8 @@ export const assignedSchema = z.strictObject({
   fallbackImage: imageIdSchema.optional(),
   /** Only to agents with `level5`: if a user has given the tag another image than this one, that runs in place of `pin`. */
   knownTag: taggedSchema.optional(),
+  /** Only to agents with `level5`: a later image has run on its data. It may be added and removed while the replica runs. */
+  mustNotRestart: z.literal(true).optional(),
   /** Only to agents with `level3`: fetch and build, but do not start it. `gpus` comes with the release. */
   held: z.literal(true).optional(),
 });

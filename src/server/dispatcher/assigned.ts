@@ -44,6 +44,7 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
       old?.spec.leaseSeconds === now.spec.leaseSeconds;
     const startsAlike =
       old?.spec.pin === now.spec.pin &&
+      old?.spec.mustNotRestart === now.spec.mustNotRestart &&
       old?.spec.storedImage === now.spec.storedImage &&
       old?.spec.buildFailure === now.spec.buildFailure &&
       old?.spec.volumes === now.spec.volumes &&
@@ -85,6 +86,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(pullsImage !== undefined && { pullsImage }),
     ...(spec.fallbackImage !== undefined && { fallbackImage: spec.fallbackImage }),
     ...(spec.knownTag !== undefined && { knownTag: spec.knownTag }),
+    ...(spec.mustNotRestart !== undefined && { mustNotRestart: spec.mustNotRestart }),
     ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
     ...(mountRules !== undefined && { mountRules }),

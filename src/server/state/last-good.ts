@@ -15,6 +15,7 @@ import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import { withCommit } from './apply/commit.ts';
 import { withPushed } from './apply/stored-images.ts';
+import { dataDependenciesOf } from './later-images.ts';
 import type { Rows } from './rows.ts';
 import { withField } from './with-field.ts';
 
@@ -41,10 +42,12 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const unrecorded = revisions.filter(
     (one) => one.revision > row.revision && (one.level ?? 0) < 4 && !repeats(one, row),
   );
+  const hasNewerDependency = row.hasLaterImage === true && dataDependenciesOf(row.spec, rows).length > 0;
   return {
     service: earlier,
     isRepeated: repeats(current, row),
     hasNewerData: (index) =>
+      hasNewerDependency ||
       laterWriters.some((writer) => haveSameData(earlier, writer, index)) ||
       unrecorded.some(({ spec }) => (commonData(row.spec, spec) ?? bindingOf(earlier, index)) !== undefined),
   };

@@ -4,6 +4,7 @@ import type { Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { machineOutOfMemory } from '../../model/services/oom.ts';
 import { networkFaultPrefix, type ReplicaReason } from '../../model/services/replica.ts';
+import { undoWithDataOf } from '../../model/services/rollout.ts';
 import { type Failure, isExit } from './failure.ts';
 
 const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
@@ -47,12 +48,18 @@ export function stepAfter(failure: Failure): string | undefined {
 }
 
 /** The choices when the last complete `revision` of a failed rollout does not start by itself. */
-export function stepWithNewerData({ metadata: { name }, spec, status }: Service, revision: number): string {
+export function stepWithNewerData(service: Service, revision: number): string {
+  const { spec, status } = service;
+  const { name } = service.metadata;
+  const why = `Revision ${revision} does not start by itself, because a later one has run on its data and may have migrated it.`;
+  const undo = undoWithDataOf(service);
+  if (undo !== undefined)
+    return `${why} Deploy a fix, or go back with \`${undo}\`. Without its last flag, the earlier image starts on the present data.`;
   const volume = status.volumes?.[0]?.name;
   // Another revision of the service alone would wait for the same failed dependency.
   const isBlocked = spec.app !== undefined && status.fallback?.failure === undefined;
   return [
-    `Revision ${revision} does not start by itself, because a later one has run on its data and may have migrated it.`,
+    why,
     isBlocked
       ? `Deploy a fix, or go back with \`orion rollout undo app/${spec.app}\`.`
       : `Deploy a fix, try again with \`orion restart ${name}\`, or go back with \`orion rollout undo ${name} --to-revision ${revision}\`.`,

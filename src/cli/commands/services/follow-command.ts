@@ -156,7 +156,7 @@ function failureHints(failed: readonly (readonly [string, Rollout | undefined])[
     .flatMap(([name, rollout]) => [
       `  logs: orion logs ${name}; why: orion why ${name}`,
       ...(rollout !== undefined && rollout.revision > 1 && rollout.reverted === undefined
-        ? [`  back: orion rollout undo ${name}`]
+        ? [`  back: ${rollout.undoWithData ?? `orion rollout undo ${name}`}`]
         : []),
     ])
     .join('\n');

@@ -1,12 +1,23 @@
 // Names the data that was kept before a change of an app. Kept data records this time as its `rollout`.
 
 import type { AppMembers } from '../../../model/apps.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 
 /** `since`: the log index of the earliest change that is undone. Undefined if no revision is that recent. */
 export function keptAtOf({ services }: AppMembers, rows: Rows, since: number): string | undefined {
   const [first] = services
-    .flatMap(({ metadata }) => rows.revisionsOf(metadata.name).find(({ index }) => index >= since) ?? [])
+    .flatMap(({ metadata }) => firstToRun(rows, metadata.name, since) ?? [])
     .toSorted((a, b) => a.index - b.index);
   return first?.keptAt ?? first?.time;
+}
+
+/** Nothing is kept for a revision that was replaced before it got its image, such as one with a mistyped tag. */
+function firstToRun(rows: Rows, service: string, since: number): RevisionRow | undefined {
+  const later = rows.revisionsOf(service).filter(({ index }) => index >= since);
+  if (rows.level < versionLevel) return later[0];
+  const hasRun = ({ spec, image, result }: RevisionRow): boolean =>
+    spec.runtime !== 'container' || image !== undefined || result === 'complete';
+  return later.find(hasRun) ?? later[0];
 }

@@ -79,6 +79,7 @@ function revisionView(row: RevisionRow): RevisionView {
     overridesImageSignal: _overrides,
     kept: _kept,
     laterWriters: _writers,
+    hasLaterImage: _hasLaterImage,
     hasEnded: _hasEnded,
     isUntried: _isUntried,
     updatedFrom: _updatedFrom,

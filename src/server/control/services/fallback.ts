@@ -17,6 +17,7 @@ import { isRecreated, mustEndFirst, runsAlone } from '../../../model/services/re
 import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { type LastGood, lastGoodOf } from '../../state/last-good.ts';
+import { revisionWithData } from '../../state/later-images.ts';
 import { rowsOf } from '../../state/rows.ts';
 import { same } from '../../state/same.ts';
 import { type ControlCommand, creation, rolloutKey, stopping } from '../plan.ts';
@@ -57,9 +58,11 @@ function fallbackOf(situation: Situation, { retried = [], isBlocked }: Findings)
   if (good === undefined) return undefined;
   const failure = good.isRepeated ? undefined : failureOf(situation, retried);
   if (failure === undefined && isBlocked !== true && situation.rollout.hold !== 'paused') return undefined;
+  const appRevision = revisionWithData(situation.service, rowsOf(situation.view));
   return {
     revision: good.service.status.revision,
     ...(indexesOf(situation.service).some(good.hasNewerData) && { hasNewerData: true }),
+    ...(appRevision !== undefined && { appRevision }),
     ...(failure !== undefined && { failure }),
   };
 }

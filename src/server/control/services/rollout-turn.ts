@@ -3,11 +3,14 @@
 // T1. A failed rollout reverts to the last complete revision if its rules say so, and if the cluster can
 //     still run that one.
 // T2. It reverts once: a failed revert stops where it is. So does a paused rollout.
-// T3. It never reverts an update, whose way back includes the data.
+// T3. It never reverts an update, whose way back includes the data. Nor does it revert by default to an image whose data a
+//     later one may have migrated.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isBeforeUpdate, revertTarget } from '../../../model/services/revert.ts';
 import { isHeldByUpdate } from '../../../model/services/updates.ts';
+import { isRevertBarred } from '../../state/later-images.ts';
+import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import { type RolloutCommand, rolloutKey } from '../plan.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
@@ -18,7 +21,7 @@ interface Turning {
   readonly rollout: RolloutProgress;
   /** New replicas that have failed permanently. */
   readonly failed: readonly Assignment[];
-  readonly view: Pick<View, 'level' | 'revisionsOf' | 'table'>;
+  readonly view: View;
 }
 
 /** Undefined if the rollout needs neither a revert nor a promotion. */
@@ -39,6 +42,7 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   });
   if (!('kind' in target)) return undefined;
   if (isHeldByUpdate(service) || isBeforeUpdate(target, revisions)) return undefined; // T3
+  if (isRevertBarred(service, target, rowsOf(view))) return undefined; // T3
   return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
 }
 

@@ -5,13 +5,14 @@ import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import { crashesAfter } from '../../../model/services/crashes.ts';
 import { isCompleted, isEnded, isInterrupted, isLive, isReady } from '../../../model/services/replica.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
 import { recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { recordJobImage } from './job-image.ts';
-import { maybeRecordWriter } from './later-writers.ts';
+import { maybeRecordWriter, recordLaterImage } from './later-writers.ts';
 import { recordTag } from './moved-tags.ts';
 import type { CommandOf } from './validate.ts';
 
@@ -25,6 +26,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     bindReported(overlay, reported);
     if (isAttempt(assignment)) {
       recordJobImage(overlay, assignment, report);
+      if (overlay.level >= versionLevel && report.image !== undefined) recordLaterImage(overlay, reported);
       reportAttempt(overlay, reported, report);
       continue;
     }

@@ -1,33 +1,32 @@
 // Records in the last complete revision of a service that a later version has run on its data (G2 of last-good.ts): a later revision
-// of the service, or a member of its app that is part of the same update and writes to the same data.
+// of the service, or a member of its app that is part of the same update and writes to the same data. From level 5 on, it
+// also records whether that version had another image (../later-images.ts).
 
+import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
-import { dataMountsOf, keptVolumesOf, sharedMountsOf, sharesMount } from '../../../model/services/binding.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
-import { isHeld, type ReplicaReason } from '../../../model/services/replica.ts';
-import { isGood } from '../../../model/services/revert.ts';
-import { volumeNamesOf, writesVolume } from '../../../model/services/volumes.ts';
+import { isGood, originOf } from '../../../model/services/revert.ts';
+import { changesImage, versionLevel } from '../../../model/services/same-image.ts';
 import { repeats } from '../last-good.ts';
+import {
+  dataDependenciesOf,
+  mayHaveStarted,
+  migratesOwnData,
+  runsOtherImage,
+  writesDataOf,
+  writesOwnData,
+} from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
-
-/** Failures that come before a replica runs anything. */
-const beforeStart: ReadonlySet<string | undefined> = new Set<ReplicaReason>([
-  'IMAGE_FAILED',
-  'BUILD_FAILED',
-  'SOURCE_FAILED',
-  'FETCH_FAILED',
-  'KEEP_FAILED',
-  'VOLUME_MISSING',
-]);
 
 /** `isLost`: its node is down, so it may have started without a report. */
 export function maybeRecordWriter(overlay: Overlay, replica: Assignment, isLost = false): void {
   const { spec, status } = replica;
-  if (overlay.level < 4 || isHeld(replica) || beforeStart.has(status.reason)) return;
+  if (overlay.level < 4 || !mayHaveStarted(replica)) return;
   // No report shows that `beforeStart` has begun.
   if (!isLost && (status.startedAt ?? status.exitCode ?? status.data ?? spec.hooks) === undefined) return;
+  if (overlay.level >= versionLevel) recordLaterImage(overlay, replica);
   recordInOwnService(overlay, replica);
   const { app, mounts, volumes } = spec.workload;
   if (app === undefined || (mounts ?? volumes) === undefined) return;
@@ -36,13 +35,12 @@ export function maybeRecordWriter(overlay: Overlay, replica: Assignment, isLost 
 }
 
 function recordInOwnService(overlay: Overlay, replica: Assignment): void {
-  const { spec, status } = replica;
+  const { spec } = replica;
   const revisions = overlay.revisionsOf(spec.service);
   const row = revisions.findLast(isGood);
   if (row?.serviceUid !== spec.serviceUid || row.revision >= spec.revision) return;
   if (revisions.some((one) => one.revision === spec.revision && repeats(one, row))) return;
-  const keepsImageVolume = status.data !== undefined && keptVolumesOf(row.spec, status.data).length > 0;
-  if (keepsImageVolume || writesDataOf(row, replica)) addWriters(overlay, row, [spec.index]);
+  if (writesOwnData(row, replica)) addWriters(overlay, row, [spec.index]);
 }
 
 /** Only a step, or a program with the member's new image, counts. Others, such as a web server in front, migrate nothing. */
@@ -57,17 +55,50 @@ function recordInMember(overlay: Overlay, member: Service, replica: Assignment):
     addWriters(overlay, row, indexesOf(member));
 }
 
+/** Marks the last good revision of each service on whose data `replica` runs a later image. It may be the attempt of a job. */
+export function recordLaterImage(overlay: Overlay, replica: Assignment): void {
+  const { service: name, workload } = replica.spec;
+  const members =
+    workload.app === undefined
+      ? [overlay.get('service', name) ?? []].flat()
+      : overlay.membersOf(workload.app);
+  for (const member of members) {
+    const good = overlay.revisionsOf(member.metadata.name).findLast(isGood);
+    if (good === undefined || good.revision === member.status.revision || good.hasLaterImage === true)
+      continue;
+    if (member.metadata.name === name) {
+      if (migratesOwnData(good, replica, overlay)) overlay.putRevision({ ...good, hasLaterImage: true });
+    } else if (isPartOfChange(overlay, good, replica) && sharesDataWith(overlay, good, replica)) {
+      overlay.putRevision({ ...good, hasLaterImage: true, laterWriters: indexesOf(member) });
+    }
+  }
+}
+
+/** Whether `replica`, of another member, has the new image of the service of `good`, or is a step that came with that image. */
+function isPartOfChange(overlay: Overlay, good: RevisionRow, replica: Assignment): boolean {
+  const { workload } = replica.spec;
+  const changes = overlay
+    .revisionsOf(good.service)
+    .filter((row) => originOf(row) > good.revision && changesImage(good, row));
+  if (changes.some(({ spec }) => spec.image === workload.image) && runsOtherImage(good, replica)) return true;
+  return isStep(workload) && changes.some(({ index }) => firstIndexOf(overlay, replica) >= index);
+}
+
+function sharesDataWith(overlay: Overlay, good: RevisionRow, replica: Assignment): boolean {
+  const { service: name } = replica.spec;
+  const { spec = {} } = overlay.get('service', name) ?? overlay.get('job', jobNameOf(name) ?? '') ?? {};
+  const reached = [name, ...dataDependenciesOf(spec, overlay)];
+  return (
+    writesDataOf(good, replica) || dataDependenciesOf(good.spec, overlay).some((one) => reached.includes(one))
+  );
+}
+
 /** The log index at which the version that the replica runs was first deployed, or 0 if that revision is no longer kept. */
 function firstIndexOf(overlay: Overlay, { spec }: Assignment): number {
   const revisions = overlay.revisionsOf(spec.service);
   const origin = revisions.find(({ revision }) => revision === spec.revision)?.repeats ?? spec.revision;
   return revisions.find(({ revision }) => revision === origin)?.index ?? 0;
 }
-
-const writesDataOf = (row: RevisionRow, { spec, status }: Assignment): boolean =>
-  sharesMount(row.spec, status.data ?? { mounts: dataMountsOf(spec.workload) }) ||
-  sharedMountsOf(row.spec).some((source) => sharedMountsOf(spec.workload).includes(source)) ||
-  volumeNamesOf(row.spec).some((name) => writesVolume(spec.workload, name));
 
 function addWriters(overlay: Overlay, row: RevisionRow, indexes: readonly number[]): void {
   const { laterWriters = [] } = row;

@@ -13,9 +13,11 @@ import type { Reason } from '../../../model/refusals/reason.ts';
 import { gpuCountOf } from '../../../model/scheduling/gpus.ts';
 import { revertOf } from '../../../model/services/progress.ts';
 import { holdsSlot, isLive, isReady } from '../../../model/services/replica.ts';
-import { revertTarget } from '../../../model/services/revert.ts';
+import { isGood, revertTarget } from '../../../model/services/revert.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import { withConditions } from '../conditions.ts';
+import { lastGoodOf } from '../last-good.ts';
+import { isRevertBarred } from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { updateSupervision } from './assignment.ts';
@@ -101,7 +103,22 @@ export function setFallback(overlay: Overlay, command: CommandOf<'rollout.fallba
   const service = plannedService(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   overlay.put('service', { ...service, status: withField(service.status, 'fallback', command.fallback) });
+  if (command.fallback?.hasNewerData === true && service.status.rollout?.paused !== true)
+    barRestarts(overlay, service);
   return { kind: 'done' };
+}
+
+/** Replicas whose data a later image has changed keep running after its rollout has failed, but must not start again. */
+function barRestarts(overlay: Overlay, service: Service): void {
+  const { name, uid } = service.metadata;
+  const row = overlay.revisionsOf(name).findLast(isGood);
+  const good = row?.hasLaterImage === true ? lastGoodOf(service, overlay) : undefined;
+  if (row === undefined || good === undefined) return;
+  for (const replica of overlay.assignmentsOfService(name)) {
+    const { spec } = replica;
+    if (spec.serviceUid === uid && spec.revision <= row.revision && good.hasNewerData(spec.index))
+      overlay.put('assignment', { ...replica, spec: { ...spec, mustNotRestart: true } });
+  }
 }
 
 export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.revert'>): ApplyResult {
@@ -111,6 +128,7 @@ export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.reve
   if (!('kind' in target) || target.revision !== command.target) {
     return stale(`the revisions of service "${command.service}" have changed`);
   }
+  if (isRevertBarred(service, target, overlay)) return stale('a later image may have run on its data');
   return revert(overlay, service, { target, message: command.message });
 }
 
@@ -195,7 +213,8 @@ function takeOver(overlay: Overlay, service: Service, target: RevisionRow): void
   }
   for (const row of [...chosen.values()].flat()) {
     const pin = pinFor(currentOf(overlay, service), row.spec.node);
-    overlay.put('assignment', { ...row, spec: { ...row.spec, ...pin, revision: status.revision } });
+    const { mustNotRestart: _mustNotRestart, ...adopted } = row.spec;
+    overlay.put('assignment', { ...row, spec: { ...adopted, ...pin, revision: status.revision } });
   }
 }
 

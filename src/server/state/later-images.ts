@@ -1,0 +1,124 @@
+// Finds out whether a later image has run on the data of a service, and may have migrated it. Apply and the controllers share it.
+//
+// The data of a service is what it mounts. In an app, it is also that of the members that it depends on, such as its database.
+
+import { appNameOf } from '../../model/apps.ts';
+import type { Assignment, Service, ServiceSpec, Workload } from '../../model/objects.ts';
+import type { RevisionRow } from '../../model/records.ts';
+import {
+  dataMountsOf,
+  keptVolumesOf,
+  sharedMountsOf,
+  sharesMount,
+  usesData,
+} from '../../model/services/binding.ts';
+import { isStep } from '../../model/services/dependencies.ts';
+import { isHeld, isLive, type ReplicaReason } from '../../model/services/replica.ts';
+import { isGood, originOf } from '../../model/services/revert.ts';
+import { isSameImage, versionLevel } from '../../model/services/same-image.ts';
+import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { builtImageName } from './apply/built-images.ts';
+import type { Rows } from './rows.ts';
+
+/** Failures that come before a replica runs anything. */
+const beforeStart: ReadonlySet<string | undefined> = new Set<ReplicaReason>([
+  'IMAGE_FAILED',
+  'BUILD_FAILED',
+  'SOURCE_FAILED',
+  'FETCH_FAILED',
+  'KEEP_FAILED',
+  'VOLUME_MISSING',
+]);
+
+/** False while it is held, and after a failure that comes before its hook and its program. */
+export const mayHaveStarted = (replica: Assignment): boolean =>
+  !isHeld(replica) && !beforeStart.has(replica.status.reason);
+
+/** Whether `replica` writes to a volume or directory of the revision `row`. */
+export const writesDataOf = (row: RevisionRow, { spec, status }: Assignment): boolean =>
+  sharesMount(row.spec, status.data ?? { mounts: dataMountsOf(spec.workload) }) ||
+  sharedMountsOf(row.spec).some((source) => sharedMountsOf(spec.workload).includes(source)) ||
+  volumeNamesOf(row.spec).some((name) => writesVolume(spec.workload, name));
+
+/** As `writesDataOf`, for a replica of the same service, which also gets the volumes of its image. */
+export const writesOwnData = (row: RevisionRow, replica: Assignment): boolean =>
+  writesDataOf(row, replica) ||
+  (replica.status.data !== undefined && keptVolumesOf(row.spec, replica.status.data).length > 0);
+
+/** The names of the members with data that `spec` depends on, directly or through steps. */
+export function dataDependenciesOf(
+  { app, dependsOn }: Pick<ServiceSpec, 'app' | 'dependsOn'>,
+  rows: Rows,
+): readonly string[] {
+  const names = new Set(app === undefined ? [] : dependsOn);
+  const found: string[] = [];
+  for (const name of names) {
+    const member = rows.get('service', name);
+    if (member === undefined || member.spec.app !== app) continue;
+    if (isStep(member.spec)) for (const next of member.spec.dependsOn ?? []) names.add(next);
+    else if (hasData(member)) found.push(name);
+  }
+  return found;
+}
+
+const hasData = ({ spec, status }: Service): boolean =>
+  volumeNamesOf(spec).some((name) => writesVolume(spec, name)) ||
+  dataMountsOf(spec).length + sharedMountsOf(spec).length > 0 ||
+  status.bindings?.some((one) => usesData(spec, one)) === true;
+
+/** Whether `replica` runs another image than the revision `row`, or may. A process has no image. */
+export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment): boolean {
+  const { workload, storedImage } = spec;
+  if (workload.image === undefined) return false;
+  const image = status.image ?? spec.pin;
+  if (image !== undefined && row.image !== undefined) return !isSameImage(row.image, image);
+  if (workload.image !== (builtImageName(row.spec) ?? row.spec.image)) return true;
+  if (storedImage === undefined || workload.dockerfile !== undefined) return pulls(spec.pullsImage, workload);
+  return row.pushed?.some(({ config }) => config.digest === storedImage.config.digest) !== true;
+}
+
+const pulls = (pullsImage: true | undefined, { container }: Workload): boolean =>
+  pullsImage === true || container?.pull === 'always';
+
+/** Whether `replica` runs a later image on the data of `good`, a revision of its own service. An undo runs an earlier one. */
+export function migratesOwnData(good: RevisionRow, replica: Assignment, rows: Rows): boolean {
+  const { service, serviceUid, revision } = replica.spec;
+  const own = rows.revisionsOf(service).find((row) => row.revision === revision);
+  if (serviceUid !== good.serviceUid || revision <= good.revision) return false;
+  if ((own !== undefined && originOf(own) < originOf(good)) || !runsOtherImage(good, replica)) return false;
+  return writesOwnData(good, replica) || dataDependenciesOf(good.spec, rows).length > 0;
+}
+
+/**
+ * Whether a revert of `service` to `target` would start an earlier image on the data of a later one, without a user having asked for
+ * that with `onFailure: revert`. A replica that is free to start counts before its first report.
+ */
+export function isRevertBarred(service: Service, target: RevisionRow, rows: Rows): boolean {
+  if (rows.level < versionLevel || service.spec.rollout?.onFailure === 'revert') return false;
+  return (
+    target.hasLaterImage === true ||
+    rows
+      .assignmentsOfService(service.metadata.name)
+      .some((one) => isLive(one) && mayHaveStarted(one) && migratesOwnData(target, one, rows))
+  );
+}
+
+/**
+ * The revision of its app to which an undo with data takes `service` after a later image has failed. That is the log index of the app's
+ * last revision before the change. Undefined if no later image has run, or the app has no volume.
+ */
+export function revisionWithData(service: Service, rows: Rows): number | undefined {
+  const revisions = rows.revisionsOf(service.metadata.name);
+  const good = revisions.findLast(isGood);
+  if (good?.hasLaterImage !== true) return undefined;
+  const later = revisions.filter(({ revision }) => revision > good.revision);
+  const change = later.find((row) => originOf(row) !== originOf(good));
+  // An undo has nothing to return to.
+  if (originOf(later.at(-1) ?? good) === originOf(good)) return undefined;
+  const members = rows.all('service').filter((one) => appNameOf(one) === appNameOf(service));
+  if (change === undefined || members.every(({ spec }) => spec.volumes === undefined)) return undefined;
+  const indexes = members.flatMap(({ metadata }) =>
+    rows.revisionsOf(metadata.name).map(({ index }) => index),
+  );
+  return Math.max(...indexes.filter((index) => index < change.index));
+}
