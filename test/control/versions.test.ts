@@ -371,7 +371,7 @@ describe('after a later image has failed', () => {
     ])
       await world.deployApp(next);
     const [, revision] =
-      /`orion rollout undo app\/shop --to-revision (\d+) --with-data`/.exec(hintOf(world) ?? '') ?? [];
+      /`orion rollout undo app\/shop --with-data --to-revision (\d+)`/.exec(hintOf(world) ?? '') ?? [];
     const { state } = world.lab;
     const app = present(appNamed('shop', [...state.services.values()]), 'it runs');
     const plan = planUndo(app, state, Number(revision));

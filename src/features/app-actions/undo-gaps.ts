@@ -25,7 +25,12 @@ export function undoWarnings(view: View, app: AppMembers, plan: UndoPlan): reado
 }
 
 /** Throws CONFLICT if a later apply began no revision. The user would mean that one, and get an earlier change undone. */
-export function assertLastChange(view: View, app: AppMembers, { since }: UndoPlan): void {
+export function assertLastChange(
+  view: View,
+  app: AppMembers,
+  { since }: UndoPlan,
+  { withData = false } = {},
+): void {
   const rows = app.services.flatMap(({ metadata }) => view.revisionsOf(metadata.name));
   const later = appliesSince(view, app, since + 1).find(
     (one) => changesIn(one).length > 0 && !rows.some((row) => row.index === one.index && !row.repeats),
@@ -35,7 +40,7 @@ export function assertLastChange(view: View, app: AppMembers, { since }: UndoPla
   throw new OrionError(
     'CONFLICT',
     `The last change of "${app.name}" made no revision (${changesIn(later).map(textOf).join(', ')}): apply the earlier manifest to undo it. ` +
-      `To undo the change before it: \`orion rollout undo app/${app.name} --to-revision ${before}\`.`,
+      `To undo the change before it: \`orion rollout undo app/${app.name}${withData ? ' --with-data' : ''} --to-revision ${before}\`.`,
   );
 }
 

@@ -5,6 +5,7 @@ import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
+import { versionLevel } from '../../model/services/same-image.ts';
 import type { UpdateResult, UpdateRun } from '../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -15,6 +16,7 @@ import { stopService } from '../../server/state/apply/stopping.ts';
 import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { appRevisionBefore } from '../app-actions/state/undo-plan.ts';
 import { repeatEdits } from './apply-edits.ts';
 import { changeRun, membersOf, putUpdate } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
@@ -169,7 +171,7 @@ function giveUp(
   { step, isUndo, failure, noReturn, keptAt }: UpdateRun,
   { message, isRejected, staysStopped }: Omit<CommandOf<'update.fail'>, 'kind' | 'fence' | 'id' | 'step'>,
 ): void {
-  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}\``;
+  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}${revisionFlagOf(overlay, app)}\``;
   const images = imagesOf(app);
   if (step !== 'starting' && staysStopped !== true) startApp(overlay, app);
   if (staysStopped === true) leaveStopped(overlay, app);
@@ -196,6 +198,17 @@ function giveUp(
       'failed',
       `${images} failed, and so did the restore (${message}); ${undo} tries again: ${failure}`,
     );
+}
+
+/** Names the revision of the app from before the update. Otherwise an undo would only take back an edit that has followed. */
+function revisionFlagOf(overlay: Overlay, app: AppMembers): string {
+  const indexes = app.services.flatMap((service) => {
+    const { image, returnsTo = Infinity } = activeUpdate(service) ?? {};
+    const switched = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision > returnsTo);
+    return image === undefined ? [] : (switched?.index ?? []);
+  });
+  if (overlay.level < versionLevel || indexes.length === 0) return '';
+  return ` --to-revision ${appRevisionBefore(app, overlay, Math.min(...indexes))}`;
 }
 
 const reasons: Readonly<Record<UpdateResult['outcome'], string>> = {

@@ -5,6 +5,7 @@ import type { ApplyResult } from '../../model/command.ts';
 import { blockingHold } from '../../model/holds/admission.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isReady } from '../../model/services/replica.ts';
+import { versionLevel } from '../../model/services/same-image.ts';
 import { activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
@@ -15,7 +16,8 @@ import { noteEdits } from './apply-edits.ts';
 import { changeRun, putUpdate } from './apply-run.ts';
 import { advance, fail, refusedReturn, stopApp } from './apply-steps.ts';
 import type { UpdateCommand } from './schema.ts';
-import { appIn, exposureOf, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
+import { exposureOf } from './state/exposure.ts';
+import { appIn, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
 import { keptAtOf } from './state/kept-at.ts';
 import { updateRoles } from './state/roles.ts';
 
@@ -130,13 +132,19 @@ function recordServing(overlay: Overlay): void {
     if (service === undefined || run === undefined || run.noReturn !== undefined) return undefined;
     const hasNewImages =
       run.step === 'starting' ? run.isUndo !== true : run.step === 'stopping' && run.failure !== undefined;
-    const exposure = hasNewImages && replica.spec.desired === 'running' ? exposureOf(service) : undefined;
+    const exposure =
+      hasNewImages && replica.spec.desired === 'running' ? exposureOf(service, overlay) : undefined;
     return exposure === 'placed' || (exposure === 'ready' && isReady(replica)) ? service : undefined;
   };
   const mayHaveChanged = (): boolean =>
     overlay.changes('assignment', (one) => serverOf(one)?.metadata.name) ||
-    overlay.changes('service', (one) => activeUpdate(one) && exposureOf(one));
-  if (overlay.level < 4 || !mayHaveChanged()) return;
+    overlay.changes('service', (one) => activeUpdate(one) && exposureOf(one, overlay));
+  // From level 5 on, a route or another app may bring a client.
+  const mayHaveClient = (): boolean =>
+    overlay.level >= versionLevel &&
+    (['route', 'service', 'job'] as const).some((table) => overlay.changes(table, ({ spec }) => spec)) &&
+    overlay.services().some(activeUpdate);
+  if (overlay.level < 4 || !(mayHaveChanged() || mayHaveClient())) return;
   for (const replica of overlay.all('assignment')) {
     const service = serverOf(replica);
     const app = service && appIn(overlay, appNameOf(service));

@@ -189,7 +189,7 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
   const [rows, app] = [rowsOf(view), appNamedIn(view, name)];
   const plan = planUndo(app, view, revision);
   if (!('targets' in plan)) throw new OrionError('CONFLICT', renderReason(plan));
-  if (revision === undefined) assertLastChange(view, app, plan);
+  if (revision === undefined) assertLastChange(view, app, plan, { withData: true });
   const refusal = (obstacle: string): OrionError =>
     new OrionError(
       'CONFLICT',

@@ -70,9 +70,8 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
 /** The command that restores the images and the data from before a failed rollout. Undefined if no later image has run on volumes. */
 export function undoWithDataOf(service: Service): string | undefined {
   const { appRevision } = service.status.fallback ?? {};
-  return appRevision === undefined
-    ? undefined
-    : `orion rollout undo app/${appNameOf(service)} --to-revision ${appRevision} --with-data`;
+  const command = `orion rollout undo app/${appNameOf(service)} --with-data`;
+  return appRevision === undefined ? undefined : `${command} --to-revision ${appRevision}`;
 }
 
 /** Complete once no replica runs on a node that is not down. */

@@ -4,6 +4,8 @@
 // G2. It never starts on data on which a later version has run (apply/later-writers.ts): that one may have migrated it.
 // G3. It is never one from before an update, whose way back includes the data.
 
+import { verdictUnder } from '../../model/holds/admission.ts';
+import { holdOfService } from '../../model/holds/hold.ts';
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -11,7 +13,6 @@ import { bindingOf, dataMountsOf, sharedMountsOf } from '../../model/services/bi
 import { commonData } from '../../model/services/recreate.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { isBeforeUpdate, isGood } from '../../model/services/revert.ts';
-import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import { withCommit } from './apply/commit.ts';
 import { withPushed } from './apply/stored-images.ts';
@@ -34,7 +35,8 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const current = revisions.at(-1);
   if (rows.level < 4 || row === undefined || current === undefined || current.result === 'complete')
     return undefined;
-  if (isHeldByUpdate(service) || isBeforeUpdate(row, revisions)) return undefined; // G3
+  if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isBeforeUpdate(row, revisions))
+    return undefined; // G3
   if (row.hasEnded === true || !canRun(row.spec, service, rows)) return undefined;
   const earlier = serviceAt(row, service, rows);
   const { laterWriters = [] } = row;

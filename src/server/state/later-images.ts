@@ -13,7 +13,7 @@ import {
   usesData,
 } from '../../model/services/binding.ts';
 import { isStep } from '../../model/services/dependencies.ts';
-import { isHeld, isLive, type ReplicaReason } from '../../model/services/replica.ts';
+import { isHeld, isReserving, type ReplicaReason } from '../../model/services/replica.ts';
 import { isGood, originOf } from '../../model/services/revert.ts';
 import { isSameImage, versionLevel } from '../../model/services/same-image.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
@@ -91,7 +91,7 @@ export function migratesOwnData(good: RevisionRow, replica: Assignment, rows: Ro
 
 /**
  * Whether a revert of `service` to `target` would start an earlier image on the data of a later one, without a user having asked for
- * that with `onFailure: revert`. A replica that is free to start counts before its first report.
+ * that with `onFailure: revert`. A replica that is free to start counts until it has reported its end.
  */
 export function isRevertBarred(service: Service, target: RevisionRow, rows: Rows): boolean {
   if (rows.level < versionLevel || service.spec.rollout?.onFailure === 'revert') return false;
@@ -99,7 +99,7 @@ export function isRevertBarred(service: Service, target: RevisionRow, rows: Rows
     target.hasLaterImage === true ||
     rows
       .assignmentsOfService(service.metadata.name)
-      .some((one) => isLive(one) && mayHaveStarted(one) && migratesOwnData(target, one, rows))
+      .some((one) => isReserving(one) && mayHaveStarted(one) && migratesOwnData(target, one, rows))
   );
 }
 

@@ -54,7 +54,7 @@ export function stepWithNewerData(service: Service, revision: number): string {
   const why = `Revision ${revision} does not start by itself, because a later one has run on its data and may have migrated it.`;
   const undo = undoWithDataOf(service);
   if (undo !== undefined)
-    return `${why} Deploy a fix, or go back with \`${undo}\`. Without its last flag, the earlier image starts on the present data.`;
+    return `${why} Deploy a fix, or go back with \`${undo}\`. Without \`--with-data\`, the earlier image starts on the present data.`;
   const volume = status.volumes?.[0]?.name;
   // Another revision of the service alone would wait for the same failed dependency.
   const isBlocked = spec.app !== undefined && status.fallback?.failure === undefined;

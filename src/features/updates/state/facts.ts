@@ -3,7 +3,6 @@
 import { appNamed, appNameOf, type AppMembers, volumesOfApp } from '../../../model/apps.ts';
 import { obstacleInHolds } from '../../../model/holds/admission.ts';
 import { scopeOfApp } from '../../../model/holds/hold.ts';
-import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { isOfPreview } from '../../../model/preview-mark.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -112,13 +111,6 @@ export function gapsInWayBack(rows: Rows, app: AppMembers): readonly string[] {
       .filter(({ metadata }) => metadata.owner !== app.name)
       .map(({ metadata }) => `${metadata.name} of another app uses its volumes`),
   ];
-}
-
-/** U4. When a replica may have a client outside its app: as soon as it is placed, once the proxies get it, or never. */
-export function exposureOf({ spec }: Service): 'placed' | 'ready' | undefined {
-  const ports = servicePorts(spec);
-  if (spec.container?.network === 'host' || ports.some(({ port }) => port !== undefined)) return 'placed';
-  return ports.length > 0 || (spec.model ?? spec.networks) !== undefined ? 'ready' : undefined;
 }
 
 export const changedMessage = 'a service of the app was changed meanwhile';

@@ -6,9 +6,10 @@
 // T3. It never reverts an update, whose way back includes the data. Nor does it revert by default to an image whose data a
 //     later one may have migrated.
 
+import { verdictUnder } from '../../../model/holds/admission.ts';
+import { holdOfService } from '../../../model/holds/hold.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isBeforeUpdate, revertTarget } from '../../../model/services/revert.ts';
-import { isHeldByUpdate } from '../../../model/services/updates.ts';
 import { isRevertBarred } from '../../state/later-images.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
@@ -41,7 +42,8 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
     return version === undefined ? undefined : Number(version);
   });
   if (!('kind' in target)) return undefined;
-  if (isHeldByUpdate(service) || isBeforeUpdate(target, revisions)) return undefined; // T3
+  if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isBeforeUpdate(target, revisions))
+    return undefined; // T3
   if (isRevertBarred(service, target, rowsOf(view))) return undefined; // T3
   return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
 }

@@ -1,0 +1,98 @@
+// A failed update restores images and data by itself, unless a client can have connected.
+
+import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { applyingApp, type Members } from './app-world.ts';
+import { mounting } from './copy-world.ts';
+import { UpdateWorld, versionOf } from './update-world.ts';
+
+const sql = { name: 'sql', target: 5432 };
+
+const shop = (db: object = {}, web: object = {}): Members => ({
+  db: { image: 'db:1', ports: [sql], ...mounting('data'), ...db },
+  web: { image: 'web:1', dependsOn: ['db'], ports: [{ name: 'http', target: 80, publish: 8080 }], ...web },
+});
+
+/** Version 2 of `web` crashes. */
+async function prepared(world: UpdateWorld, ...commands: readonly CommandBody[]): Promise<UpdateWorld> {
+  world.lab.raiseLevel(5);
+  for (const command of commands) expect(world.run(command)).not.toHaveProperty('code');
+  await world.pass(5);
+  world.nodeFault = ({ spec }) =>
+    versionOf(spec) === 2 ? { reason: 'CRASH_LOOP', message: 'no such table' } : undefined;
+  return world;
+}
+
+/** The world expects that nothing runs while data is kept. */
+const blog = (fields: object): CommandBody =>
+  applyingApp({ blog: { replicas: 0, ...fields } }, { name: 'blog' });
+
+const route: CommandBody = {
+  kind: 'manifest.apply',
+  manifests: parseManifests(
+    JSON.stringify({
+      apiVersion: 'orion/v1',
+      kind: 'Config',
+      metadata: { name: 'routes' },
+      spec: { routes: [{ name: 'db', host: 'db.example.org', service: 'db', tls: 'off' }] },
+    }),
+    'json',
+  ),
+  prune: false,
+};
+
+test.for<[string, object, CommandBody[]]>([
+  ['only declares a port', {}, [blog({})]],
+  ['is alone on a shared network', { networks: [{ name: 'backend' }] }, [blog({})]],
+])('it is reverted if the database %s', async ([, db, commands]) => {
+  const world = await prepared(await UpdateWorld.running(shop(db)), ...commands);
+  world.start();
+  expect([await world.finish(), world.versions(), world.schema]).toEqual(['reverted', [1], 1]);
+});
+
+test.for<[string, object, CommandBody[]]>([
+  ['publishes its port', { ports: [{ ...sql, publish: 5432 }] }, []],
+  ['has a route', {}, [route]],
+  ['is named by another app', {}, [blog({ env: { URL: 'postgres://db.orion/blog' } })]],
+  ['is a dependency of another app', {}, [blog({ dependsOn: ['db'] })]],
+  ['has another app on its network', { ports: [] }, [blog({ networks: [{ name: 'shop_default' }] })]],
+])('it waits for a user if the database %s', async ([, db, commands]) => {
+  const world = await prepared(await UpdateWorld.running(shop(db)), ...commands);
+  world.start();
+  expect([await world.finish(), world.versions(), world.schema]).toEqual(['failed', [], 2]);
+  expect(world.update().result?.message).toMatch(/db has served again/);
+});
+
+test('a client that arrives while the new images start counts, too', async () => {
+  const world = await prepared(await UpdateWorld.running(shop()));
+  world.start();
+  while (world.versions('db').length === 0 || world.update().run?.step !== 'starting') await world.pass(1);
+  expect(world.update().run?.noReturn).toBeUndefined();
+  world.run(route);
+  expect(await world.finish()).toBe('failed');
+});
+
+test('the hint of a failed update still goes back after an edit', async () => {
+  const published = { ports: [{ ...sql, publish: 5432 }] };
+  const world = await prepared(await UpdateWorld.running(shop(published)));
+  world.start();
+  await world.finish();
+  const [, revision] = /--with-data --to-revision (\d+)`/.exec(world.update().result?.message ?? '') ?? [];
+  world.run(applyingApp(shop(published, { env: { LEVEL: 'debug' } })));
+  await world.pass(10);
+  world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision: Number(revision) });
+  expect([await world.finish(), world.versions(), world.schema]).toEqual(['undone', [1], 1]);
+});
+
+test.for(['stopping', 'keeping', 'starting', 'restoring'])(
+  'it is reverted if the drain of its node begins in the step %s',
+  async (step) => {
+    const world = await prepared(await UpdateWorld.copied(shop(), { name: 'data' }));
+    world.start();
+    while (world.update().run?.step !== step) await world.pass(1);
+    world.run({ kind: 'node.drain', name: 'n1' });
+    expect(await world.finish()).toBe('reverted');
+    expect([world.where(), world.versions(), world.schema]).toEqual([['db@n1', 'web@n1'], [1], 1]);
+  },
+);
