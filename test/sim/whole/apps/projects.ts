@@ -66,7 +66,10 @@ export class Project {
     this.#startsFirst = prng.chance(0.5);
     this.#replicas = prng.chance(0.7) ? 1 : 2;
     const onFailure = prng.chance(0.6) ? 'stop' : 'revert';
-    this.#rollout = { deadlineSeconds, healthySeconds: prng.int({ from: 0, to: 3 }), onFailure };
+    const healthySeconds = prng.int({ from: 0, to: 3 });
+    // The default differs from `revert` only where there is data.
+    const isDefault = this.hasData && healthySeconds % 2 === 0;
+    this.#rollout = { deadlineSeconds, healthySeconds, ...(!isDefault && { onFailure }) };
     this.change('db', 'good');
     this.change('migrate', 'good');
     this.change('web', prng.chance(0.6) ? 'slow' : 'good');

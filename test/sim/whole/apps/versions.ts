@@ -1,12 +1,14 @@
 // Which version of a service may run, and which one must. A version is known by its image.
 //
-// V1. No version starts on a volume on which a later one has run, unless an apply, an undo or a revert has asked for it again.
+// V1. No version starts on a volume on which a later one has run, unless an apply, an undo or a written `onFailure: revert` has asked
+//     for it again.
 // V2. Once the faults have ended, each replica of a service serves: in the version that is asked for, or else in the last complete one.
-//     A service may wait if a broken version may have run on its data, or for another service that waits.
+//     A service may wait if a broken version may have run on its data or its database, or for another service that waits.
 //     With `recreate`, missing replicas also wait while a later version than the last complete one serves.
 // V3. After the first deployment and after a fix, each replica serves in the version that the user has sent. No service may wait.
 
 import type { Assignment, Service } from '../../../../src/model/objects.ts';
+import type { RevisionRow } from '../../../../src/model/records.ts';
 import { isStep } from '../../../../src/model/services/dependencies.ts';
 import { conditionOf, isRevert, progressingType } from '../../../../src/model/services/progress.ts';
 import type { RowChange, View } from '../../../../src/server/state/view.ts';
@@ -37,6 +39,8 @@ export class Versions {
   readonly #services = new Map<string, Service>();
   /** By service with a volume: the version that last started on it, and the entry that had asked for that. */
   readonly #writers = new Map<string, { readonly image: Image; readonly entry: number }>();
+  /** The versions that have started. */
+  readonly #started = new Set<Image>();
   /** Versions that were free to start on a node that then went silent. */
   readonly #unknown = new Set<Image>();
   /** Replicas whose node went silent. */
@@ -56,7 +60,7 @@ export class Versions {
       if (after?.kind !== 'Service') continue;
       const { image } = after.spec;
       const earlier = before?.kind === 'Service' ? before : undefined;
-      if (earlier?.spec.image !== image)
+      if (earlier?.spec.image !== image && !isDefaultRevert(earlier, after))
         this.#asked.set(image, { first: this.#asked.get(image)?.first ?? entry, last: entry });
       this.#services.set(after.metadata.name, after);
       if (earlier !== undefined) this.#countFailure(earlier, after);
@@ -70,6 +74,7 @@ export class Versions {
     const current = this.#services.get(service);
     if (current?.spec.image !== image && current && conditionOf(current, progressingType)?.status === 'False')
       situations.add('starts of an earlier version after a failed rollout');
+    this.#started.add(image);
     if (workload.volumes === undefined) return;
     const { first = 0, last = 0 } = this.#asked.get(image) ?? {};
     const writer = this.#writers.get(service);
@@ -165,12 +170,23 @@ export class Versions {
   #hasTouchedData(service: Service, view: View): boolean {
     const { metadata, spec } = service;
     const complete = lastComplete(service, view);
-    if (spec.volumes === undefined || complete === undefined) return false;
+    if (complete === undefined) return false;
+    if (spec.volumes === undefined) return this.#hasTouchedDatabase(service, complete, view);
     const later = view.revisionsOf(metadata.name).filter(({ revision }) => revision > complete.revision);
     return (
       this.#writers.get(metadata.name)?.image !== complete.spec.image ||
       later.some((row) => this.#unknown.has(row.spec.image))
     );
+  }
+
+  /** Whether a version of the service or of its step, asked for after the revision `complete`, may have run next to its database. */
+  #hasTouchedDatabase(service: Service, complete: RevisionRow, view: View): boolean {
+    const dependencies = dependenciesOf(service, view);
+    if (dependencies.every(({ spec }) => spec.volumes === undefined)) return false;
+    return [service, ...dependencies.filter(({ spec }) => isStep(spec))]
+      .flatMap(({ metadata }) => view.revisionsOf(metadata.name))
+      .filter(({ index, spec }) => index > complete.index && spec.image !== complete.spec.image)
+      .some(({ spec }) => this.#started.has(spec.image) || this.#unknown.has(spec.image));
   }
 
   #servingOf({ metadata }: Service): readonly Program[] {
@@ -197,12 +213,14 @@ export class Versions {
   }
 }
 
+function isDefaultRevert(before: Service | undefined, after: Service): boolean {
+  const progressing = conditionOf(after, progressingType);
+  return progressing !== undefined && isRevert(progressing) && before?.spec.rollout?.onFailure === undefined;
+}
+
 const mayHaveRun = ({ spec, status }: Assignment): boolean => status.state === 'lost' && spec.held !== true;
 
-const lastComplete = (
-  { metadata }: Service,
-  view: View,
-): ReturnType<View['revisionsOf']>[number] | undefined =>
+const lastComplete = ({ metadata }: Service, view: View): RevisionRow | undefined =>
   view.revisionsOf(metadata.name).findLast(({ result }) => result === 'complete');
 
 const dependenciesOf = ({ spec }: Service, view: View): readonly Service[] =>
