@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { UpdateWorld, versionOf } from './update-world.ts';
@@ -83,6 +84,27 @@ test('the hint of a failed update still goes back after an edit', async () => {
   await world.pass(10);
   world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision: Number(revision) });
   expect([await world.finish(), world.versions(), world.schema]).toEqual(['undone', [1], 1]);
+});
+
+test('a pull that fails after an earlier update, and a restart after a failed update, offer the undo with data', async () => {
+  const published = { ports: [{ ...sql, publish: 5432 }] };
+  const world = await prepared(await UpdateWorld.running(shop(published)));
+  const hint = (): string | undefined => rolloutOf(world.lab.service('web'), []).undoWithData;
+  world.start();
+  await world.finish();
+  world.run({ kind: 'service.restart', name: 'web' });
+  await world.pass(10);
+  expect(hint()).toBe('orion rollout undo app/shop --with-data');
+
+  world.start(3);
+  expect([await world.finish(), hint()]).toEqual(['updated', undefined]);
+  const updatedAt = world.lab.state.revisionsOf('web').at(-1)?.index;
+  world.schema = 1; // This world's pull finds version 1.
+  world.nodeFault = ({ spec }) =>
+    spec.pullsImage && { reason: 'CRASH_LOOP', message: 'no such table', exitCode: 1 };
+  world.run({ kind: 'service.restart', name: 'web', pull: true });
+  await world.pass(10);
+  expect(hint()).toBe(`orion rollout undo app/shop --with-data --to-revision ${updatedAt}`);
 });
 
 test.for(['stopping', 'keeping', 'starting', 'restoring'])(

@@ -8,6 +8,7 @@ import { appNamed } from '../../src/model/apps.ts';
 import { listNames } from '../../src/model/capabilities.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
+import { unusedImages } from '../../src/server/state/used-images.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import type { Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
@@ -210,6 +211,7 @@ describe('a job', () => {
     world.tagOn('n2', 'b', 'tool:latest');
     await world.moveTo('n2');
     expect([await runJob(world), await runJob(world)]).toEqual(['a', 'a']);
+    expect(unusedImages(world.lab.state, [{ id: 'a', names: [] }])).toEqual([]);
     world.tagOn('n2', 'c', 'tool:latest');
     expect(await runJob(world)).toBe('c');
   });

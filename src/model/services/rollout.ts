@@ -67,11 +67,14 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
   };
 }
 
-/** The command that restores the images and the data from before a failed rollout. Undefined if no later image has run on volumes. */
+/** The command that restores the images and the data from before a failed rollout. Undefined if no later image has run on volumes, and no update has failed. */
 export function undoWithDataOf(service: Service): string | undefined {
   const { appRevision } = service.status.fallback ?? {};
   const command = `orion rollout undo app/${appNameOf(service)} --with-data`;
-  return appRevision === undefined ? undefined : `${command} --to-revision ${appRevision}`;
+  if (appRevision !== undefined) return `${command} --to-revision ${appRevision}`;
+  return service.status.update?.result?.outcome === 'failed' && service.status.fallback === undefined
+    ? command
+    : undefined;
 }
 
 /** Complete once no replica runs on a node that is not down. */

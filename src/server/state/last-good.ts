@@ -35,7 +35,7 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const current = revisions.at(-1);
   if (rows.level < 4 || row === undefined || current === undefined || current.result === 'complete')
     return undefined;
-  if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isBeforeUpdate(row, revisions))
+  if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isLeftToUpdate(row, revisions))
     return undefined; // G3
   if (row.hasEnded === true || !canRun(row.spec, service, rows)) return undefined;
   const earlier = serviceAt(row, service, rows);
@@ -54,6 +54,12 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
       unrecorded.some(({ spec }) => (commonData(row.spec, spec) ?? bindingOf(earlier, index)) !== undefined),
   };
 }
+
+/** G3. A pull after an earlier update looks like an update, but has no way back of its own. G2 covers it, and gives the hint. */
+const isLeftToUpdate = (row: RevisionRow, revisions: readonly RevisionRow[]): boolean =>
+  isBeforeUpdate(row, revisions) &&
+  (row.hasLaterImage !== true ||
+    revisions.some((one) => one.revision > row.revision && one.keptAt !== undefined));
 
 /** All replicas share the volumes and `shared` mounts, and those on one node its directories. An unbound one may start on any node. */
 function haveSameData(service: Service, index: number, other: number): boolean {

@@ -29,7 +29,7 @@ export function unusedImages(view: View, images: readonly NamedImage[]): string[
       for (const id of Object.values(revision.image?.nodes ?? {})) needed.add(id);
     }
   }
-  for (const { spec } of view.table('job').values()) keep(spec.image);
+  for (const { spec, status } of view.table('job').values()) keep(spec.image, status.lastImage);
   for (const { spec, status } of view.assignments.values())
     keep(spec.workload.image, status.image ?? spec.pin);
   for (const image of usedImages(view)) needed.add(image.config.digest).add(engineNameOf(image));
