@@ -60,8 +60,9 @@ journey(
         expect(await start('TITLE=home')).toBe(0);
         moveTag('bad');
         const { exitCode, stderr } = await lab.orion('restart', 'site-web', '--pull', '--wait');
-        const [, undo = ''] = /back: orion (rollout undo app\/site --with-data.*)/.exec(stderr) ?? [];
-        expect([exitCode, undo], stderr).toEqual([1, expect.stringContaining('--to-revision')]);
+        const hint = /back: orion (rollout undo app\/site --with-data --to-revision \d+)/;
+        expect([exitCode, stderr]).toEqual([1, expect.stringMatching(hint)]);
+        const [, undo = ''] = hint.exec(stderr) ?? [];
         expect((await lab.orion(...undo.split(' '), '--yes')).exitCode).toBe(0);
         expect(await page()).toBe('good home');
         expect((await lab.exec('site-web', 'cat /data/ran')).stdout).toBe('good\ngood\n');

@@ -1,6 +1,9 @@
 // The commands on whole apps: each is one entry, and an undo takes back one change at a time.
 
 import { expect, test } from 'vitest';
+import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
+import { assertLastChange } from '../../src/features/app-actions/undo-gaps.ts';
+import { assert } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { automaticFailover } from '../../src/model/volumes/policy.ts';
@@ -22,6 +25,29 @@ function labWith(...commands: readonly CommandBody[]): Lab {
   for (const command of commands) expect(lab.refusal(command)).toBeUndefined();
   return lab;
 }
+
+test.for([false, true])(
+  'the hint of a refused undo keeps --with-data if that was asked for: %s',
+  (withData) => {
+    const lab = labWith(shop({ web: '1' }), shop({ web: '2' }));
+    const origin = {
+      actor: 'anonymous',
+      method: 'POST',
+      path: '/api/apply',
+      from: '::1',
+      agent: 'test',
+      operation: 'f'.repeat(32),
+    };
+    lab.entry(applying('shop', { web: { entry: '2', replicas: 2 } }), origin);
+    const app = { name: 'shop', services: [lab.service('web')], jobs: [] };
+    const plan = planUndo(app, lab.state, undefined);
+    assert('targets' in plan, 'it has an earlier revision');
+    const flag = withData ? ' --with-data' : '';
+    expect(() => assertLastChange(lab.state, app, plan, { withData })).toThrow(
+      `\`orion rollout undo app/shop${flag} --to-revision ${plan.targets[0]?.index}\``,
+    );
+  },
+);
 
 test('each undo returns the services of one change, and skips restarts', () => {
   const lab = labWith(

@@ -17,7 +17,8 @@ export function keptAtOf({ services }: AppMembers, rows: Rows, since: number): s
 function firstToRun(rows: Rows, service: string, since: number): RevisionRow | undefined {
   const later = rows.revisionsOf(service).filter(({ index }) => index >= since);
   if (rows.level < versionLevel) return later[0];
-  const hasRun = ({ spec, image, result }: RevisionRow): boolean =>
-    spec.runtime !== 'container' || image !== undefined || result === 'complete';
-  return later.find(hasRun) ?? later[0];
+  return later.find(mayHaveRun) ?? later[0];
 }
+
+const mayHaveRun = ({ spec, image, result }: RevisionRow): boolean =>
+  spec.runtime !== 'container' || image !== undefined || result === 'complete';

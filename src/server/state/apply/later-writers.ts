@@ -87,9 +87,9 @@ function isPartOfChange(overlay: Overlay, good: RevisionRow, replica: Assignment
 function sharesDataWith(overlay: Overlay, good: RevisionRow, replica: Assignment): boolean {
   const { service: name } = replica.spec;
   const { spec = {} } = overlay.get('service', name) ?? overlay.get('job', jobNameOf(name) ?? '') ?? {};
-  const reached = [name, ...dataDependenciesOf(spec, overlay)];
+  const reached = new Set([name, ...dataDependenciesOf(spec, overlay)]);
   return (
-    writesDataOf(good, replica) || dataDependenciesOf(good.spec, overlay).some((one) => reached.includes(one))
+    writesDataOf(good, replica) || dataDependenciesOf(good.spec, overlay).some((one) => reached.has(one))
   );
 }
 
