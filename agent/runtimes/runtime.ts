@@ -230,6 +230,8 @@ export interface Runtime {
   imageOf?(assigned: Assigned): ReplicaImage | undefined;
   /** The id of the image that had its tag on this node at its first start. Empty if none had. */
   taggedIdOf?(assigned: Assigned): string | undefined;
+  /** The image with which a replica would start now. Called after `obtain`. Undefined if that start would fail. */
+  nextImageOf?(assigned: Assigned): Promise<ReplicaImage | undefined>;
   /** Undefined unless it runs on a shared network. */
   endpointOf?(assigned: Assigned): Endpoint | undefined;
   /** What a start is missing although the service asks for it, such as a memory limit that the kernel does not support. */

@@ -37,11 +37,13 @@ const keptName = 'kept.json';
 
 const extentSchema = z.object({ bytes: z.number(), files: z.number() });
 
-const keptRecordSchema = z.object({
+export const keptRecordSchema = z.object({
   ...volumeIdSchema.shape,
   ...keptSchema.pick({ reason: true, cause: true, time: true, only: true }).shape,
   /** With the reason `rollout`: when that began. */
   rollout: z.iso.datetime().optional(),
+  /** With the reason `rollout`: `keepBeforeRollout` does not count it, and it stays for a week (history/retention.ts). */
+  isExpiring: z.literal(true).optional(),
   /** With the reason `replaced`, of a volume's own directory: its epoch. */
   epoch: z.int().optional(),
   /** With the reason `rollout`, on a holder: the epoch of its generation. */
@@ -83,6 +85,10 @@ export function writeKeptRecord(directory: string, record: KeptRecord): void {
   writeWhole(join(directory, keptName), { ...record, version: record.version ?? versionLabelIn(directory) });
   fs.chmodSync(directory, 0o700);
 }
+
+/** Starts the last week of an entry from before a rollout. */
+export const markExpiring = (entry: KeptEntry): void =>
+  writeKeptRecord(dirname(entry.path), { ...keptRecordSchema.parse(entry), isExpiring: true });
 
 /** Y1, for the copier, which knows only directories. Creates the parent of `to`. */
 export function moveDurably(from: string, to: string): void {

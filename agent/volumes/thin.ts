@@ -4,9 +4,10 @@
 //   .kept/ID/saved/      removed files and overwritten blocks (copier/salvage.ts)
 //   .kept/ID/changed/    further names of the saved files that are whole, at their paths, for users
 //   .kept/ID/bases/      see N2
+//   .kept/ID/detached    present if saved/ has all blocks, so that the entry needs no base
 //
-// N1. The rest is in its *base*: the node's copy of the volume, or the volume itself if that copy was promoted. Blocks are found by
-//     their hashes, so a base that has changed never gives wrong data.
+// N1. The rest is in its *base*: the node's copy of the volume. Blocks are found by their hashes, so a base that has changed never
+//     gives wrong data. When that copy becomes the volume, the entry is *shared* until it is detached (copier/detaching.ts).
 // N2. A base that leaves service lists the entries that need it, its *heirs*. It is not removed before them, but moves into one.
 
 import * as fs from 'node:fs';
@@ -20,16 +21,22 @@ import { dataName } from './paths.ts';
 
 const heirsName = 'heirs.json';
 
-/** See X1 of copier/thin-data.ts. */
-export const exposedFileOf = (entry: string): string => join(entry, 'exposed');
+const detachedFileOf = (entry: string): string => join(entry, 'detached');
 
-export const exposureWarnings = (kept: readonly KeptEntry[]): { uid: string; message: string }[] =>
-  kept
-    .filter(({ path, isThin }) => isThin && fs.existsSync(exposedFileOf(dirname(path))))
-    .map(({ name, uid, id }) => ({
-      uid,
-      message: `the kept data ${id} shares files with the live volume, for lack of time or space, and may be incomplete: restore it \`--as\` another volume now if you need it, or run \`orion volume forget ${name} ${id}\``,
-    }));
+export const isDetached = (entry: string): boolean => fs.existsSync(detachedFileOf(entry));
+
+/** Its saved blocks must be durable. */
+export const markDetached = (entry: string): void => writeWhole(detachedFileOf(entry), {});
+
+/** N1. Whether it needs this node's copy or volume. */
+export const isDependent = ({ isThin, path }: KeptEntry): boolean =>
+  isThin && !isDetached(dirname(path)) && inheritedBaseOf(dirname(path)) === undefined;
+
+/** For a dependent entry on the volume's node. */
+export const sharingWarning = ({ name, uid, id }: KeptEntry): { uid: string; message: string } => ({
+  uid,
+  message: `the kept data ${id} has no space of its own yet, and loses the files that the app changes: add a holder or free some space, or run \`orion volume forget ${name} ${id}\``,
+});
 
 const basesIn = (entry: string): string[] =>
   entriesIn(join(entry, 'bases')).map((name) => join(entry, 'bases', name));
@@ -48,9 +55,8 @@ export const inheritedBaseOf = (entry: string): string | undefined =>
 /** N1. The directories of the thin entries that need this node's copy or volume. `kept`: the area. */
 export const dependentsOf = (kept: string, uid: string): string[] =>
   keptIn(kept)
-    .filter((entry) => entry.isThin && entry.uid === uid)
-    .map(({ path }) => dirname(path))
-    .filter((entry) => inheritedBaseOf(entry) === undefined);
+    .filter((entry) => entry.uid === uid && isDependent(entry))
+    .map(({ path }) => dirname(path));
 
 /** N2. `heirs`: their directories. */
 export function setHeirs(base: string, heirs: readonly string[]): void {

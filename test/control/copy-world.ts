@@ -29,6 +29,7 @@ class Disk {
   readonly directories = new Map<string, VolumeState['directories'][number]>();
   readonly copies = new Map<string, VolumeState['copies'][number]>();
   readonly setAside: VolumeEpoch[] = [];
+  readonly kept: VolumeState['kept'] = [];
 }
 
 interface App {
@@ -280,7 +281,7 @@ export class CopyWorld extends DataWorld {
   }
 
   #reportState(node: string, owned: readonly GroupOrder[]): void {
-    const { directories, copies } = this.disk(node);
+    const { directories, copies, kept } = this.disk(node);
     this.states.onReport(node, {
       port: 7_000,
       directories: [...directories.values()],
@@ -290,7 +291,7 @@ export class CopyWorld extends DataWorld {
       results: owned.flatMap(({ copyTasks, volumes }) =>
         copyTasks.flatMap((id) => volumes.map(({ uid }) => ({ uid, id }))),
       ),
-      kept: [],
+      kept: [...kept],
       progress: [],
       warnings: [],
     });

@@ -25,8 +25,8 @@ async function story(): Promise<{
     const { volumes = [], rollout = '', since = '' } = replica?.spec.keep ?? {};
     for (const { uid } of volumes) {
       kept.unshift({ name, uid, reason: 'rollout', time: rollout, rollout });
-      const surplus = surplusOfRollouts(kept, { uid, count: 1, since });
-      kept = kept.filter((one) => !surplus.includes(one));
+      const { removed } = surplusOfRollouts(kept, { uid, count: 1, since });
+      kept = kept.filter((one) => !removed.includes(one));
     }
     return kept.map((one) => one.name);
   };

@@ -6,8 +6,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
+import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
+import { SharedEntries } from '../../agent/volumes/copier/shared-entries.ts';
+import { singleShelf } from '../../agent/volumes/copier/shelves.ts';
 import { keptIn, writeKeptRecord } from '../../agent/volumes/layout.ts';
-import { exposedFileOf, exposureWarnings } from '../../agent/volumes/thin.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
 import {
@@ -54,6 +56,32 @@ async function library() {
   return { rig, volume, holder, push, original, expectKept, at: (path: string) => join(volume.data, path) };
 }
 
+/** Makes the copy on `holder` the volume. */
+async function promote(
+  { rig, volume, holder }: Awaited<ReturnType<typeof library>>,
+  others: readonly TestHolder[] = [],
+) {
+  const next = { ...volume, epoch: 2, data: rig.place() };
+  await holder.copies.take(volume.uid, async (copy) => {
+    await rig.sender.inherit(copy, { isVerified: true });
+    fs.renameSync(copy.data, next.data);
+    for (const other of others)
+      other.host = {
+        termsOf: () => ({ origin: { kind: 'copy', generation: copy.generation }, exclude: [] }),
+      };
+  });
+  holder.live = next.data;
+  const shared = new SharedEntries({
+    copies: holder.copies,
+    shelves: singleShelf(holder.directory, `${holder.directory}.kept`),
+    liveOf: () => ({ data: next.data, sent: undefined }),
+    onChange: () => {},
+    log: () => {},
+    reserveBytes: 0,
+  });
+  return { next, shared };
+}
+
 test('a renamed folder is neither read nor sent, and a moved file is not sent', async () => {
   const { rig, volume, holder, push, at } = await library();
   onTestFinished(ageStamps());
@@ -90,6 +118,16 @@ test('retention removes the data of earlier rollouts', async () => {
   expect(holder.kept().map(({ time }) => Date.parse(time))).toEqual([2_000, 3_000]);
 });
 
+test('the data from before a change of images outlasts the edits', async () => {
+  const { holder, push } = await library();
+  const edits = [2, 3].map((number) => new Date(number * 1_000).toISOString());
+  for (const rollout of [1, 2, 3]) await push(keeping(rollout, 1, edits));
+  expect(holder.kept().map(({ time, isExpiring }) => [Date.parse(time), isExpiring])).toEqual([
+    [1_000, true],
+    [3_000, undefined],
+  ]);
+});
+
 test('a new owner does not replace the data from before the same rollout', async () => {
   const { rig, volume, holder, push, at, expectKept } = await library();
   await push(keeping(1));
@@ -98,7 +136,7 @@ test('a new owner does not replace the data from before the same rollout', async
   await expectKept();
 });
 
-test('kept data is exposed if a failover has no space for it, and a rotten copy is not turned back', async () => {
+test('kept data stays shared if a failover has no space for it, and a rotten copy is not turned back', async () => {
   const { rig, volume, holder, push, at } = await library();
   await push(keeping(1));
   overwrite(at('db/hot'), 0, 'migrated');
@@ -109,7 +147,7 @@ test('kept data is exposed if a failover has no space for it, and a rotten copy 
   expect((await holder.copies.stageThin(source, undefined, {})).damage).toContain('upload/1.jpg');
   await holder.restart(Number.MAX_SAFE_INTEGER);
   await holder.copies.take(volume.uid, ({ data }) => fs.renameSync(data, rig.place()));
-  expect(exposureWarnings(keptIn(`${holder.directory}.kept`))).toHaveLength(1);
+  expect(holder.dependents()).toHaveLength(1);
 });
 
 test('kept data outlasts an owner that has lost its key', async () => {
@@ -145,28 +183,113 @@ test('after a failover, kept data has its own database, and notices a lost photo
   );
 });
 
-test.each([true, false])(
-  'after a move, a holder keeps the files that kept data shares: %s',
-  async (isShared) => {
-    const { rig, volume, holder, push, expectKept } = await library();
-    const other = await rig.holder();
-    await push(isShared ? keeping(1) : {});
-    await push({}, other);
-    const next = { ...volume, epoch: 2, data: rig.place() };
-    await holder.copies.take(volume.uid, async (copy) => {
-      await rig.sender.inherit(copy, { ...copy, isVerified: true });
-      fs.renameSync(copy.data, next.data);
-      other.host = {
-        termsOf: () => ({ origin: { kind: 'copy', generation: copy.generation }, exclude: [] }),
-      };
-    });
-    rig.sender.findingsOf(volume.uid).endVerification({ isComplete: true });
-    fs.rmSync(join(next.data, 'upload/1.jpg'));
-    await rig.push([next], [other]);
-    expect([other.kept().length, usedMiB(other)]).toEqual([Number(isShared), 20]);
-    if (isShared) await expectKept(other);
-  },
-);
+test('after a failover, a library that fits gets its own files, and outlasts the loss of a photo', async () => {
+  const setup = await library();
+  const { volume, holder, push, expectKept } = setup;
+  await push(keeping(1));
+  const { next, shared } = await promote(setup);
+  expect(holder.dependents()).toHaveLength(1);
+  await shared.configure([volume.uid]);
+  fs.rmSync(join(next.data, 'upload/1.jpg'));
+  expect(holder.dependents()).toEqual([]);
+  await expectKept();
+});
+
+test('kept data that has lost a photo to the live volume never counts as complete', async () => {
+  const setup = await library();
+  const { rig, volume, holder, push } = setup;
+  const other = await rig.holder();
+  await push(keeping(1));
+  const { next, shared } = await promote(setup, [other]);
+  fs.rmSync(join(next.data, 'upload/1.jpg'));
+  await shared.configure([volume.uid]);
+  await rig.push([next], [other]);
+  await shared.handOver([volume.uid], [other], new AbortController().signal);
+  await other.received;
+  expect([holder.dependents().length, other.kept(), usedMiB(other)]).toEqual([1, [], 18]);
+});
+
+test('after a move, kept data that does not fit goes to a holder, where it costs its changes', async () => {
+  const setup = await library();
+  const { rig, volume, holder, push, at, expectKept } = setup;
+  Object.assign(copierLimits, { freeShare: 0 });
+  const other = await rig.holder();
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  fs.renameSync(at('upload'), at('library'));
+  await rig.push([volume], [holder, other]);
+  const { next, shared } = await promote(setup, [other]);
+  await shared.configure([volume.uid]);
+  overwrite(join(next.data, 'db/cold'), 0, 'later');
+  fs.rmSync(join(next.data, 'library/1.jpg'));
+  await shared.handOver([volume.uid], [other], new AbortController().signal);
+  await rig.push([next], [other]);
+  expect([holder.kept(), other.kept().length, usedMiB(other)]).toEqual([[], 1, 20]);
+  await expectKept(other);
+});
+
+test('a new holder gets kept data once it has its copy, and a broken transfer leaves nothing', async () => {
+  const { rig, volume, holder, push, at, expectKept } = await library();
+  const other = await rig.holder();
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  fs.rmSync(at('upload/1.jpg'));
+  expect(await holder.sendKept(other)).toBe(false);
+  await rig.push([volume], [holder, other]);
+  let bytes = 0;
+  other.tap = (chunk) => ((bytes += chunk.length) > MiB ? undefined : chunk);
+  await expect(holder.sendKept(other)).rejects.toThrow('the network is cut');
+  expect([other.kept(), fs.readdirSync(other.directory)]).toEqual([[], [volume.uid]]);
+  other.tap = (chunk) => chunk;
+  expect([await holder.sendKept(other), await holder.sendKept(other)]).toEqual([true, true]);
+  fs.rmSync(at('upload/2.jpg'));
+  overwrite(at('db/hot'), MiB, 'later');
+  await push({}, other);
+  expect([other.kept().length, usedMiB(other)]).toEqual([1, 20]);
+  await expectKept(other);
+});
+
+test("the volume's node gets a full copy of kept data if that fits, and only the changes are sent", async () => {
+  const { rig, volume, holder, push, at, expectKept } = await library();
+  const owner = await rig.holder();
+  owner.live = volume.data;
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  const { freeShare } = copierLimits;
+  Object.assign(copierLimits, { freeShare: 0 });
+  await expect(holder.sendKept(owner)).rejects.toThrow('more than half of the free space');
+  Object.assign(copierLimits, { freeShare });
+  let bytes = 0;
+  owner.tap = (chunk) => ((bytes += chunk.length), chunk);
+  await holder.sendKept(owner);
+  fs.rmSync(at('upload'), { recursive: true });
+  expect([owner.dependents(), bytes < 80 * KiB]).toEqual([[], true]);
+  await expectKept(owner);
+});
+
+test('a local copy from before a rollout reaches a holder, unless it is damaged', async () => {
+  const { rig, volume, holder, push, at, expectKept } = await library();
+  const owner = await rig.holder();
+  const entry = join(`${owner.directory}.kept`, 'local');
+  fs.mkdirSync(entry, { recursive: true });
+  const source = { data: volume.data, to: join(entry, 'data'), isSealed: true };
+  const { time } = await copyGeneration([source], {
+    writers: rig.writers,
+    pauseMs: 600_000,
+    reserveBytes: 0,
+  });
+  writeKeptRecord(entry, { name: volume.name, uid: volume.uid, reason: 'rollout', time, rollout: time });
+  overwrite(at('db/hot'), 0, 'migrated');
+  await push();
+  await owner.sendKept(holder);
+  await holder.copies.take(volume.uid, ({ data }) => fs.rmSync(data, { recursive: true }));
+  await expectKept();
+  const other = await rig.holder();
+  await push({}, other);
+  rot(source.to, 'db/hot');
+  await expect(owner.sendKept(other)).rejects.toThrow('"db/hot" is damaged');
+  expect(other.kept()).toEqual([]);
+});
 
 test('a returning node gets only the differences, and keeps the writes that only it has', async () => {
   const { rig, volume, holder, push, at, expectKept } = await library();
@@ -250,16 +373,4 @@ test('an index that gets its stamps after the promotion takes no write for damag
     ...rig.sender.findingsOf(volume.uid).paths,
     ...differences(next.data, holder.dataOf(next)),
   ]).toEqual([]);
-});
-
-test('kept data counts as shared if not even its warning can be written', async () => {
-  const { rig, volume, holder, push } = await library();
-  Object.assign(copierLimits, { affordableBytes: 100 * MiB });
-  await push(keeping(1));
-  // Fails the write, as a disk without inodes does.
-  fs.symlinkSync('absent/file', exposedFileOf(present(holder.kept()[0], 'it is kept').home));
-  await holder.copies.take(volume.uid, ({ data, isShared }) => {
-    expect(isShared).toBe(true);
-    fs.renameSync(data, rig.place());
-  });
 });

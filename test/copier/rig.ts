@@ -3,11 +3,12 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
 import { traitsOf } from '../../agent/file-systems/traits.ts';
-import { Copies } from '../../agent/volumes/copier/copies.ts';
+import { Copies, type ReceivingHost } from '../../agent/volumes/copier/copies.ts';
+import { offerOf, sendEntry } from '../../agent/volumes/copier/entry-sender.ts';
 import { decodeEntry, encodeEntry, pathFrom } from '../../agent/volumes/copier/entry.ts';
 import { FrameBuffer, readFrames } from '../../agent/volumes/copier/frames.ts';
 import type { Holder } from '../../agent/volumes/copier/holder-link.ts';
@@ -18,7 +19,9 @@ import { type Push, type Pushed, Sender, type SentVolume } from '../../agent/vol
 import { Tree } from '../../agent/volumes/copier/tree.ts';
 import type { Pause, Writers } from '../../agent/volumes/copier/writers.ts';
 import { entriesIn } from '../../agent/volumes/directories.ts';
-import type { KeptRecord } from '../../agent/volumes/layout.ts';
+import { keptIn, type KeptRecord } from '../../agent/volumes/layout.ts';
+import { isDependent } from '../../agent/volumes/thin.ts';
+import { present } from '../../src/lib/assert.ts';
 
 export const isRoot = process.getuid?.() === 0;
 
@@ -154,6 +157,8 @@ export class TestHolder implements Holder {
   tap: (chunk: Buffer) => Buffer | undefined = (chunk) => chunk;
   admit: () => void = () => {};
   host: Host = {};
+  /** The files of the volume, once this is its node. */
+  live: string | undefined;
   /** Settles when its side of the last transfer has ended. */
   received: Promise<unknown> = Promise.resolve();
 
@@ -165,7 +170,11 @@ export class TestHolder implements Holder {
 
   connect(): Promise<Duplex> {
     const [ours, theirs] = pipePair((chunk) => this.tap(chunk));
-    this.received = this.copies.receive(theirs, () => this.admit(), this.host).catch(() => {});
+    const host: ReceivingHost = {
+      ...this.host,
+      onEntry: (offer, channel) => this.copies.receiveEntry(offer, channel, { live: this.live }),
+    };
+    this.received = this.copies.receive(theirs, () => this.admit(), host).catch(() => {});
     return Promise.resolve(ours);
   }
 
@@ -193,6 +202,21 @@ export class TestHolder implements Holder {
   ): Promise<string | undefined> {
     const volume = live === undefined ? undefined : { data: live, sent: undefined };
     return (await this.copies.stageThin({ uid, entry: home, to, mayRevert: false }, volume, {})).damage;
+  }
+
+  /** Sends its oldest kept data. False if `to` cannot take it yet. */
+  async sendKept(to: TestHolder): Promise<boolean> {
+    const entry = present(keptIn(`${this.directory}.kept`).at(-1), 'it has kept data');
+    const source = { uid: entry.uid, entry: dirname(entry.path) };
+    return sendEntry(await to.connect(), await offerOf(entry), {
+      read: (use) => this.copies.readEntry(source, {}, use),
+      bytesPerSecond: Infinity,
+    }).finally(() => to.received);
+  }
+
+  /** The ids of the kept data that needs its copy or its volume. */
+  dependents(): string[] {
+    return keptIn(`${this.directory}.kept`).flatMap((entry) => (isDependent(entry) ? entry.id : []));
   }
 
   dataOf({ uid }: SentVolume): string {
@@ -269,9 +293,9 @@ export class Rig {
 }
 
 /** Has the holders keep the generation for the rollout with this number. */
-export function keeping(number: number, count = 100): Pick<Push, 'keepOf'> {
+export function keeping(number: number, count = 100, edits?: string[]): Pick<Push, 'keepOf'> {
   const time = new Date(number * 1_000).toISOString();
-  return { keepOf: () => ({ rollout: time, since: time, time, count }) };
+  return { keepOf: () => ({ rollout: time, since: time, time, count, edits }) };
 }
 
 export function overwrite(path: fs.PathLike, position: number, content: string | Buffer): void {

@@ -200,6 +200,10 @@ export class ContainerRuntime implements Runtime {
     return this.#containers.useOf(assignmentId)?.tagged;
   }
 
+  nextImageOf(assigned: Assigned): Promise<ReplicaImage | undefined> {
+    return this.#containers.nextImageOf(assigned).catch(() => undefined);
+  }
+
   imageVolumesOf({ assignmentId }: Assigned): readonly string[] {
     return Object.keys(this.#containers.useOf(assignmentId)?.volumes ?? {});
   }

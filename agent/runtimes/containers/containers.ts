@@ -208,6 +208,12 @@ export class Containers {
     return this.#withScratch(Id, (container) => resolveUser(this.#engine, container, user));
   }
 
+  /** The image that the next container of the replica would get. */
+  async nextImageOf(assigned: Assigned): Promise<ImageUse['image']> {
+    const facts = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
+    return idOf(facts, assigned.workload.image ?? '');
+  }
+
   async newImagePathsOf(assigned: Assigned): Promise<readonly string[]> {
     await this.#adopt();
     const use = this.useOf(assigned.assignmentId);

@@ -51,9 +51,7 @@ export function decodeChange(body: Buffer): Change {
     case tags.move:
     case tags.putNew: {
       const entry = decodeEntry(body.subarray(1));
-      if (entry.path !== '' || entry.kind !== 'directory') validate(entry.path);
-      if (entry.kind === 'link') validate(entry.target);
-      if (!isCopyable(entry.size)) throw new OrionError('MALFORMED', `invalid size of ${shown(entry.path)}`);
+      assertValidEntry(entry);
       if (body[0] !== tags.move) return { kind: 'put', entry, isNew: body[0] === tags.putNew };
       if (entry.kind !== 'file') throw new OrionError('MALFORMED', `invalid move to ${shown(entry.path)}`);
       return { kind: 'put', entry: { ...entry, target: '' }, isNew: true, from: validate(entry.target) };
@@ -67,6 +65,13 @@ export function decodeChange(body: Buffer): Change {
     default:
       throw new OrionError('MALFORMED', 'unknown kind of change');
   }
+}
+
+/** Throws MALFORMED, also for a path that could leave the tree. */
+export function assertValidEntry(entry: Entry): void {
+  if (entry.path !== '' || entry.kind !== 'directory') validate(entry.path);
+  if (entry.kind === 'link') validate(entry.target);
+  if (!isCopyable(entry.size)) throw new OrionError('MALFORMED', `invalid size of ${shown(entry.path)}`);
 }
 
 export function assertCopyable({ path, size }: Entry): void {

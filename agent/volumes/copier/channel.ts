@@ -7,6 +7,8 @@
 //   commit                         ─▶
 //                                  ◀─    done, or at any time refused
 //
+// A connection may carry an entry of kept data instead (entry-sender.ts).
+//
 // Both sides send pings, since either may read its disk for a long time.
 
 import type { Duplex } from 'node:stream';
@@ -15,6 +17,7 @@ import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
 import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
 import { versionIdSchema } from '../../../src/model/volumes/version-schema.ts';
+import { keptRecordSchema } from '../layout.ts';
 import { FrameBuffer, FrameParser } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { keySchema } from './records.ts';
@@ -37,6 +40,8 @@ const keepSchema = z.object({
   rollout: z.iso.datetime(),
   since: z.string(),
   count: z.int().min(1),
+  edits: z.array(z.string()).optional(),
+  isExpiring: z.literal(true).optional(),
   time: z.iso.datetime(),
 });
 
@@ -74,6 +79,24 @@ const messageSchema = z.discriminatedUnion('kind', [
     versions: z.array(z.string()).max(copierLimits.volumesMax).optional(),
     /** How long ago the owner captured them. Absent from an owner of 0.3.0. */
     ageMs: z.number().optional(),
+  }),
+  z.object({
+    kind: z.literal('entry'),
+    /** The name of its directory. */
+    id: z.string().regex(/^[\da-z][\w.-]{0,127}$/),
+    record: keptRecordSchema.omit({ only: true }),
+    key: keySchema,
+    digest: z.string(),
+    sizeBytes: z.number().min(0),
+    /** The text of the version that `record` names. */
+    versionText: z.string().optional(),
+  }),
+  z.object({ kind: z.literal('ready') }),
+  z.object({ kind: z.literal('later') }),
+  z.object({
+    kind: z.literal('want'),
+    path: z.string(),
+    blocks: z.array(z.int().min(0)).max(copierLimits.wantedBlocksMax),
   }),
   z.object({ kind: z.literal('done'), warnings: z.array(z.string()) }),
   z.object({ kind: z.literal('refused'), reason: z.string() }),

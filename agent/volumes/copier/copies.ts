@@ -12,13 +12,18 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
 import { link, rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
-import { keptRecordOf } from '../layout.ts';
-import { dependentsOf } from '../thin.ts';
+import { keptIn, keptRecordOf } from '../layout.ts';
+import { dataName } from '../paths.ts';
+import { dependentsOf, isDependent, isDetached } from '../thin.ts';
 import { labelVersion, versionLabelIn } from '../versions/store.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
+import { detachBeforePromotion } from './detaching.ts';
+import { isOffered, storeEntry } from './entry-receiver.ts';
+import type { EntryOffer } from './entry-sender.ts';
 import { beingRead } from './keeper.ts';
+import type { KeptGenerationReader } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
@@ -30,13 +35,20 @@ import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
-import { basesOfLive, copyThin, detach, isShared, type Live, withThin } from './thin-data.ts';
+import { basesOfLive, copyThin, type Live, withThin } from './thin-data.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 
 export type StoredCopy = VolumeId & { readonly epoch: number };
 
 export type ThinSource = Readonly<Record<'uid' | 'entry' | 'to', string>> & { readonly mayRevert: boolean };
+
+/** What {@link Copies.receive} needs besides the terms of a push. */
+export interface ReceivingHost extends Host, Pick<CopyOptions, 'onProgress'> {
+  readonly isArriving?: (uid: string) => boolean;
+  /** The connection brings kept data, for {@link Copies.receiveEntry}. False: the sender should try again later. */
+  readonly onEntry?: (offer: EntryOffer, channel: Channel) => Promise<boolean>;
+}
 
 export interface CopiesOptions {
   /** Private, and on the file system of the volumes. */
@@ -123,7 +135,7 @@ export class Copies {
   async receive(
     stream: Duplex,
     admit: (volumes: StoredCopy[], purpose: Purpose | undefined) => void,
-    host: Host & Pick<CopyOptions, 'onProgress'> & { readonly isArriving?: (uid: string) => boolean } = {},
+    host: ReceivingHost = {},
   ): Promise<{ warnings: string[] }> {
     const { directory, reserveBytes } = this.#options;
     const channel = new Channel(stream);
@@ -135,7 +147,13 @@ export class Copies {
       channel.close(reason);
     };
     try {
-      const { volumes, purpose } = await channel.receive('hello');
+      const first = await channel.receive('hello', 'entry');
+      if (first.kind === 'entry') {
+        const isStored = (await host.onEntry?.(first, channel)) === true;
+        await channel.finish(isStored ? { kind: 'done', warnings: [] } : { kind: 'later' });
+        return { warnings: [] };
+      }
+      const { volumes, purpose } = first;
       const uids = volumes.map(({ uid }) => uid);
       if (new Set(uids).size < uids.length) throw new OrionError('MALFORMED', 'a volume is offered twice');
       const check = (): void => {
@@ -177,6 +195,49 @@ export class Copies {
     return { warnings: work.warnings };
   }
 
+  /**
+   * Stores kept data from another node, unless this one has it. `live`: the files of the volume, if this is its node. A holder returns
+   * false while it has no whole copy, or a reader keeps that behind. Pushes wait while an entry is based on the copy.
+   */
+  async receiveEntry(
+    offer: EntryOffer,
+    channel: Channel,
+    { live, signal }: { readonly live?: string | undefined; readonly signal?: AbortSignal },
+  ): Promise<boolean> {
+    const { uid } = offer.record;
+    const shelf = this.#store.shelves.of(uid);
+    const replaced = keptIn(shelf.kept).filter((one) => isOffered(one, offer));
+    if (replaced.some((one) => live === undefined || !isDependent(one))) return true;
+    const work = new Work(shelf.directory, { reserveBytes: this.#options.reserveBytes, signal });
+    const storeNextTo = async (data: string, index?: string): Promise<boolean> => {
+      await storeEntry(offer, { channel, shelf, base: { data, index }, replaced, work });
+      return true;
+    };
+    const keyOfCopy = (): string | undefined => this.#store.records.get(uid)?.whole?.key;
+    if (live !== undefined) return storeNextTo(live);
+    if (keyOfCopy() === undefined) return false;
+    if (keyOfCopy() !== offer.key) return storeNextTo(this.#store.baseOf(uid).data);
+    return this.#access.write([uid], { isUrgent: false }, async () => {
+      await this.#store.settle([uid]);
+      if (keyOfCopy() !== offer.key || this.#store.isBehind(uid)) return false;
+      const { data, index } = this.#store.baseOf(uid);
+      return storeNextTo(data, index);
+    });
+  }
+
+  /** Lends a reader of the kept data in the directory `entry`, which must have checksums. `live`: the volume on this node. */
+  async readEntry(
+    { uid, entry }: Pick<ThinSource, 'uid' | 'entry'>,
+    { live, signal }: { readonly live?: Live | undefined; readonly signal?: AbortSignal },
+    use: (reader: KeptGenerationReader) => Promise<void>,
+  ): Promise<void> {
+    const [work, own] = [new Work(entry, { signal }), { data: join(entry, dataName), index: undefined }];
+    if (isDetached(entry) || fs.existsSync(own.data)) return withThin(entry, [own], work, use);
+    const release = await this.#freeze([uid], false);
+    const bases = live === undefined ? [] : [{ data: live.data, index: live.sent?.file }];
+    return withThin(entry, [this.#store.baseOf(uid), ...bases], work, use).finally(release);
+  }
+
   /** H2. With `isExclusive`, pushes that would change these copies are refused until `release`. Throws NOT_FOUND or BUSY. */
   async pin(
     uids: readonly string[],
@@ -215,7 +276,8 @@ export class Copies {
         reserveBytes: this.#options.reserveBytes,
         signal: options.signal,
       });
-      const bases = live === undefined ? [] : await basesOfLive(live, entry, liveIndex, scanning);
+      const bases =
+        live === undefined || isDetached(entry) ? [] : await basesOfLive(live, entry, liveIndex, scanning);
       return await withThin(entry, [{ data, index: known ? file : index }, ...bases], work, async (reader) =>
         known?.key === reader.options.generation.key && !(await isIndexWithin('small', file, work))
           ? { reverts: true, damage: await tryRevert(reader, data, { ...known, file }) }
@@ -239,27 +301,21 @@ export class Copies {
       const work = new Work(this.#store.directoryOf(uid), { reserveBytes: 0 });
       const index = await withThin(entry, [copy], work, (reader) => revert(uid, reader, this.#store));
       await this.#unshare(uid);
-      await this.#detach(uid, { sparesIdle: true });
+      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
       await use({ data: copy.data, index });
       await this.#store.remove(uid);
     });
   }
 
   /** Waits for the pins, lets `use` move `data` or its parent away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
-  take(
-    uid: string,
-    use: (copy: OpenCopy & { readonly isShared: boolean }) => Promise<void> | void,
-  ): Promise<void> {
+  take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       labelVersion(dirname(copy.data), copy.version);
       await this.#unshare(uid);
-      const hasEnded = await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
-      await use({
-        ...copy,
-        isShared: !hasEnded || (await isShared(this.#store.keptOf(uid), uid, new Work(copy.data, {}))),
-      });
+      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+      await use(copy);
       await this.#store.remove(uid);
     });
   }
@@ -359,19 +415,19 @@ export class Copies {
   async #unshare(uid: string): Promise<void> {
     const { data } = this.#store.baseOf(uid);
     await this.#store.keeper.forget(uid);
-    for (const entry of dependentsOf(this.#store.keptOf(uid), uid))
-      await removeStaleLinks(entry, data, new Work(data, {}));
+    for (const entry of keptIn(this.#store.keptOf(uid)).filter((one) => one.isThin && one.uid === uid))
+      await removeStaleLinks(dirname(entry.path), data, new Work(data, {}));
   }
 
-  /** X1 of thin-data.ts, once for each entry. A failure keeps no service down, but returns false: an exposed entry may lack its mark. */
-  async #detach(uid: string, options: CopyOptions & { readonly sparesIdle?: boolean }): Promise<boolean> {
+  /** Once for each entry. A failure keeps no service down, but returns false. */
+  async #detach(uid: string, options: CopyOptions): Promise<boolean> {
     const { reserveBytes } = this.#options;
     const entries = dependentsOf(this.#store.keptOf(uid), uid).filter(
       (entry) => !this.#detached.get(uid)?.includes(entry),
     );
     const work = new Work(this.#store.directoryOf(uid), { ...options, reserveBytes });
     this.#detached.delete(uid);
-    return detach(entries, this.#store.baseOf(uid), { ...options, work }).then(
+    return detachBeforePromotion(entries, this.#store.baseOf(uid), work).then(
       () => true,
       () => false,
     );

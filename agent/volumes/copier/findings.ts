@@ -30,8 +30,6 @@ const recordSchema = z.object({
   branches: z.array(z.string()).optional(),
   /** The data came from a copy that was not read. */
   isUnverified: z.literal(true).optional(),
-  /** The doubt outlasts the verification (X2 of thin-data.ts). */
-  isShared: z.literal(true).optional(),
 });
 
 type FindingsRecord = z.infer<typeof recordSchema>;
@@ -46,8 +44,6 @@ export interface DamagedFile {
 export interface Heritage {
   /** It was read for the move that ends now. */
   readonly isVerified: boolean;
-  /** Kept data on this node needs some of its files. */
-  readonly isShared?: boolean;
 }
 
 const none: FindingsRecord = { epoch: 0, files: [] };
@@ -89,16 +85,9 @@ export class Findings {
   }
 
   /** The volume continues from a copy of `generation`. */
-  inherit({ epoch, number }: Numbered, { isVerified, isShared = false }: Heritage): void {
-    if (isVerified && !isShared) return this.#save(none);
-    const doubt = { epoch, number, cause: 'spare' } as const;
-    this.#save({
-      ...none,
-      epoch,
-      doubt,
-      ...(!isVerified && { isUnverified: true }),
-      ...(isShared && { isShared }),
-    });
+  inherit({ epoch, number }: Numbered, { isVerified }: Heritage): void {
+    if (isVerified) return this.#save(none);
+    this.#save({ ...none, epoch, doubt: { epoch, number, cause: 'spare' }, isUnverified: true });
   }
 
   /** The volume has got other data in `epoch`. */
@@ -142,7 +131,7 @@ export class Findings {
   /** `isComplete`: all of the inherited data was compared, so the other copies of it are not needed. */
   endVerification({ isComplete }: { readonly isComplete: boolean }): void {
     const { isUnverified: _isUnverified, doubt, ...rest } = this.#record;
-    const stays = doubt !== undefined && (doubt.cause === 'damage' || rest.isShared === true || !isComplete);
+    const stays = doubt !== undefined && (doubt.cause === 'damage' || !isComplete);
     this.#save({ ...rest, ...(stays && { doubt }) });
   }
 

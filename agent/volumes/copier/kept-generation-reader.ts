@@ -135,15 +135,21 @@ export class KeptGenerationReader {
     return path;
   }
 
-  /** Adds blocks to a saved file. With `isFinal`, one that no source has, which is damage, is taken from the first. */
+  /** Adds `blocks` to the file at {@link placeOf}. Returns those that this node does not have. */
+  async save(entry: Entry, blocks: readonly number[]): Promise<number[]> {
+    return this.fill(this.placeOf(entry), entry, { blocks, sources: await this.#open(entry) });
+  }
+
+  /** Adds blocks to a saved file, and returns those that no source has. With `isFinal`, such a block is taken from the first source. */
   async fill(
     path: string,
     entry: Entry,
     options: { blocks: readonly number[]; sources: readonly number[]; isFinal?: boolean },
-  ): Promise<void> {
+  ): Promise<number[]> {
     const { blocks, sources, isFinal = false } = options;
     const { work } = this.options;
     const file = openSaved(path, sources[0]);
+    const missing: number[] = [];
     try {
       const neededBytes = missingBytes(entry, blocks, path);
       if (neededBytes > copierLimits.reserveStepBytes) work.requireSpace(neededBytes);
@@ -154,11 +160,15 @@ export class KeptGenerationReader {
         const data =
           this.#find(entry, block, sources) ??
           (isFinal ? this.#hasher.readBlock(sources[0], entry.size, block).data : undefined);
-        if (data === undefined) continue;
+        if (data === undefined) {
+          missing.push(block);
+          continue;
+        }
         work.claim(data.length);
         work.countRead(data.length);
         writeAll(file, data, block * blockBytes);
       }
+      return missing;
     } finally {
       fs.closeSync(file);
     }

@@ -25,6 +25,10 @@ export const copierLimits = {
   /** The same where the alternative is not to keep all of it. */
   affordableBytes: 2_048 * MiB,
   affordableShare: 0.2,
+  /** The share of the free space that any other full copy of kept data may take. */
+  freeShare: 0.5,
+  /** The blocks of kept data that a node asks for at once (entry-receiver.ts). */
+  wantedBlocksMax: 1_024,
   /** A smaller file is saved whole when it is overwritten. */
   wholeFileBytes: MiB,
   /** A backlog is replaced once it has grown by this and by its own size (backlog.ts). */
@@ -89,7 +93,7 @@ export const copierLimits = {
   namedFilesMax: 8,
   /** A larger index gets its stamps only after the promotion (inheritance.ts). */
   inheritBytes: 2 * MiB,
-  /** How long a failover saves the files that kept data shares with the copy (thin-data.ts). */
+  /** How long a failover saves the files that kept data shares with the copy (detaching.ts). */
   detachMs: 60_000,
   /** The directories in which a holder saves parts of the earlier generations of one copy. */
   savedBlockDirectoriesMax: 64,

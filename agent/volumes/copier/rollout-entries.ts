@@ -4,23 +4,20 @@ import { dirname, join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { surplusOfRollouts } from '../history/retention.ts';
-import { keptIdOf, keptIn, type KeptRecord, moveDurably, writeKeptRecord } from '../layout.ts';
-import { passOn } from '../thin.ts';
+import { keptIdOf, keptIn, type KeptRecord, markExpiring, moveDurably, writeKeptRecord } from '../layout.ts';
 import type { Keep } from './channel.ts';
 import type { CopyStore } from './copy-store.ts';
-import { removeAll } from './removal.ts';
-import { makeThin } from './thin-data.ts';
+import { makeThin, removeEntry } from './thin-data.ts';
 
 /** Replaces an earlier entry of the same rollout, and removes those that retention gives up. */
 export async function addRolloutEntry(
   uid: string,
-  { rollout, time, ...rule }: Keep,
+  { rollout, time, isExpiring, ...rule }: Keep,
   store: CopyStore,
 ): Promise<void> {
   const { directory, kept: keptDirectory } = store.shelves.of(uid);
   const { name = '', whole } = store.records.get(uid) ?? {};
   if (whole === undefined) throw new OrionError('CONFLICT', `its copy of ${name} is damaged`);
-  const temporary = (): string => join(directory, `.entry.${randomHex(8)}`);
   const earlier = keptIn(keptDirectory).filter((one) => one.uid === uid && one.rollout === rollout);
   const copyEpoch = whole.generation.epoch;
   // The rollout may have changed the data on a former owner.
@@ -31,18 +28,18 @@ export async function addRolloutEntry(
     reason: 'rollout',
     time,
     rollout,
+    isExpiring,
     copyEpoch,
     version: whole.version,
   };
-  const entry = temporary();
+  const entry = join(directory, `.entry.${randomHex(8)}`);
   makeThin(entry, { ...whole, file: store.baseOf(uid).index });
   writeKeptRecord(entry, record);
   moveDurably(entry, join(keptDirectory, keptIdOf(record)));
   const others = keptIn(keptDirectory).filter(({ id }) => earlier.every((one) => one.id !== id));
-  for (const { path } of [...earlier, ...surplusOfRollouts(others, { uid, ...rule })]) {
-    const removed = temporary();
-    passOn(dirname(path), keptDirectory);
-    moveDurably(dirname(path), removed);
-    await removeAll(removed);
-  }
+  const { removed, expiring } = isExpiring
+    ? { removed: [], expiring: [] }
+    : surplusOfRollouts(others, { uid, ...rule });
+  expiring.forEach(markExpiring);
+  for (const { path } of [...earlier, ...removed]) await removeEntry(dirname(path), store.shelves.of(uid));
 }

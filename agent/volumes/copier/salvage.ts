@@ -31,8 +31,9 @@ export interface Salvaged {
   readonly mark?: string;
 }
 
-/** Shows that a thin entry has directories in which files are overwritten. Each of those has such a file, too. */
-export const anyBusy = 'any';
+/** Its presence shows that files are overwritten in the directory of `file`, as a database does (detaching.ts). */
+export const busyMarkOf = (entry: string, file: Pick<Entry, 'path'>): string =>
+  savedIn(entry, pathName({ path: parentOf(file.path) }), 'busy');
 
 /** Must be closed. */
 export class Salvage {
@@ -96,8 +97,7 @@ export class Salvage {
       if (!isLinked) await this.#reader.fill(saved, entry, { blocks, sources: [file] });
       if (role !== 'thin') return;
       if (isLinked || blocks.length === blocksOf(entry).length) this.#show(saved, entry);
-      for (const busy of after?.kind === 'file' ? [anyBusy, pathName({ path: parentOf(entry.path) })] : [])
-        fs.writeFileSync(savedIn(savedBlockDirectory, busy, 'busy'), '');
+      if (after?.kind === 'file') fs.writeFileSync(busyMarkOf(savedBlockDirectory, entry), '');
     } finally {
       fs.closeSync(file);
     }

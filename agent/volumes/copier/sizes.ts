@@ -1,20 +1,38 @@
 // Whether data is small enough to be kept as a full copy. It reads only as many entries as the answer needs.
 
+import { OrionError } from '../../../src/lib/errors.ts';
+import { MiB } from '../../../src/lib/limits.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
+import { hasReflinks } from '../../file-systems/traits.ts';
 import { decodeEntry, type Entry, pathFrom } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
-/** See limits.ts. */
-export type Size = 'small' | 'affordable';
+/** See limits.ts. `awaited`: services may wait for a full copy of it. That is affordable data, and more on a small disk with space. */
+export type Size = 'small' | 'affordable' | 'awaited';
 
 /** Stands for the inode of an entry, and the time that it takes to create it. */
 const entryBytes = 4_096;
 
-const limitOf = (size: Size, path: string): number =>
-  Math.min(copierLimits[`${size}Bytes`], readDiskSpaceSync(path).sizeBytes * copierLimits[`${size}Share`]);
+function limitOf(size: Size, path: string): number {
+  const { sizeBytes, freeBytes } = readDiskSpaceSync(path);
+  if (size !== 'awaited')
+    return Math.min(copierLimits[`${size}Bytes`], sizeBytes * copierLimits[`${size}Share`]);
+  const { affordableBytes, affordableShare, freeShare } = copierLimits;
+  return Math.min(affordableBytes, Math.max(sizeBytes * affordableShare, freeBytes * freeShare));
+}
+
+/** Throws DISK_FULL unless kept data of this size may get a full copy in `directory`, for which no service waits. */
+export function requireSpaceForFullCopy(sizeBytes: number, directory: string): void {
+  const limitBytes = readDiskSpaceSync(directory).freeBytes * copierLimits.freeShare;
+  if (sizeBytes > limitBytes && !hasReflinks(directory))
+    throw new OrionError(
+      'DISK_FULL',
+      `its ${Math.ceil(sizeBytes / MiB)} MiB would take more than half of the free space; free some space, or raise \`copies\``,
+    );
+}
 
 async function shareOf(entries: Iterable<Entry>, limitBytes: number, work: Work): Promise<number> {
   let bytes = 0;

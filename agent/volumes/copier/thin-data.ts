@@ -1,41 +1,29 @@
-// Creates and reads thin kept data (../thin.ts).
-//
-// X1. Nothing saves what services overwrite. So before a copy becomes the volume, the entries that need it are *detached*: they get
-//     their own blocks, as far as the disk has the space. Of a large volume, they get only the directories in which files have been
-//     overwritten since, as a database does. The rest of a library is still shared, and a restore verifies it. An entry
-//     that has not got all this is *exposed*, which is a warning of its volume.
-// X2. If an entry still shares files, the holders keep the generation that becomes the volume as a spare, which has all of them.
+// Creates, reads and removes thin kept data (../thin.ts).
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
-import { syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { randomHex } from '../../../src/lib/hash.ts';
+import { syncDirectory } from '../../file-systems/operations.ts';
 import { isDirectory } from '../directories.ts';
-import { keptIn } from '../layout.ts';
+import { moveDurably } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
-import { dependentsOf, exposedFileOf, inheritedBaseOf } from '../thin.ts';
+import { inheritedBaseOf, passOn } from '../thin.ts';
 import { applyPass, claiming } from './applier.ts';
 import type { Target } from './differ.ts';
-import { type Entry, namesOf, parentOf } from './entry.ts';
+import { type Entry, namesOf } from './entry.ts';
 import { batchesIn, summarize } from './index-file.ts';
-import {
-  type Base,
-  pathName,
-  KeptGenerationReader,
-  type KeptGenerationOptions,
-  savedIn,
-} from './kept-generation-reader.ts';
+import { type Base, KeptGenerationReader, type KeptGenerationOptions } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, runPass } from './pass.ts';
-import { entriesOf } from './rebuild.ts';
 import type { Sealed } from './records.ts';
-import { anyBusy } from './salvage.ts';
+import { removeAll } from './removal.ts';
 import type { ScanStart } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
-import { isIndexWithin } from './sizes.ts';
+import type { Shelf } from './shelves.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { Tree } from './tree.ts';
-import { Damage, type Work } from './work.ts';
+import type { Work } from './work.ts';
 
 /** Gives the directory `entry` all but its record. The file of the index must be durable. */
 export function makeThin(entry: string, generation: Sealed): void {
@@ -43,6 +31,14 @@ export function makeThin(entry: string, generation: Sealed): void {
     fs.mkdirSync(join(entry, name), { recursive: true, mode: 0o700 });
   writeSeal(entry, generation);
   syncDirectory(entry);
+}
+
+/** Removes kept data of any kind, in the copier. The next start removes what a crash leaves of it. */
+export async function removeEntry(entry: string, { directory, kept }: Shelf): Promise<void> {
+  const removed = join(directory, `.entry.${randomHex(8)}`);
+  passOn(entry, kept);
+  moveDurably(entry, removed);
+  await removeAll(removed);
 }
 
 /** `bases`: the copy and the volume, whether they exist or not. */
@@ -133,72 +129,4 @@ export async function copyThin(reader: KeptGenerationReader, to: string): Promis
   work.totalBytes = (await summarize(generation.file, work)).sizeBytes;
   await createDataDirectory(to);
   return applyPass(to, work, (apply) => sendThin(reader, { base: undefined, send: claiming(apply, work) }));
-}
-
-/** X1. With `sparesIdle`, an entry in which nothing was overwritten stays as it is. */
-export async function detach(
-  entries: readonly string[],
-  copy: Base & { readonly index: string },
-  { work, sparesIdle = false }: { readonly work: Work; readonly sparesIdle?: boolean },
-): Promise<void> {
-  const due: { readonly entry: string; readonly isAffordable: boolean }[] = [];
-  // The oldest first: after several attempts at a migration, that one has the good data.
-  for (const entry of entries.toReversed()) {
-    const isAffordable = await canAfford(entry, work);
-    if (!fs.existsSync(savedIn(entry, anyBusy, 'busy')) && (sparesIdle || !isAffordable)) continue;
-    fs.writeFileSync(exposedFileOf(entry), '');
-    due.push({ entry, isAffordable });
-  }
-  for (const { entry, isAffordable } of due) {
-    const isWanted = isAffordable ? undefined : busyFilterOf(entry);
-    const isDone = await withThin(entry, [copy], work, (reader) =>
-      completeFiles(reader, copy.index, isWanted),
-    ).catch((error: unknown) => {
-      if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
-      return false;
-    });
-    await syncFileSystem(copy.data);
-    if (isDone) fs.rmSync(exposedFileOf(entry));
-  }
-}
-
-/** X2, after {@link detach}. A spare has saved what was lost so far, and needs no further one. `kept`: the area. */
-export async function isShared(kept: string, uid: string, work: Work): Promise<boolean> {
-  const spares = new Set(keptIn(kept).flatMap(({ id, cause }) => (cause === 'spare' ? join(kept, id) : [])));
-  for (const entry of dependentsOf(kept, uid).filter((one) => !spares.has(one)))
-    if (fs.existsSync(exposedFileOf(entry)) || !(await canAfford(entry, work))) return true;
-  return false;
-}
-
-const canAfford = (entry: string, work: Work): Promise<boolean> =>
-  isIndexWithin('affordable', join(entry, 'index'), work).catch(() => false);
-
-/** Files that were never overwritten count against a budget: they may be a library next to a database. False if that was not enough. */
-async function completeFiles(
-  reader: KeptGenerationReader,
-  index: string,
-  isWanted?: (file: Entry) => boolean,
-): Promise<boolean> {
-  let budgetBytes: number = copierLimits.affordableBytes;
-  let isDone = true;
-  for await (const { entry, whole } of entriesOf(reader, index, isWanted)) {
-    if (entry.size === 0 || whole !== undefined) continue;
-    const costBytes = fs.existsSync(reader.placeOf(entry)) ? -entry.size : entry.size;
-    if (costBytes > budgetBytes) isDone = false;
-    else {
-      budgetBytes -= costBytes;
-      await reader.complete(entry);
-    }
-  }
-  return isDone;
-}
-
-function busyFilterOf(entry: string): (file: Entry) => boolean {
-  let last: { readonly path: string; readonly isBusy: boolean } | undefined;
-  return (file) => {
-    const path = parentOf(file.path);
-    if (last?.path !== path)
-      last = { path, isBusy: fs.existsSync(savedIn(entry, pathName({ path }), 'busy')) };
-    return last.isBusy;
-  };
 }

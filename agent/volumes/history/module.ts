@@ -17,7 +17,7 @@ interface Needs {
 export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { reconciler, tunnels }) => {
   const { on, directory, runtimes, records, log } = host;
   const removal = new KeptRemoval(reconciler, log);
-  const keeper = new RolloutKeeper(reconciler, { removal, records, log });
+  const keeper = new RolloutKeeper(reconciler, { removal, records, images: runtimes.container, log });
   const imports = localSources({
     host: reconciler,
     engine: runtimes.container.engine,

@@ -1,4 +1,4 @@
-// Removes kept data: on request, and when it has expired (retention.ts).
+// Removes kept data: on request, when it has expired, and when its disk is nearly full (retention.ts).
 //
 // The age of an entry is counted in its `age.json`, once an hour while the agent runs. So no clock can make it expire early.
 // The ages of entries on named disks are in `.ages.json` of the default place instead, so that these disks can sleep.
@@ -8,16 +8,20 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
+import { copierLimits } from '../copier/limits.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import type { KeptEntry, VolumeLayout } from '../layout.ts';
-import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { pendingRevertOf } from '../orders/moved-original.ts';
 import { passOn } from '../thin.ts';
-import { expiredOf, isAging } from './retention.ts';
+import { expiredOf, firstToGiveUp, isAging } from './retention.ts';
 
 const hourMs = 3_600_000;
+/** How long a volume has the warning that its kept data was given up. */
+const warningMs = 24 * hourMs;
 
 const ageSchema = z.object({ hours: z.int() });
 /** Hours, by the id of the entry. */
@@ -48,14 +52,27 @@ function withAnotherHour(
   return aged;
 }
 
+/** Copies leave a reserve, so only other programs can have used half of it. */
+function isNearlyFull(root: string): boolean {
+  const space = unlessUnreadable(() => readDiskSpaceSync(root));
+  const { reserveBytes, reserveShare } = copierLimits;
+  return space !== undefined && space.freeBytes < Math.min(reserveBytes, space.sizeBytes * reserveShare) / 2;
+}
+
 export class KeptRemoval implements VolumeExtension {
   readonly #host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>;
   readonly #log: Log;
-  readonly #timer = setInterval(() => void this.remove((kept) => this.#expired(kept)), hourMs).unref();
+  readonly #timer = setInterval(() => void this.#onHour(), hourMs).unref();
+  /** By uid: the last entry that was given up for space. */
+  readonly #givenUp = new Map<string, { readonly message: string; readonly atMs: number }>();
 
   constructor(host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>, log: Log) {
     this.#host = host;
     this.#log = log;
+  }
+
+  state(): ExtensionState {
+    return { warnings: [...this.#givenUp].map(([uid, { message }]) => ({ uid, message })) };
   }
 
   onForget({ name, id }: Pick<KeptEntry, 'name' | 'id'>): void {
@@ -88,6 +105,34 @@ export class KeptRemoval implements VolumeExtension {
 
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  async #onHour(): Promise<void> {
+    for (const [uid, { atMs }] of this.#givenUp) {
+      if (performance.now() - atMs < warningMs) continue;
+      this.#givenUp.delete(uid);
+      this.#host.onChange();
+    }
+    await this.remove((kept) => this.#expired(kept));
+    const tried = new Set<string>();
+    for (let count = -1; count < tried.size;) {
+      count = tried.size;
+      await this.remove((kept) => this.#giveUpNext(kept, tried));
+    }
+  }
+
+  /** Chooses at most one entry that is not in `tried`, adds it there, and warns about it. */
+  #giveUpNext(kept: readonly KeptEntry[], tried: Set<string>): readonly KeptEntry[] {
+    const { sites } = this.#host.layout;
+    const inTheWay = kept.filter(
+      ({ id, path, isExpiring }) => isExpiring && !tried.has(id) && isNearlyFull(sites.around(path).root),
+    );
+    const entry = firstToGiveUp(inTheWay, this.#host.orders().endangered);
+    if (entry === undefined) return [];
+    tried.add(entry.id);
+    const message = `the data from before a change of images (${entry.id}) was removed from a node whose disk is nearly full: free some space`;
+    this.#givenUp.set(entry.uid, { message, atMs: performance.now() });
+    return [entry];
   }
 
   /** An entry stays while it contains a mount, whose files may be in use elsewhere. */

@@ -1,13 +1,17 @@
 // Decides which kept data a node removes on its own. Data that was set aside after a failover, was superseded, or was kept because
 // of damage may exist nowhere else, so only a user removes it.
 //
+// The data from before a change of images stays for a week after `keepBeforeRollout` has given it up. It is then *expiring*.
+//
 // No decision compares the times of entries, which a jump of the clock would change.
 
+import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { Kept } from '../../../src/model/volumes/status-schema.ts';
 
 type Entry = Pick<Kept, 'reason' | 'cause' | 'only'> & {
   readonly uid: string;
   readonly rollout?: string | undefined;
+  readonly isExpiring?: true | undefined;
 };
 
 /** `hours`: the full hours of an agent's monotonic clock that have ended since it was kept. The first may have just begun. */
@@ -17,19 +21,32 @@ const replacedMin = 3;
 /** A user may need many restores to find the right entry, and the data that the first one replaced must outlast them. */
 const keptHours = 7 * 24;
 
-const canExpire = ({ reason, cause }: Entry): boolean =>
-  reason === 'replaced' || cause === 'collapse' || cause === 'spare';
+const canExpire = ({ reason, cause, isExpiring }: Entry): boolean =>
+  isExpiring === true || reason === 'replaced' || cause === 'collapse' || cause === 'spare';
 
-/** All but the newest `count` and the first after `since` (K3 of src/server/state/apply/rollout-keep.ts). */
+export interface RolloutRule extends Pick<RolloutKeep, 'since' | 'edits'> {
+  readonly uid: string;
+  /** `keepBeforeRollout`. */
+  readonly count: number;
+}
+
+/**
+ * The entries that `keepBeforeRollout` gives up: all but the newest `count` and the first after `since` (K3 of
+ * src/server/state/apply/rollout-keep.ts). Only those from before an edit are removed at once.
+ */
 export function surplusOfRollouts<One extends Entry>(
   kept: readonly One[],
-  { uid, count, since }: { readonly uid: string; readonly count: number; readonly since: string },
-): readonly One[] {
-  const own = kept
-    .filter((one) => one.uid === uid && one.reason === 'rollout')
+  { uid, count, since, edits }: RolloutRule,
+): Readonly<Record<'removed' | 'expiring', readonly One[]>> {
+  const own = kept.filter((one) => one.uid === uid && one.reason === 'rollout');
+  if (count === 0) return { removed: own, expiring: [] };
+  const counted = own
+    .filter(({ isExpiring }) => isExpiring !== true)
     .toSorted((a, b) => (b.rollout ?? '').localeCompare(a.rollout ?? ''));
-  const spared = count === 0 ? undefined : own.findLast(({ rollout = '' }) => rollout > since);
-  return own.slice(count).filter((one) => one !== spared);
+  const spared = counted.findLast(({ rollout = '' }) => rollout > since);
+  const surplus = counted.slice(count).filter((one) => one !== spared);
+  const isEdit = ({ rollout = '' }: One): boolean => edits?.includes(rollout) ?? true;
+  return { removed: surplus.filter(isEdit), expiring: surplus.filter((one) => !isEdit(one)) };
 }
 
 /** `kept`: newest first, which orders those of the same age. `endangered`: the uids of volumes that are unavailable or damaged. */
@@ -54,3 +71,12 @@ export const isAging = (one: Aged, kept: readonly Aged[]): boolean =>
   canExpire(one) &&
   (one.hours <= keptHours ||
     kept.some((other) => other.uid === one.uid && canExpire(other) && other.hours <= keptHours));
+
+/** The entry that a disk without space gives up next: the oldest expiring one. `kept`: those on that disk. */
+export const firstToGiveUp = <One extends Entry>(
+  kept: readonly One[],
+  endangered: readonly string[] = [],
+): One | undefined =>
+  kept
+    .filter(({ uid, isExpiring }) => isExpiring === true && !endangered.includes(uid))
+    .toSorted((a, b) => (a.rollout ?? '').localeCompare(b.rollout ?? ''))[0];

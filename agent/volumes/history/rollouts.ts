@@ -6,11 +6,14 @@
 // R3. A held replica makes the generation while its predecessor still runs, so neither a failure nor a long copy causes downtime. If
 //     that was quick, or is long ago, the replica makes it again after the stop, and it then has the last write.
 // R4. The holders keep a large group (../replication/rollout-data.ts). The owner notes those rollouts, for R2 and its own retention.
+// R5. A start that is no such rollout keeps the data only if its image differs from the last one: an undo, or a restart with `pull: always`.
+//     That entry is expiring, so it displaces no other, and its failure never fails the start.
 
 import { join } from 'node:path';
 import { z } from 'zod';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { isSameImage } from '../../../src/model/services/same-image.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
@@ -20,9 +23,10 @@ import { whileWanted } from '../../deadline.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
+import type { Runtime } from '../../runtimes/runtime.ts';
 import { Turns } from '../../turns.ts';
 import { unlessUnreadable } from '../directories.ts';
-import { localCopyIn } from '../layout.ts';
+import { localCopyIn, markExpiring } from '../layout.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import type { RolloutData } from '../replication/jobs.ts';
 import type { KeptRemoval } from './removal.ts';
@@ -42,6 +46,7 @@ type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
 interface Options {
   readonly removal: Pick<KeptRemoval, 'remove'>;
   readonly records: Pick<Records, 'hasStarted'>;
+  readonly images: Pick<Runtime, 'imageOf' | 'nextImageOf'>;
   readonly log: Log;
 }
 
@@ -52,6 +57,8 @@ export class RolloutKeeper implements VolumeExtension {
   readonly #attempts = new Map<string, { readonly rollout: string; readonly againFromMs: number }>();
   /** By uid. */
   readonly #progress = new Map<string, Progress & Pick<VolumeId, 'uid'>>();
+  /** R5, by service: the last change of its image for which the data was kept. */
+  readonly #keptBefore = new Map<string, string>();
   readonly #warnings = new Map<string, string>();
   /** The replicas of a group take turns, by the uids of its volumes. */
   readonly #turns = new Turns();
@@ -91,10 +98,48 @@ export class RolloutKeeper implements VolumeExtension {
 
   #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
     const { keep, assignmentId } = launch.replica.assigned;
-    if (keep === undefined || this.#options.records.hasStarted(assignmentId)) return undefined;
-    const uids = keep.volumes.map(({ uid }) => uid);
-    const turn = this.#turns.take(uids, () => this.#keep(launch, keep, stage));
+    if (keep === undefined) return undefined;
+    const isRestart = this.#options.records.hasStarted(assignmentId);
+    if (isRestart || keep.isExpiring === true)
+      return stage === 'final' ? this.#keepIfImageChanges(launch, keep, isRestart) : undefined;
+    return this.#inTurn(launch, keep, () => this.#keep(launch, keep, stage));
+  }
+
+  #inTurn<Result>(launch: Launch, { volumes }: RolloutKeep, work: () => Promise<Result>): Promise<Result> {
+    const turn = this.#turns.take(
+      volumes.map(({ uid }) => uid),
+      work,
+    );
     return launch.waitFor('a copy of its volumes from before the rollout', turn);
+  }
+
+  /** R5. */
+  async #keepIfImageChanges(launch: Launch, ordered: RolloutKeep, isRestart: boolean): Promise<undefined> {
+    const { images } = this.#options;
+    const { assigned } = launch.replica;
+    if (isRestart && (assigned.workload.container?.pull !== 'always' || ordered.edits === undefined)) return;
+    const last = images.imageOf?.(assigned) ?? ordered.lastImage;
+    const next = last && (await images.nextImageOf?.(assigned));
+    if (last === undefined || next === undefined || isSameImage(last, next)) return;
+    // A start that fails before it has a container is repeated with the same two images.
+    const change = JSON.stringify([ordered.rollout, last.id, next.id]);
+    if (this.#keptBefore.get(assigned.service) === change) return;
+    const rollout = isRestart ? new Date(this.#host.layout.clock.nowMs()).toISOString() : ordered.rollout;
+    // The group may have grown since the replica was assigned.
+    const group = this.#host
+      .orders()
+      .groups.find((one) =>
+        one.volumes.some(({ uid }) => ordered.volumes.some((named) => named.uid === uid)),
+      );
+    const all = (group?.volumes ?? []).map(({ name, uid }) => ({ name, uid }));
+    await this.#inTurn(launch, { ...ordered, volumes: all }, async () => {
+      const volumes = all.filter(({ uid }) => this.#isDue(uid, rollout, 'final'));
+      if (volumes.length > 0)
+        await this.#attempt(launch, { ...ordered, volumes, rollout, isExpiring: true }, 'final');
+      if (!launch.isWanted()) return;
+      this.#note(volumes, rollout, Infinity); // R2
+      this.#keptBefore.set(assigned.service, change);
+    });
   }
 
   async #keep(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
@@ -108,18 +153,19 @@ export class RolloutKeeper implements VolumeExtension {
     return undefined;
   }
 
-  #removeSurplus({ volumes, since }: RolloutKeep): void {
+  #removeSurplus({ volumes, since, edits }: RolloutKeep): void {
     for (const { uid } of volumes) {
-      const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since };
+      const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since, edits };
       void this.#options.removal.remove((kept) => {
         const noted = this.#noted(uid).filter(
           (one) => !kept.some((entry) => entry.uid === uid && entry.rollout === one),
         );
-        const surplus = surplusOfRollouts(
+        const { removed, expiring } = surplusOfRollouts(
           [...kept, ...noted.map((one) => ({ uid, reason: 'rollout' as const, rollout: one }))],
           rule,
         );
-        return kept.filter((entry) => surplus.includes(entry));
+        kept.filter((entry) => expiring.includes(entry)).forEach(markExpiring);
+        return kept.filter((entry) => removed.includes(entry));
       });
     }
   }
@@ -142,6 +188,7 @@ export class RolloutKeeper implements VolumeExtension {
         this.#giveUp(
           skipped.volumes.filter(({ uid }) => !this.#isKept(uid, rollout)),
           skipped.reason,
+          keep,
         );
       const tookMs = performance.now() - beganMs;
       this.#note(volumes, rollout, tookMs <= quickMs ? 0 : beganMs + tookMs * staleFactor);
@@ -152,7 +199,7 @@ export class RolloutKeeper implements VolumeExtension {
       // A busy service may need too long a pause, which its stop makes unnecessary.
       const isPassing = stage === 'early' && isOrionError(error, 'TIMEOUT', 'BUSY');
       const lacking = isPassing ? [] : volumes.filter(({ uid }) => !this.#isKept(uid, rollout));
-      const failed = this.#giveUp(lacking, messageOf(error));
+      const failed = this.#giveUp(lacking, messageOf(error), keep);
       if (failed === undefined) this.#note(volumes, rollout, isPassing ? 0 : Infinity);
       return failed;
     }
@@ -160,10 +207,11 @@ export class RolloutKeeper implements VolumeExtension {
 
   /** Returns the volumes that are too large to be kept. */
   async #copy(
-    { volumes, rollout, since }: RolloutKeep,
+    keep: RolloutKeep,
     signal: AbortSignal,
     onActivity: () => void,
   ): Promise<RolloutData['skipped']> {
+    const { volumes, rollout, isExpiring } = keep;
     const host = this.#host;
     const onProgress = (progress: Progress): void => {
       onActivity();
@@ -175,9 +223,7 @@ export class RolloutKeeper implements VolumeExtension {
       return await host.layout.withScratchFor(volumes, async (directory) => {
         const work = { signal, onProgress };
         const request = {
-          volumes,
-          rollout,
-          since,
+          ...keep,
           directory,
           shiftMs: host.layout.clock.nowMs() - Date.now(),
         };
@@ -188,7 +234,8 @@ export class RolloutKeeper implements VolumeExtension {
           skipped,
         } = await host.run('keepForRollout', request, work);
         for (const { uid } of onHolders) {
-          writeWhole(this.#notesOf(uid), [...new Set([...this.#noted(uid), rollout])].slice(-notedMax));
+          if (isExpiring !== true)
+            writeWhole(this.#notesOf(uid), [...new Set([...this.#noted(uid), rollout])].slice(-notedMax));
           this.#warnings.delete(uid);
         }
         const elsewhere = isAlsoLocal === true ? [] : onHolders;
@@ -202,6 +249,7 @@ export class RolloutKeeper implements VolumeExtension {
             reason: 'rollout',
             time: moment,
             rollout,
+            isExpiring,
           });
           this.#warnings.delete(uid);
           void this.#options.removal.remove(() => earlier);
@@ -215,8 +263,9 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   /** Warns that no generation was kept, and fails the start only if a manifest requires one (R1). */
-  #giveUp(volumes: readonly VolumeId[], reason: string): Failure | undefined {
-    const isRequired = volumes.some(({ uid }) => this.#ruleOf(uid).isKeepRequired === true);
+  #giveUp(volumes: readonly VolumeId[], reason: string, { isExpiring }: RolloutKeep): Failure | undefined {
+    const isRequired =
+      isExpiring !== true && volumes.some(({ uid }) => this.#ruleOf(uid).isKeepRequired === true);
     const outcome = isRequired ? 'a rollout cannot start' : 'the last rollout went on';
     const advice = `${reason.replace(/\.$/, '')}, or set keepBeforeRollout: 0`;
     for (const { uid } of volumes)

@@ -5,7 +5,7 @@ import type { Place as PlaceReport } from '../../../src/model/volumes/place-sche
 import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { Site } from '../places/sites.ts';
-import { exposureWarnings } from '../thin.ts';
+import { isDependent, sharingWarning } from '../thin.ts';
 import type { VolumeParts } from './parts.ts';
 
 export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 'warnings'> {
@@ -13,7 +13,8 @@ export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 
   readonly places: PlaceReport[];
   /** The disk of each usable copy, by uid. */
   readonly copies: ReadonlyMap<string, string | undefined>;
-  readonly kept: readonly (KeptEntry & Pick<Site, 'disk'>)[];
+  /** `isShared`: with the live volume (../thin.ts). */
+  readonly kept: readonly (KeptEntry & Pick<Site, 'disk'> & { readonly isShared: boolean })[];
   /** A path on each disk with volumes or copies. */
   readonly diskPaths: readonly string[];
   /** The names of the volumes for which no work waits. A start, a stop or a regular copy of these needs no review. */
@@ -49,7 +50,7 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
       ...warnings,
       ...hung,
       ...readPlaceWarnings(parts, nodeId),
-      ...exposureWarnings(kept.filter(({ uid }) => ownership.groupOf(uid) !== undefined)),
+      ...kept.filter(({ isShared }) => isShared).map(sharingWarning),
     ],
     diskPaths: readDiskPaths(parts),
     steady: new Set(
@@ -85,12 +86,16 @@ const readDirectories = ({ layout, directories, ownership, faults }: VolumeParts
     lineage: ownership.groupOf(uid) && faults.inspector.lineageOf({ name, uid, epoch }),
   }));
 
-const readKept = ({ layout, disks }: VolumeParts): Contents['kept'] =>
+const readKept = ({ layout, disks, ownership }: VolumeParts): Contents['kept'] =>
   layout.kept().map((entry) => {
     const { uid, path, isReusable } = entry;
     const { disk } = layout.sites.around(path);
     return Object.assign(entry, {
       disk,
+      isShared:
+        entry.isThin &&
+        ownership.groupOf(uid)?.volumes.some((one) => one.uid === uid && ownership.has(one)) === true &&
+        isDependent(entry),
       isReusable: isReusable && (disks.ordered(uid) === undefined || disk === layout.sites.ofCopy(uid).disk),
     });
   });

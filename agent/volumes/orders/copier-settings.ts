@@ -15,7 +15,7 @@ export function configureCopier(
   { place, disks, layout, directories, orders, ownership, faults, copier, sizes }: VolumeParts,
   { nodeId, credentials, members, insecure }: CopierIdentity,
 ): boolean {
-  const { groups, discard } = orders.current;
+  const { groups, discard, keptTransfers = [] } = orders.current;
   const owned = ownership.owned.filter((group) => faults.stampsOf(group) !== undefined);
   const unusable = ownership.owned.filter((group) => !owned.includes(group));
   const takesCopies = place.problem === undefined;
@@ -31,13 +31,14 @@ export function configureCopier(
   );
   const sent = owned.filter(({ holders }) => holders.length > 0);
   const hasFiles = layout.entriesOf('copies').length + layout.entriesOf('sending').length > 0;
-  const isWanted = sent.length + held.length > 0 || (hasFiles && takesCopies);
+  const isWanted = sent.length + held.length > 0 || ((hasFiles || keptTransfers.length > 0) && takesCopies);
   const elsewhere = groups.filter((group) => !owned.includes(group));
   copier.process.configure(
     {
       owned,
       held,
       discard,
+      keptTransfers: takesCopies ? keptTransfers : [],
       unready: held.flatMap(({ volumes }) =>
         volumes.flatMap((one) => (ownership.mayBecomeCopy(one) ? one.uid : [])),
       ),

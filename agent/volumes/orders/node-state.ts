@@ -58,7 +58,22 @@ export function buildNodeState(
       return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
     }),
     kept: kept.map(
-      ({ name, uid, id, reason, cause, time, path, only, isReusable, rollout, disk, version }) => ({
+      ({
+        name,
+        uid,
+        id,
+        reason,
+        cause,
+        time,
+        path,
+        only,
+        isReusable,
+        isExpiring,
+        isShared,
+        rollout,
+        disk,
+        version,
+      }) => ({
         name,
         uid,
         id,
@@ -71,6 +86,8 @@ export function buildNodeState(
         disk: isKnown ? disk : undefined,
         version,
         isReusable: (isKnown && isReusable) || undefined,
+        isExpiring: isKnown ? isExpiring : undefined,
+        isShared: (isKnown && isShared) || undefined,
       }),
     ),
     ...(isKnown && notices.length > 0 && { notices }),

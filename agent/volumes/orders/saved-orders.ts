@@ -45,8 +45,8 @@ export class SavedOrders {
   /** S2. Throws on I/O errors, and may be retried. */
   save(): void {
     if (this.isSaved) return;
-    // Only a leader starts restic, and 0.3.0 could not open a file with the newer fields of those orders.
-    const { restic: _restic, ...orders } = this.current;
+    // Only a leader starts restic or a transfer of kept data, and earlier releases could not open a file with those orders.
+    const { restic: _restic, keptTransfers: _keptTransfers, ...orders } = this.current;
     writeWhole(this.#path, { ...this.#record, orders });
     this.#saved = this.current;
   }

@@ -31,6 +31,8 @@ export interface CopierConfig {
   readonly stamps?: Readonly<Record<string, string>>;
   /** The uids of volumes whose indexes stay: they have left for a move and can become copies, or have a fault. */
   readonly handedOver: readonly string[];
+  /** Those from and to this node. An agent before 0.5.0 sends none. */
+  readonly keptTransfers?: VolumeOrders['keptTransfers'];
   /** Undefined in an insecure cluster. */
   readonly credentials: Credentials | undefined;
   /** An agent before 0.4.0 sends none. */
@@ -46,6 +48,8 @@ export type CopierState = Pick<
   /** The uids of the volumes about which it has asked the holders, and the copies that are ahead. */
   readonly compared?: readonly string[];
   readonly witnesses?: readonly Witness[];
+  /** Rises when the copier has added or removed kept data, which the agent must then read again. */
+  readonly keptChanges?: number;
   /** How often a file system has returned an error. */
   readonly diskErrors?: number;
 };

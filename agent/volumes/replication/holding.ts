@@ -15,7 +15,7 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
-import type { Copies, ThinSource } from '../copier/copies.ts';
+import type { Copies, ReceivingHost, ThinSource } from '../copier/copies.ts';
 import type { Heritage } from '../copier/findings.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
@@ -128,7 +128,7 @@ export class Holding {
   }
 
   /** The owner gets the reason of a failure, and reports it. */
-  receive(stream: Duplex, from: string | undefined): void {
+  receive(stream: Duplex, from: string | undefined, onEntry: NonNullable<ReceivingHost['onEntry']>): void {
     const { copies, onChange, onError } = this.#options;
     const reading = { uids: [] as readonly string[], doneBytes: 0 };
     let shownMs = performance.now();
@@ -149,6 +149,7 @@ export class Holding {
             for (const uid of reading.uids) this.#endLoans(uid, "the volume's node shuts down");
         },
         {
+          onEntry,
           isLegacy: () => this.#held.some(({ keepers }) => keepers === undefined),
           isArriving: (uid) => this.#moveOf(uid) !== undefined,
           interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
@@ -176,7 +177,7 @@ export class Holding {
 
   hold({ volumes, isExclusive = false }: Loan, signal: AbortSignal, read: Reader): Promise<void> {
     const uids = volumes.map(({ uid }) => uid);
-    return this.#lend(uids, signal, async (ended) => {
+    return this.lend(uids, signal, async (ended) => {
       const { copies, release } = await this.#options.copies.pin(uids, { isExclusive });
       await read(copies, ended).finally(release);
     });
@@ -185,7 +186,7 @@ export class Holding {
   stageThin(source: ThinSource, live: Live, work: Work): ReturnType<Copies['stageThin']> {
     const onProgress = (doneBytes: number, totalBytes?: number): void =>
       work.onProgress({ activity: 'copying', doneBytes, totalBytes });
-    return this.#lend([source.uid], work.signal, (signal) =>
+    return this.lend([source.uid], work.signal, (signal) =>
       this.#options.copies.stageThin(source, live, { signal, onProgress }),
     );
   }
@@ -244,7 +245,8 @@ export class Holding {
     this.#verifying.delete(uid);
   }
 
-  async #lend<Result>(
+  /** Runs `use` with a signal that also aborts when the copies are needed at once (L2). */
+  async lend<Result>(
     uids: readonly string[],
     signal: AbortSignal,
     use: (signal: AbortSignal) => Promise<Result>,

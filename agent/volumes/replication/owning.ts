@@ -21,6 +21,7 @@ import type { Heritage } from '../copier/findings.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import type { Push, Pushed, Sender } from '../copier/sender.ts';
+import type { SharedEntries } from '../copier/shared-entries.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import { localCopyIn, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
@@ -59,6 +60,7 @@ interface OwningOptions {
   readonly sender: Sender;
   readonly senders: Senders;
   readonly descents: Descents;
+  readonly sharedEntries: Pick<SharedEntries, 'handOver'>;
   readonly onError: (error: unknown) => void;
   readonly transport: Pick<NodeTransport, 'connect'>;
   readonly layout: VolumeLayout;
@@ -264,7 +266,7 @@ export class Owning {
   }
 
   keepForRollout(request: RolloutRequest, work: Work): Promise<RolloutData> {
-    const { volumes, rollout, since, shiftMs } = request;
+    const { volumes, rollout, since, edits, isExpiring, shiftMs } = request;
     const askKeepers = async (group: Group, own: Work): Promise<void> => {
       await this.#awaitOrders(() => keepersIn(group.order).length > 0, own.signal);
       const { order } = group;
@@ -273,7 +275,9 @@ export class Owning {
       const keepOf: Terms['keepOf'] = (uid, captured) => {
         const count = order.volumes.find((one) => one.uid === uid)?.keepBeforeRollout ?? 0;
         const time = new Date(Date.parse(captured) + shiftMs).toISOString();
-        return count > 0 && uidsOf(volumes).includes(uid) ? { rollout, since, count, time } : undefined;
+        return count > 0 && uidsOf(volumes).includes(uid)
+          ? { rollout, since, edits, isExpiring, count, time }
+          : undefined;
       };
       await this.#push(group, { ...plan, holders }, own, { keepOf });
     };
@@ -373,7 +377,7 @@ export class Owning {
       if (!areServicesWaiting) await this.#scrubber.awaitFirstResult(plan.volumes);
       work.signal.throwIfAborted();
       const { order } = group;
-      const { senders, descents, transport, writersOf } = this.#options;
+      const { senders, descents, sharedEntries, transport, writersOf } = this.#options;
       const holders = plan.holders.flatMap(({ node, address, port }) =>
         port === undefined ? [] : { node, connect: () => transport.connect({ node, address, port }) },
       );
@@ -388,7 +392,12 @@ export class Owning {
         group.last = { beganMs, endedMs: performance.now(), costMs, failures, isEmpty, tried };
         this.#report(group, plan, problems, pushed);
       };
+      const handOver = async (): Promise<void> => {
+        if (!areServicesWaiting && moveOf(order) === undefined)
+          await sharedEntries.handOver(uidsOf(plan.volumes), holders, work.signal);
+      };
       try {
+        await handOver();
         const sender = await senders.choose(uidsOf(plan.volumes));
         const volumes = plan.volumes.map((volume) => ({
           ...volume,
@@ -414,6 +423,8 @@ export class Owning {
         // Without it, a restart is only more cautious. The services of a move do not wait for it.
         if (!areServicesWaiting || terms.purpose === 'last')
           for (const volume of volumes) await sender.sync(volume).catch(() => {});
+        // A holder may only now have a copy.
+        await handOver().catch(() => {});
         return pushed;
       } catch (error) {
         this.#options.onError(error);

@@ -4,10 +4,13 @@
 import { setFlagsFromString } from 'node:v8';
 import type { Log } from '../../../src/lib/log.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
 import { Copies } from '../copier/copies.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { Sender } from '../copier/sender.ts';
+import { SharedEntries } from '../copier/shared-entries.ts';
+import type { Live } from '../copier/thin-data.ts';
 import { VolumeDirectories } from '../directories.ts';
 import { moveDurably, VolumeLayout } from '../layout.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
@@ -22,6 +25,7 @@ import type { AgentCalls, CopierCalls, CopierConfig, CopierState, Loan } from '.
 import { Descents } from './descents.ts';
 import { Holding } from './holding.ts';
 import { jobs } from './jobs.ts';
+import { KeptTransfers } from './kept-transfers.ts';
 import { Link, type LinkMessage } from './link.ts';
 import { Owning } from './owning.ts';
 import { writersThrough } from './writers.ts';
@@ -50,10 +54,9 @@ const early: unknown[] = [];
 const keepEarly = (message: unknown): void => void early.push(message);
 process.on('message', keepEarly);
 
-const copies = await Copies.open({
-  directory: layout.prepare('copies'),
-  shelves: shelvesOf(layout.sites, lent),
-});
+const directoryOfCopies = layout.prepare('copies');
+const shelves = shelvesOf(layout.sites, lent);
+const copies = await Copies.open({ directory: directoryOfCopies, shelves });
 const sender = new Sender({
   directory: layout.prepare('sending'),
   homeOf: (uid) => layout.pathOf('sending', uid),
@@ -65,14 +68,44 @@ const transport = new NodeTransport({
   firstPort: defaultPorts.copies,
   members: () => members,
   onChange,
-  onConnection: (...call) => holding.receive(...call),
+  onConnection: (stream, from) =>
+    holding.receive(stream, from, (offer, channel) => keptTransfers.receive(offer, channel, from)),
   log,
 });
 let diskErrors = 0;
 const onError = (error: unknown): void => void (diskErrors += Number(isDiskError(error)));
 const descents = new Descents({ layout, directories, memory: memoryDirectoryOf(directory), onChange });
 const holding = new Holding({ nodeId, copies, versions: layout.versions, place, onError, onChange, log });
+const liveOf = ({ name, uid }: VolumeId): Live => ({
+  data: directories.dataOf(name),
+  sent: recordedIndexIn(layout.pathOf('sending', uid)),
+});
+let keptChanges = 0;
+const onKeptChange = (): void => {
+  keptChanges += 1;
+  onChange();
+};
+const sharedEntries = new SharedEntries({
+  copies,
+  shelves,
+  versions: layout.versions,
+  liveOf,
+  onChange: onKeptChange,
+  log,
+});
+const keptTransfers: KeptTransfers = new KeptTransfers({
+  nodeId,
+  copies,
+  holding,
+  layout,
+  transport,
+  liveOf,
+  onKeptChange,
+  onChange,
+  log,
+});
 const owning = new Owning({
+  sharedEntries,
   nodeId,
   sender,
   senders: new Senders(sender, layout, directory),
@@ -112,10 +145,13 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       heldUids = held.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
       ({ members, placements } = config);
       transport.onMembers();
-      void transport.configure({ credentials, insecure, listens: heldUids.length > 0 });
+      const listens = heldUids.length > 0 || config.keptTransfers?.some(({ to }) => to === nodeId) === true;
+      void transport.configure({ credentials, insecure, listens });
       holding.configure(config);
       descents.configure(config);
+      void sharedEntries.configure(config.owned.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)));
       owning.configure(config);
+      keptTransfers.configure(config);
       reported = '';
       onChange();
     },
@@ -127,10 +163,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
         ...work,
         copyLocally: (volumes, to) => owning.copyLocally(volumes, to, work),
         keepForRollout: (request) => owning.keepForRollout(request, work),
-        stageThin: (source) => {
-          const sent = recordedIndexIn(layout.pathOf('sending', source.uid));
-          return holding.stageThin(source, { data: directories.dataOf(source.name), sent }, work);
-        },
+        stageThin: (source) => holding.stageThin(source, liveOf(source), work),
       }),
     hold: (loan, { signal }) => holding.hold(loan, signal, lend(loan)),
     take: (loan) => holding.take(loan.volumes, (taken) => owning.inherit(taken, () => lend(loan)(taken))),
@@ -161,12 +194,13 @@ function onChange(): void {
     isReportDue = false;
     place.use();
     const [own, held] = [owning.state(), holding.state()];
-    const warnings = [...own.warnings, ...listenWarnings()];
+    const warnings = [...own.warnings, ...keptTransfers.warnings(), ...listenWarnings()];
     const state = {
       ...own,
       ...held,
       ...descents.state(),
       diskErrors,
+      keptChanges,
       warnings,
       progress: [...own.progress, ...held.progress],
       notices: [...(own.notices ?? []), ...(held.notices ?? [])],

@@ -42,7 +42,7 @@ export async function keepForRollout(
       const isCopied =
         ordered(volume)?.isKeepRequired === true ||
         hasReflinks(dirname(localCopyIn(directory, volume.uid))) ||
-        (await are('affordable', [volume]));
+        (await are('awaited', [volume]));
       if (!isCopied) tooLarge.push(volume);
     }
     return tooLarge;

@@ -14,6 +14,7 @@ import { keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
 import type { Propose } from '../../server/control/leader-loop.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
+import { editsOf } from '../../server/state/apply/rollout-keep.ts';
 import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
 import { unreportedNodes } from '../volumes/control/survivors.ts';
@@ -74,7 +75,12 @@ export class Preparation {
     for (const group of groupsOfApp(view, this.#app)) {
       const volumes = group.volumes.filter(isKept).map(({ metadata: { name, uid } }) => ({ name, uid }));
       if (volumes.length === 0) continue;
-      const keep = { volumes, rollout: keptAt, since };
+      const keep = {
+        volumes,
+        rollout: keptAt,
+        since,
+        ...(view.level >= 5 && { edits: editsOf(view, group.users) }),
+      };
       const ask = () =>
         this.#ask(group.node, (signal) => agents.call(group.node, keepForUpdate, { keep }, { signal }));
       let { error } = await ask();

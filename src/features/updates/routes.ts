@@ -26,7 +26,7 @@ import { assertLastChange, undoWarnings } from '../app-actions/undo-gaps.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import type { RegistryChecks } from './checks.ts';
-import { groupsOfApp, planRestore } from './control/way-back.ts';
+import { groupsOfApp, planRestore, revisionWithData } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
 import type { CheckBody, Checked, DataUndoPlan } from './schema.ts';
 import { appIn, gapsInWayBack, whyNotUpdatable } from './state/facts.ts';
@@ -190,6 +190,13 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
   const plan = planUndo(app, view, revision);
   if (!('targets' in plan)) throw new OrionError('CONFLICT', renderReason(plan));
   if (revision === undefined) assertLastChange(view, app, plan, { withData: true });
+  const earlier = revision === undefined ? revisionWithData(facts, app, plan.since) : undefined;
+  if (earlier !== undefined) {
+    const further = planDataUndo(facts, name, earlier);
+    const warning =
+      'the data from before the last edit is no longer kept, so this goes back to before the last change of images';
+    return { ...further, warnings: [warning, ...further.warnings] };
+  }
   const refusal = (obstacle: string): OrionError =>
     new OrionError(
       'CONFLICT',

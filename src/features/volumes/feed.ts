@@ -26,8 +26,16 @@ export type OrderSource = (node: string) => Partial<Omit<VolumeOrders, keyof Cop
 
 const noOrders: CopyOrders = { groups: [], discard: [] };
 
-/** Changes of these kinds never change orders. */
+/** Changes of these kinds change no orders, except as in {@link hasKeptData}. */
 const unrelatedKinds: ReadonlySet<string | undefined> = new Set(['Assignment', 'Event', 'Run']);
+
+/** Whether a replica may have passed the step that keeps data, which may then go to a second node (control/kept-transfers.ts). */
+const hasKeptData = (before: RowChange['before'], after: RowChange['after']): boolean =>
+  before?.kind === 'Assignment' &&
+  before.spec.keep !== undefined &&
+  (after?.kind !== 'Assignment' ||
+    before.status.state !== after.status.state ||
+    before.status.image?.id !== after.status.image?.id);
 
 const placesOf = (row: RowChange['after']): unknown => (row?.kind === 'Node' ? row.status.places : undefined);
 
@@ -101,7 +109,7 @@ export class VolumeFeed {
         namedDisksOf(before) !== namedDisksOf(after)
       )
         this.#schedule();
-      else if (!unrelatedKinds.has(kind)) this.#refresh();
+      else if (!unrelatedKinds.has(kind) || hasKeptData(before, after)) this.#refresh();
     }
   }
 

@@ -74,7 +74,22 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
         'NOT_FOUND',
         `The volume "${name}" has no kept data "${id}": see \`orion volume history ${name}\`. Copies and backups expire on their own.`,
       );
-    await forget(parts, { node: entry.node, name, id });
+    // Data from before a change of images is on several nodes, each of which would send it to the others again.
+    const isSameRollout = (one: Restorable): boolean =>
+      view.level >= 5 &&
+      one.kind === 'kept' &&
+      one.reason === 'rollout' &&
+      entry.reason === 'rollout' &&
+      one.time === entry.time;
+    const others = entriesOnNodes(parts.states, volume).flatMap((one) =>
+      one.kind === 'kept' &&
+      isSameRollout(one) &&
+      one.node !== entry.node &&
+      parts.states.current.has(one.node)
+        ? one
+        : [],
+    );
+    await Promise.all([entry, ...others].map((one) => forget(parts, { node: one.node, name, id: one.id })));
     context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');
     return reply.code(204).send();
   }),

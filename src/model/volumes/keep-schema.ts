@@ -1,6 +1,7 @@
 // What a replica of a new revision tells its agent to keep before it starts.
 
 import { z } from 'zod';
+import { imageIdSchema } from '../services/image-pin.ts';
 import { volumeIdSchema } from '../services/volume-schema.ts';
 
 export const rolloutKeepSchema = z.strictObject({
@@ -10,6 +11,23 @@ export const rolloutKeepSchema = z.strictObject({
     .datetime()
     .describe(
       'Later rollouts may have failed or been undone, so the data from before the first of them stays.',
+    ),
+  edits: z
+    .array(z.iso.datetime())
+    .optional()
+    .describe(
+      'Earlier rollouts that changed no image. The data from before any other stays for 7 more days. Absent before level 5.',
+    ),
+  isExpiring: z
+    .literal(true)
+    .optional()
+    .describe(
+      'The data is kept only for a change of the image, and only for 7 days. `keepBeforeRollout` does not count it.',
+    ),
+  lastImage: imageIdSchema
+    .optional()
+    .describe(
+      'With `isExpiring`: the image that has run before. Absent: nothing is kept before the first start.',
     ),
 });
 

@@ -82,6 +82,17 @@ const faultSchema = volumeEpochSchema.extend({
   isSettled: z.literal(true).optional(),
 });
 
+/** Sent to both nodes. `id`: of the kept data on `from`. `address` and `port`: of `to`, which reports its port after this order. */
+const keptTransferSchema = z.strictObject({
+  uid: z.string(),
+  id: z.string(),
+  from: z.string(),
+  to: z.string(),
+  address: z.string(),
+  port: z.int().optional(),
+  megabytesPerSecond: z.number(),
+});
+
 export const volumeOrdersShape = {
   /** The identities that the cluster has recorded. This field and the next two are not saved with the orders. */
   places: z
@@ -102,6 +113,8 @@ export const volumeOrdersShape = {
   ),
   /** Level 4. The uids of volumes that are unavailable or damaged. Their kept data may be all that is left, and does not expire. */
   endangered: z.array(z.string()).optional(),
+  /** Level 5. The kept data that another node must have, too. Not saved with the orders. Absent: none. */
+  keptTransfers: z.array(keptTransferSchema).optional(),
   /** Absent: none. */
   restic: backupOrdersSchema.optional(),
 };
@@ -154,6 +167,10 @@ const volumeStateShape = {
         isReusable: z.literal(true).optional(),
         /** Level 4. The `rollout` of the order to keep it. */
         rollout: z.iso.datetime().optional(),
+        /** Level 5. It is from before a change of images, and stays only for a week. */
+        isExpiring: z.literal(true).optional(),
+        /** Level 5. It shares files with the live volume, and may lose them. */
+        isShared: z.literal(true).optional(),
       }),
     )
     .max(listMax),
@@ -236,6 +253,7 @@ export const volumeOrders = [
 ] as const;
 
 export type VolumeFault = z.infer<typeof faultSchema>;
+export type KeptTransfer = z.infer<typeof keptTransferSchema>;
 export type Witness = z.infer<typeof witnessSchema>;
 export type GroupOrder = z.infer<typeof groupOrderSchema>;
 export type VolumeOrders = z.infer<z.ZodObject<typeof volumeOrdersShape>>;

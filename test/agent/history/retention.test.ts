@@ -3,10 +3,12 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { expiredOf, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
 import { stampsOf } from '../../copier/rig.ts';
+import { until } from '../../e2e/until.ts';
 import { temporaryDirectory } from '../rig.ts';
 
 const volume = { name: 'db', uid: 'uid' };
@@ -38,7 +40,52 @@ test('the newest rollout is the one that began last, whatever the clock of the n
   const kept = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'].map(
     (rollout) => ({ uid: 'uid', reason: 'rollout', rollout }) as const,
   );
-  expect(surplusOfRollouts(kept, { uid: 'uid', count: 1, since: '2027' })).toEqual([kept[0]]);
+  expect(surplusOfRollouts(kept, { uid: 'uid', count: 1, since: '2027' }).removed).toEqual([kept[0]]);
+});
+
+test('the data from before a change of images expires a week after an edit has displaced it', () => {
+  const [update, edit, last] = ['2026-01', '2026-02', '2026-03'].map(
+    (rollout) => ({ uid: 'uid', reason: 'rollout', rollout }) as const,
+  );
+  const rule = { uid: 'uid', count: 1, since: '2027', edits: ['2026-02'] };
+  const kept = [update, edit, last].flatMap((one) => one ?? []);
+  expect(surplusOfRollouts(kept, rule)).toEqual({ removed: [edit], expiring: [update] });
+  const expiring = { uid: 'uid', reason: 'rollout', rollout: '2026-04', isExpiring: true } as const;
+  expect(surplusOfRollouts([expiring, ...kept.slice(2)], rule), 'it displaces nothing').toEqual({
+    removed: [],
+    expiring: [],
+  });
+  expect(surplusOfRollouts([expiring], { ...rule, count: 0 }).removed).toEqual([expiring]);
+  expect([168, 169].map((hours) => expiredOf([{ ...expiring, hours }]).length)).toEqual([0, 1]);
+});
+
+test('a disk that is nearly full gives up only expiring data, with a warning', async () => {
+  const layout = new VolumeLayout(temporaryDirectory());
+  for (const isExpiring of [true, undefined] as const) {
+    const directory = layout.prepare('scratch', 'entry');
+    fs.mkdirSync(join(directory, 'data'), { recursive: true });
+    layout.keep(directory, { ...volume, reason: 'rollout', time, rollout: time, isExpiring });
+  }
+  const limits = { ...copierLimits };
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  const removal = new KeptRemoval(
+    { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+    () => {},
+  );
+  onTestFinished(() => {
+    removal.close();
+    vi.useRealTimers();
+    Object.assign(copierLimits, limits);
+  });
+  await vi.advanceTimersByTimeAsync(3_600_000);
+  expect([layout.kept().length, removal.state().warnings]).toEqual([2, []]);
+  Object.assign(copierLimits, { reserveBytes: Infinity, reserveShare: 4 });
+  await vi.advanceTimersByTimeAsync(3_600_000);
+  await until('the files are gone', () => layout.kept().length + layout.entriesOf('scratch').length === 1);
+  expect([layout.kept()[0]?.isExpiring, removal.state().warnings]).toEqual([
+    undefined,
+    [{ uid: 'uid', message: expect.stringContaining('nearly full') }],
+  ]);
 });
 
 test.each([undefined, 'hdd'])(

@@ -10,6 +10,8 @@ import { VolumeLayout } from '../../../agent/volumes/layout.ts';
 import type { VolumeHost } from '../../../agent/volumes/orders/extension.ts';
 import type { Work } from '../../../agent/volumes/replication/jobs.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
+import type { ImageId } from '../../../src/model/services/image-pin.ts';
+import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 import { until } from '../../e2e/until.ts';
 import { temporaryDirectory } from '../rig.ts';
@@ -17,12 +19,19 @@ import { temporaryDirectory } from '../rig.ts';
 const volume = { name: 'db', uid: 'uid-1' };
 const full = new OrionError('DISK_FULL', 'not enough space; free some');
 
+const image = (id: string): ImageId => ({ id, digests: [] });
+const dateOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString();
+
 class Rig {
   readonly layout = new VolumeLayout(temporaryDirectory());
   rule: { keepBeforeRollout: number; isKeepRequired?: true } = { keepBeforeRollout: 1 };
   content = 'first';
   copies = 0;
   isWanted = true;
+  /** Further fields of the order. */
+  keep: Partial<RolloutKeep> = {};
+  /** The image of its last container, if it had one, and that of the next. */
+  images: { last?: string; next: string } = { next: 'v1' };
   /** Runs during each copy. */
   onCopy: (work: Work) => unknown = () => {};
   keeper: RolloutKeeper;
@@ -59,17 +68,21 @@ class Rig {
     const remove: KeptRemoval['remove'] = async (choose) => void this.#removals.push(removal.remove(choose));
     return new RolloutKeeper(host, {
       removal: { remove },
-      records: { hasStarted: () => false },
+      records: { hasStarted: () => this.images.last !== undefined },
+      images: {
+        imageOf: () => (this.images.last === undefined ? undefined : image(this.images.last)),
+        nextImageOf: async () => image(this.images.next),
+      },
       log: () => {},
     });
   }
 
   /** A step of a held replica of the rollout of this day. */
   async run(step: 'earlyStep' | 'step', day = 2): Promise<Failure | void> {
-    const dateOf = (one: number): string => new Date(Date.UTC(2026, 0, one)).toISOString();
     const assigned = {
       held: true,
-      keep: { volumes: [volume], rollout: dateOf(day), since: dateOf(day - 1) },
+      keep: { volumes: [volume], rollout: dateOf(day), since: dateOf(day - 1), ...this.keep },
+      workload: { container: { pull: 'always' } },
     };
     const launch = {
       replica: { assigned },
@@ -126,6 +139,43 @@ test('keepBeforeRollout is the number of rollouts that are kept', async () => {
   rig.rule = { keepBeforeRollout: 0 };
   await rig.run('step', 5);
   expect([rig.copies, rig.kept]).toEqual([3, []]);
+});
+
+test('edits displace each other, but not the data from before a change of images', async () => {
+  const rig = new Rig();
+  rig.keep = { edits: [dateOf(3), dateOf(4)] };
+  for (const day of [2, 3, 4]) {
+    rig.content = `day ${day}`;
+    await rig.run('step', day);
+  }
+  expect(rig.kept).toEqual(['day 4', 'day 2']);
+});
+
+test('an undo keeps the data only if it changes the image, displaces nothing, and is never refused', async () => {
+  const rig = new Rig();
+  rig.rule = { keepBeforeRollout: 1, isKeepRequired: true };
+  await rig.run('step', 2);
+  rig.content = 'migrated';
+  const undo = (day: number, from: string): Promise<Failure | void> => {
+    rig.keep = { edits: [], isExpiring: true, lastImage: image(from) };
+    return rig.run('step', day);
+  };
+  expect([await undo(3, 'v1'), rig.kept]).toEqual([undefined, ['first']]);
+  expect([await undo(4, 'v2'), rig.kept]).toEqual([undefined, ['migrated', 'first']]);
+  rig.onCopy = () => Promise.reject(full);
+  expect([await undo(5, 'v2'), rig.warnings.length]).toEqual([undefined, 1]);
+});
+
+test('a container that restarts with a newly pulled image keeps the data, once', async () => {
+  const rig = new Rig();
+  rig.keep = { edits: [], isExpiring: true };
+  await rig.run('step');
+  for (const next of ['v1', 'v2', 'v2']) {
+    rig.images = { last: 'v1', next };
+    await rig.run('step');
+    rig.content = `after ${next}`;
+  }
+  expect(rig.kept).toEqual(['after v1']);
 });
 
 test('by default a full disk causes a warning, and no second attempt during the downtime', async () => {

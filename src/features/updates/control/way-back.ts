@@ -2,15 +2,21 @@
 
 import type { AppMembers } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { imageChangeOf } from '../../../model/services/image-changes.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { OperationRequest } from '../../../model/volumes/operation-commands.ts';
 import { isAnchored, isCache, isExpendable } from '../../../model/volumes/policy.ts';
+import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
+import { appRevisionBefore } from '../../app-actions/state/undo-plan.ts';
 import type { VolumeFacts } from '../../volumes/control/copies.ts';
 import { isLost, restoreOf } from '../../volumes/control/failover-plan.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
+import { restoreTargetsOf } from '../../volumes/control/keepers.ts';
+import { unreportedNodes } from '../../volumes/control/survivors.ts';
 import { isKept, volumesIn } from '../state/facts.ts';
+import { keptAtOf } from '../state/kept-at.ts';
 
 export interface Restore {
   readonly request: Extract<OperationRequest, { sources: object }>;
@@ -25,16 +31,22 @@ export const groupsOfApp = (view: View, app: AppMembers): readonly VolumeGroup[]
 /** The restore of one group, or why there is none. Undefined if the group had nothing that must be restored. */
 export function planRestore(
   facts: VolumeFacts,
-  { node: owner, volumes }: VolumeGroup,
+  group: VolumeGroup,
   keptAt: string,
 ): Restore | string | undefined {
+  const { node: owner, volumes } = group;
   const isNeeded = (one: Volume): boolean =>
     isKept(one) &&
     one.metadata.createdAt < keptAt &&
     !isCache(one) &&
     !(isExpendable(one) && isLost(one, facts));
   const needed = volumes.filter(isNeeded);
-  const reports = [...facts.states.current].sort(([a], [b]) => Number(b === owner) - Number(a === owner));
+  // The best node first. Data that shares files with the live volume may be incomplete, and a former holder may refuse the app.
+  const rankOf = ([node, { kept }]: [string, VolumeState]): number => {
+    if (kept.some(({ rollout, isShared }) => rollout === keptAt && isShared)) return 2;
+    return node === owner ? 0 : restoreTargetsOf(group, facts.view).includes(node) ? 1 : 3;
+  };
+  const reports = [...facts.states.current].sort((a, b) => rankOf(a) - rankOf(b));
   for (const [to, { kept }] of reports) {
     const entryOf = ({ metadata }: Volume): (typeof kept)[number] | undefined =>
       kept.find(({ uid, rollout }) => uid === metadata.uid && rollout === keptAt);
@@ -60,6 +72,28 @@ export function planRestore(
   return anchored.length === 0
     ? `no connected node has the data of ${namesOf(needed)} from before the change`
     : `${owner} lacks the data of ${namesOf(needed)} from before the change, and no other node has ${namesOf(anchored)}`;
+}
+
+/**
+ * If the change at the log index `since` is an edit whose earlier data is gone: the revision of the app before its last change of
+ * images, provided that the data from before that can be restored.
+ */
+export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: number): number | undefined {
+  const { view } = facts;
+  const canRestore = (index: number): boolean => {
+    const keptAt = keptAtOf(app, rowsOf(view), index) ?? '';
+    return groupsOfApp(view, app).every((group) => typeof planRestore(facts, group, keptAt) !== 'string');
+  };
+  if (view.level < 5 || unreportedNodes(facts).length > 0 || canRestore(since)) return undefined;
+  const changes = app.services.flatMap(({ metadata }) => {
+    const rows = view.revisionsOf(metadata.name);
+    return rows.filter(
+      (row) => row.index <= since && row.revision > 1 && imageChangeOf(row, rows) === 'changed',
+    );
+  });
+  const last = Math.max(0, ...changes.map(({ index }) => index));
+  const revision = appRevisionBefore(app, view, last);
+  return last < since && revision > 0 && canRestore(last) ? revision : undefined;
 }
 
 const namesOf = (volumes: readonly Volume[]): string =>

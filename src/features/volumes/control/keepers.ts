@@ -26,7 +26,8 @@ export const keepersOf = (group: VolumeGroup, facts: VolumeFacts): string[] =>
 /** A group lasts for one applied entry (groups.ts), so reports do not repeat the checks. */
 const restoreTargets = new WeakMap<VolumeGroup, readonly string[]>();
 
-function restoreTargetsOf(group: VolumeGroup, view: View): readonly string[] {
+/** The holders on which a restore of the group would be accepted, whether they are connected or not. */
+export function restoreTargetsOf(group: VolumeGroup, view: View): readonly string[] {
   const known = restoreTargets.get(group);
   if (known !== undefined) return known;
   const rows = rowsOf(view);

@@ -28,10 +28,14 @@ import { deviceOrdersOf } from './device-orders.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
 import { keepersOf } from './keepers.ts';
+import { keptTransfersOf } from './kept-transfers.ts';
 import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard' | 'endangered' | 'disks' | 'devices'>;
+export type CopyOrders = Pick<
+  VolumeOrders,
+  'groups' | 'discard' | 'endangered' | 'disks' | 'devices' | 'keptTransfers'
+>;
 
 /** By node. Nodes without orders are absent. */
 export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders> {
@@ -84,6 +88,8 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     ];
     if (endangered.length > 0) of(node).endangered = endangered.sort();
   }
+  for (const transfer of keptTransfersOf(facts))
+    for (const node of [transfer.from, transfer.to]) (of(node).keptTransfers ??= []).push(transfer);
   return orders;
 }
 

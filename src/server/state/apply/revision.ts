@@ -7,7 +7,7 @@
 // R4. The row of the current revision has the spec that was last requested in it, including labels, placement
 //     and replicas.
 // R5. From level 2 on, the last good revision is also kept, however many have failed since: a failed
-//     rollout reverts to it.
+//     rollout reverts to it. From level 5 on, so are those that the undo of a recent change of the image needs.
 // R6. A revision that a failed rollout restored is marked as such until a user applies the same spec, or
 //     changes it.
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
@@ -20,6 +20,7 @@ import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import type { KeptValues, RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { withStopFirst } from '../../../model/services/compose-defaults.ts';
+import { rowsForWayBack } from '../../../model/services/image-changes.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
@@ -139,9 +140,12 @@ function withoutStopped({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpe
 /** R2, R5: leaves space for one more. */
 function evictOldest(overlay: Overlay, service: string): void {
   const kept = overlay.revisionsOf(service);
-  const spared = overlay.level >= 2 ? kept.findLast(isGood) : undefined;
+  const spared = [
+    ...(overlay.level >= 2 ? [kept.findLast(isGood)] : []),
+    ...(overlay.level >= 5 ? rowsForWayBack(kept, overlay.time) : []),
+  ];
   const excess = Math.max(0, kept.length + 1 - limits.revisionsMax);
-  for (const row of kept.filter((one) => one !== spared).slice(0, excess)) overlay.deleteRevision(row);
+  for (const row of kept.filter((one) => !spared.includes(one)).slice(0, excess)) overlay.deleteRevision(row);
 }
 
 /**

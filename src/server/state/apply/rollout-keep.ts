@@ -9,19 +9,46 @@
 // K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
 //     data, and a kept generation would be a third copy of it, after the original and the volume.
 // K5. An update has kept the data itself, while the whole app was stopped. After a failover, that may be lost with its node.
+// K6. From level 5 on, the order lists the earlier edits, so that the agent spares the data from before any other rollout for a week.
+//     Replicas that may start another image without such a rollout, as in an undo or with `pull: always`, let the agent compare images.
 
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import { editsIn } from '../../../model/services/image-changes.ts';
+import type { ImageId } from '../../../model/services/image-pin.ts';
 import { isGood, originOf } from '../../../model/services/revert.ts';
+import { activeUpdate } from '../../../model/services/updates.ts';
+import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { groupsOf } from '../../../model/volumes/groups.ts';
+import type { RolloutKeep } from '../../../model/volumes/keep-schema.ts';
 import type { Overlay } from '../overlay.ts';
+import { pinFor } from './image-pin.ts';
 import { currentOf, hasSameRevision } from './revision.ts';
+
+/** More than `keepBeforeRollout` and the failed attempts can have left. */
+const editsMax = 32;
 
 export function keepFor(overlay: Overlay, service: Service, node: string): Pick<Assignment['spec'], 'keep'> {
   if ((service.spec.volumes ?? service.spec.app) === undefined) return {};
   const row = currentOf(overlay, service);
-  if (row === undefined || isGood(row)) return {}; // K1
-  if (row.keptOn?.includes(node) === true || runsKnownProgram(overlay, row)) return {}; // K2, K5
+  if (row === undefined) return {};
+  const keep =
+    overlay.level < 5
+      ? keepAtLevel4(overlay, service, row, node)?.keep
+      : keepWithImages(overlay, service, row, node);
+  return keep === undefined ? {} : { keep };
+}
+
+/** K1 to K5. `users`: those of the group. */
+function keepAtLevel4(
+  overlay: Overlay,
+  service: Service,
+  row: RevisionRow,
+  node: string,
+): { readonly keep: RolloutKeep; readonly users: readonly Service[] } | undefined {
+  if (isGood(row)) return undefined; // K1
+  if (row.keptOn?.includes(node) === true || runsKnownProgram(overlay, row)) return undefined; // K2, K5
   const group = groupsOf(overlay).find(
     (one) => one.node === node && one.users.some(({ metadata }) => metadata.uid === service.metadata.uid),
   );
@@ -29,11 +56,61 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
     .filter(({ metadata }) => metadata.createdAt < row.time)
     .filter((volume) => originOf(row) > 1 || !isJustConverted(volume, row)) // K4
     .map(({ metadata: { name, uid } }) => ({ name, uid }));
-  if (group === undefined || volumes.length === 0) return {};
+  if (group === undefined || volumes.length === 0) return undefined;
   const times = group.users.flatMap(
     ({ metadata }) => goodSince(overlay.revisionsOf(metadata.name), row) ?? [],
   );
-  return { keep: { volumes, rollout: row.time, since: times.toSorted()[0] ?? row.time } };
+  return { keep: { volumes, rollout: row.time, since: times.toSorted()[0] ?? row.time }, users: group.users };
+}
+
+/** K6. */
+function keepWithImages(
+  overlay: Overlay,
+  service: Service,
+  row: RevisionRow,
+  node: string,
+): RolloutKeep | undefined {
+  const counted = keepAtLevel4(overlay, service, row, node);
+  if (counted !== undefined) return { ...counted.keep, edits: editsOf(overlay, counted.users) };
+  if (service.spec.runtime !== 'container' || !agentSupports(overlay.get('node', node), 'level5'))
+    return undefined;
+  const lastImage = imageBefore(overlay, service, row, node);
+  if (lastImage === undefined && service.spec.container?.pull !== 'always') return undefined;
+  const volumes = volumesNextTo(overlay, service);
+  if (volumes.length === 0) return undefined;
+  const rollout = isGood(row) ? overlay.time : row.time;
+  return { volumes, rollout, since: rollout, edits: [], isExpiring: true, ...(lastImage && { lastImage }) };
+}
+
+/** For {@link RolloutKeep}. `users`: those of a group. */
+export const editsOf = (rows: Pick<Overlay, 'revisionsOf'>, users: readonly Service[]): string[] =>
+  editsIn(users.map(({ metadata }) => rows.revisionsOf(metadata.name))).slice(-editsMax);
+
+/** The image that has last run, unless a new replica of `row` cannot change it, or an update has just kept or restored the data. */
+function imageBefore(
+  overlay: Overlay,
+  service: Service,
+  row: RevisionRow,
+  node: string,
+): ImageId | undefined {
+  if (activeUpdate(service)?.keptAt !== undefined) return undefined;
+  if ((isGood(row) || row.keptAt !== undefined) && pinFor(row, node).pin !== undefined) return undefined;
+  const { image } =
+    overlay
+      .revisionsOf(row.service)
+      .findLast((one) => one.image !== undefined && (one !== row || isGood(row))) ?? {};
+  return image && { id: image.nodes[node] ?? image.id, digests: image.digests };
+}
+
+/** The volumes of a service and of the other members of its app, also those that its first start has yet to create. */
+function volumesNextTo(overlay: Overlay, service: Service): RolloutKeep['volumes'] {
+  const { app } = service.spec;
+  const members =
+    app === undefined ? [service] : [...overlay.services()].filter(({ spec }) => spec.app === app);
+  return [...new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)))].flatMap((name) => {
+    const uid = overlay.get('volume', name)?.metadata.uid;
+    return uid === undefined ? [] : { name, uid };
+  });
 }
 
 function runsKnownProgram(overlay: Overlay, current: RevisionRow): boolean {

@@ -1,0 +1,76 @@
+// Gives thin kept data (../thin.ts) its own blocks, because nothing saves the blocks that services overwrite in a live volume.
+//
+// A promotion detaches the entries that are quick to copy. Of the others, it saves only the busy directories, whose files the services
+// will overwrite at once. Such an entry then moves to a holder, or is detached while the services run (shared-entries.ts).
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isOrionError } from '../../../src/lib/errors.ts';
+import { syncFileSystem } from '../../file-systems/operations.ts';
+import { markDetached } from '../thin.ts';
+import { type Entry, parentOf } from './entry.ts';
+import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
+import { copierLimits } from './limits.ts';
+import { entriesOf } from './rebuild.ts';
+import { busyMarkOf } from './salvage.ts';
+import { isIndexWithin } from './sizes.ts';
+import { withThin } from './thin-data.ts';
+import { Damage, type Work } from './work.ts';
+
+/** Precedes the promotion of `copy`. `entries`: their directories, newest first. An entry that fails stays shared. */
+export async function detachBeforePromotion(
+  entries: readonly string[],
+  copy: Base,
+  work: Work,
+): Promise<void> {
+  // The oldest first: after several attempts at a migration, that one has the good data.
+  for (const entry of entries.toReversed()) {
+    try {
+      if (await isIndexWithin('awaited', join(entry, 'index'), work)) await detach(entry, copy, work);
+      else await saveBusyDirectories(entry, copy, work);
+    } catch (error) {
+      if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
+    }
+  }
+}
+
+/** Saves all blocks that the entry takes from `base`. It stays dependent if one of them is gone. Throws DISK_FULL. */
+export async function detach(entry: string, base: Base, work: Work): Promise<void> {
+  const isComplete = await withThin(entry, [base], work, (reader) =>
+    saveFiles(reader, base.index, () => true),
+  );
+  await syncFileSystem(entry, work.signal);
+  if (isComplete) markDetached(entry);
+}
+
+/** Files that were never overwritten count against a budget: they may be a library next to a database. */
+async function saveBusyDirectories(entry: string, base: Base, work: Work): Promise<void> {
+  let budgetBytes: number = copierLimits.affordableBytes;
+  let last: { readonly directory: string; readonly isBusy: boolean } | undefined;
+  await withThin(entry, [base], work, (reader) =>
+    saveFiles(reader, base.index, (file) => {
+      const directory = parentOf(file.path);
+      if (last?.directory !== directory) last = { directory, isBusy: fs.existsSync(busyMarkOf(entry, file)) };
+      if (!last.isBusy) return false;
+      const costBytes = fs.existsSync(reader.placeOf(file)) ? -file.size : file.size;
+      if (costBytes > budgetBytes) return false;
+      budgetBytes -= costBytes;
+      return true;
+    }),
+  );
+  await syncFileSystem(entry, work.signal);
+}
+
+/** Returns whether it has found all their blocks. */
+async function saveFiles(
+  reader: KeptGenerationReader,
+  baseIndex: string | undefined,
+  isWanted: (file: Entry) => boolean,
+): Promise<boolean> {
+  const index = baseIndex ?? reader.options.generation.file;
+  let isComplete = true;
+  await reader.load();
+  for await (const { entry, whole } of entriesOf(reader, index, (file) => file.size > 0 && isWanted(file)))
+    if (whole === undefined && (await reader.save(entry, blocksOf(entry))).length > 0) isComplete = false;
+  return isComplete;
+}

@@ -1,0 +1,116 @@
+// Orders the transfers that keep the data from before a recent change of images restorable after the loss of any one machine. Pure.
+//
+// That data belongs on the holders and on the owner. The owner needs a full copy of it, so it gets none if two holders can take a restore.
+// The orders follow from the reports alone: they end when the receiver reports the entry, and begin again for a new holder or owner.
+
+import { appNameOf } from '../../../model/apps.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
+import type { Volume } from '../../../model/objects.ts';
+import { imageChangeOf, keptTimeOf, wayBackMs } from '../../../model/services/image-changes.ts';
+import { isLive } from '../../../model/services/replica.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isAnchored, isCache, policyOf } from '../../../model/volumes/policy.ts';
+import type { KeptTransfer, VolumeState } from '../../../protocol/agent/volume-orders.ts';
+import type { View } from '../../../server/state/view.ts';
+import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
+import { groupsIn } from './groups.ts';
+import { restoreTargetsOf } from './keepers.ts';
+
+interface Located {
+  readonly node: string;
+  readonly entry: VolumeState['kept'][number];
+}
+
+export function keptTransfersOf(facts: VolumeFacts): readonly KeptTransfer[] {
+  const recent = facts.view.level < 5 ? undefined : recentEntriesOf(facts);
+  if (recent === undefined || recent.size === 0) return [];
+  return groupsIn(facts.view).flatMap((group) => {
+    const volumes = group.volumes.filter(
+      (one) => recent.has(one.metadata.uid) && !isCache(one) && policyOf(one.spec).keepBeforeRollout > 0,
+    );
+    const isBusy = group.volumes.some(({ status }) => status.operation !== undefined);
+    if (volumes.length === 0 || isBusy || !isServed(group, facts.states)) return [];
+    return volumes.flatMap((volume) => {
+      const located = recent.get(volume.metadata.uid) ?? [];
+      const rollouts = new Set(located.map(({ entry }) => entry.rollout));
+      return [...rollouts].flatMap((rollout) => {
+        const same = located.filter(({ entry }) => entry.rollout === rollout);
+        return transfersOf(same, volume, group, facts);
+      });
+    });
+  });
+}
+
+/** By uid: the entries from before the rollouts of the last week. */
+function recentEntriesOf({ states }: VolumeFacts): ReadonlyMap<string, readonly Located[]> {
+  const since = new Date(states.wallMs() - wayBackMs).toISOString();
+  const recent = new Map<string, Located[]>();
+  for (const [node, { kept }] of states.current)
+    for (const entry of kept.filter(({ rollout = '' }) => rollout > since))
+      recent.set(entry.uid, [...(recent.get(entry.uid) ?? []), { node, entry }]);
+  return recent;
+}
+
+/** `same`: the entries of one rollout. */
+function transfersOf(
+  same: readonly Located[],
+  volume: Volume,
+  group: VolumeGroup,
+  facts: VolumeFacts,
+): KeptTransfer[] {
+  const { view, states } = facts;
+  const canTransfer = (node: string): boolean =>
+    states.current.has(node) && agentSupports(view.nodes.get(node), 'level5');
+  const complete = same.filter(({ entry }) => entry.isShared !== true);
+  const lacking = placesOf(volume, group, facts).filter(
+    (to) => canTransfer(to) && complete.every(({ node }) => node !== to),
+  );
+  const [source] = complete
+    .filter(({ node }) => canTransfer(node))
+    .toSorted((a, b) => a.node.localeCompare(b.node));
+  if (source === undefined || lacking.length === 0 || !isBeforeNewImages(same, group, view)) return [];
+  const { uid, id } = source.entry;
+  const { megabytesPerSecond } = policyOf(volume.spec);
+  return lacking.flatMap((to) => {
+    const [address, port] = [view.nodes.get(to)?.status.address, states.current.get(to)?.port];
+    return address === undefined
+      ? []
+      : { uid, id, from: source.node, to, address, ...(port !== undefined && { port }), megabytesPerSecond };
+  });
+}
+
+/** The nodes that should have the entries of `volume`, and can take them now. A volume without copies ties a restore to the owner. */
+function placesOf(volume: Volume, group: VolumeGroup, { view, states }: VolumeFacts): readonly string[] {
+  const holders = isCopied(volume)
+    ? holdersOf(group).filter((node) => hasCurrentCopy(group, node, states))
+    : [];
+  const needsOwner =
+    !isCopied(volume) || group.volumes.some(isAnchored) || restoreTargetsOf(group, view).length < 2;
+  return needsOwner ? [...holders, group.node] : holders;
+}
+
+/** False until the rollout has begun to start a replica, since its agent may still replace the entry with a later one. */
+function isBeforeNewImages(same: readonly Located[], { users }: VolumeGroup, view: View): boolean {
+  if (same.some(({ entry }) => entry.isExpiring === true)) return true;
+  const rollout = same[0]?.entry.rollout;
+  const replicas = users
+    .flatMap(({ metadata }) => view.assignmentsOfService(metadata.name))
+    .filter((one) => one.spec.keep?.rollout === rollout && isLive(one));
+  if (
+    replicas.length > 0 &&
+    replicas.every(
+      ({ status }) => status.image === undefined && ['pending', 'starting'].includes(status.state),
+    )
+  )
+    return false;
+  // An update keeps all groups of an app, also those that the updated service does not use.
+  const apps = new Set(users.map(appNameOf));
+  const services = [...view.services.values()].filter((one) => apps.has(appNameOf(one)));
+  return services.some(({ metadata }) => {
+    const rows = view.revisionsOf(metadata.name);
+    // An upgrade of the cluster moves no data.
+    return rows.some(
+      (row) => keptTimeOf(row) === rollout && (row.level ?? 0) >= 5 && imageChangeOf(row, rows) === 'changed',
+    );
+  });
+}
