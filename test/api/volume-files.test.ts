@@ -74,6 +74,16 @@ test('a repeated request restores a path once', async () => {
   await ask(progress, '404 NOT_FOUND');
 });
 
+test('no file is restored into data that an operation is about to replace', async () => {
+  const { world, asked, ask } = await started();
+  const sources = { data: { kind: 'path', path: '/srv/old' } } as const;
+  world.run({ kind: 'volume.begin', id: 'held', operation: 'import', name: 'data', to: 'n1', sources });
+  expect(await ask(restore, '409 CONFLICT', { body: { at: 'part', path: 'a' } })).toMatchObject({
+    detail: expect.stringContaining('the import of the volume data has not ended'),
+  });
+  expect(asked).toEqual([]);
+});
+
 test('replaced files are never restored as a volume or an app', async () => {
   const { ask } = await started();
   const whole = 'post /api/volumes/{name}/restore';

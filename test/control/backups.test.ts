@@ -39,6 +39,22 @@ describe('a backup', () => {
     expect([world.status().tasks, backups.orders(holder)]).toEqual([undefined, undefined]);
   });
 
+  test('that is scheduled waits for the update of its app, and a requested one does not', async () => {
+    const backups = await BackupWorld.with({ data: { copies: 0 } });
+    const { world } = backups;
+    world.lab.raiseLevel(5);
+    const about = { fence: world.lab.fence, id: 'update' };
+    const targets = [{ service: 'db', image: `db:1@sha256:${'2'.repeat(64)}` }];
+    expect(world.run({ kind: 'update.start', id: 'update', name: 'shop', targets }).kind).toBe('done');
+    world.run({ kind: 'update.advance', ...about, step: 'preparing' });
+    await backups.at('02T03:00');
+    expect(backups.runs).toEqual([]);
+    expect(backups.request('test').kind).toBe('done');
+    world.run({ kind: 'update.fail', ...about, step: 'stopping', message: 'it was given up' });
+    await backups.pass(6);
+    expect(backups.runs).toContain('backup data@n1');
+  });
+
   test('runs on the owner without a copy', async () => {
     const backups = await BackupWorld.with({ data: { copies: 0 } });
     await backups.at('02T03:00');

@@ -193,6 +193,7 @@ export class UpdateWorld extends OperationWorld {
     this.newTerm([...this.control.liveNodes]);
     this.states.reset();
     for (const controller of [this.operations, ...this.#controllers]) controller.start(this.lab.term);
+    this.#volumes?.start(this.lab.term);
   }
 
   /** Each tick takes an update at most one step further. */

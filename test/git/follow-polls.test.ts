@@ -42,6 +42,27 @@ test('polls write nothing, and an outage is not a failure of the commit', async 
   expect(rig.controller.lastPoll('shop')).not.toHaveProperty('error');
 });
 
+test('a commit waits for the update of its app', async () => {
+  const rig = new FollowRig();
+  rig.lab.raiseLevel(5);
+  await rig.push(app(1));
+  rig.run(rig.lab.saying('web', 'complete'));
+  const targets = [{ service: 'web', image: `web:1@sha256:${'2'.repeat(64)}` }];
+  expect(rig.run({ kind: 'update.start', id: 'update', name: 'shop', targets }).kind).toBe('done');
+  await rig.push(app(2));
+  expect(rig.lab.service('web').spec.image).toBe('web:1');
+  expect(rig.controller.lastPoll('shop')?.error).toBeUndefined();
+  rig.run({
+    kind: 'update.fail',
+    fence: rig.lab.fence,
+    id: 'update',
+    step: 'preparing',
+    message: 'it failed',
+  });
+  await rig.pass();
+  expect(rig.lab.service('web').spec.image).toBe('web:2');
+});
+
 test('another node takes over a call that fails', async () => {
   const rig = new FollowRig();
   rig.lab.register('b');

@@ -43,6 +43,20 @@ test('a failover sends the generation that was confirmed, and is refused for an 
   ]);
 });
 
+test('the list of apps names the hold on an app', () => {
+  const driver = showing(':apps');
+  const operation = {
+    id: 'protect',
+    conversion: { app: 'shop', source: { kind: 'path', path: '/srv/db' } },
+    kind: 'import',
+    to: 'pi-2',
+    step: 'finishing',
+    since: db.stored.metadata.createdAt,
+  } as const;
+  change(driver, { operation }, '18235');
+  expect(driver.row('the import of')).toContain('the import of the volume db is copying the last changes');
+});
+
 test('a move proposes a holder, and asks', () => {
   const driver = showing(':volumes');
   expect(requestsOf(driver.press('M', 'enter'))).toEqual([]);

@@ -74,6 +74,7 @@ function progressOf({ spec: { machines, level, undo }, status }: Upgrade): reado
   const { state, done, current, message } = status;
   const lines = done.map((name, index) => `${count(index)} ${name} is healthy on ${buildOf(name)}`);
   if (state === 'preparing') lines.push('preparing the release on all machines');
+  if (state === 'switching' && message !== undefined) lines.push(message);
   if (current !== undefined) lines.push(`${count(done.length)} switching ${current.name}`);
   if (state === 'complete') lines.push(undo ? 'the upgrade is undone' : 'the cluster is upgraded');
   if (state === 'failed') {

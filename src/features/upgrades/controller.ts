@@ -62,10 +62,6 @@ export class UpgradeController extends LeaderLoop {
       if (switchProblem(upgrade, facts) !== undefined) this.#seen.unhealthyMs = clock.monotonicMs();
       this.#seen.isConfirmed = nowMs - this.#seen.unhealthyMs >= upgradeLimits.healthyMs;
       const status = nextStatus(upgrade, facts);
-      if (status.current !== undefined && upgrade.status.current === undefined && this.#isHeld()) {
-        this.#seen.sinceMs = clock.monotonicMs(); // The wait does not count towards a time limit.
-        return;
-      }
       if (status !== upgrade.status)
         await peer.proposeAsLeader(term, {
           kind: 'upgrade.report',
@@ -76,14 +72,6 @@ export class UpgradeController extends LeaderLoop {
     };
   }
 
-  /** Any machine may be the leader, or hold data that is being copied, so the next one waits for the holds on all apps. */
-  #isHeld(): boolean {
-    const rows = rowsOf(this.#options.peer.view);
-    return (
-      blockingHold('upgrade', { services: rows.all('service'), volumes: rows.all('volume') }) !== undefined
-    );
-  }
-
   async #poll(upgrade: Upgrade): Promise<ProgressFacts> {
     const { peer, agents, clock } = this.#options;
     const orders = upgrade.spec.machines.map((one) => ({
@@ -91,7 +79,9 @@ export class UpgradeController extends LeaderLoop {
       order: this.#orderOf(upgrade, one),
     }));
     const reports = await askMachines(agents, orders);
+    const rows = rowsOf(peer.view);
     return {
+      hold: blockingHold('upgrade', { services: rows.all('service'), volumes: rows.all('volume') })?.title,
       cluster: peer.cluster(),
       reports,
       ageMs: clock.monotonicMs() - this.#seen.sinceMs,

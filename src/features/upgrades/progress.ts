@@ -4,6 +4,7 @@
 // P2. A machine is done only after its agent has ended the switch. Until then, it may still restore its previous release.
 // P3. Before each further machine, and before the level is released, all machines that are done must be healthy.
 
+import { withField } from '../../server/state/with-field.ts';
 import { type Fleet, machineProblem, peerOf, quorumProblem } from './health.ts';
 import { upgradeLimits } from './limits.ts';
 import type { MachineUpgrade, Upgrade } from './schema.ts';
@@ -13,6 +14,8 @@ type Status = Upgrade['status'];
 export interface ProgressFacts extends Fleet {
   /** For how long this leader has seen the current status. */
   readonly ageMs: number;
+  /** The title of a hold on any app. Any machine may be the leader, or have its data, so the next one waits for it. */
+  readonly hold?: string | undefined;
   /** The replicas of services that should run on a node. */
   readonly replicasOf: (
     node: string,
@@ -70,6 +73,10 @@ function withNextMachine({ spec, status }: Upgrade, facts: ProgressFacts): Statu
   const [next] = spec.machines
     .filter(({ name }) => !done.includes(name))
     .toSorted((a, b) => rank(a) - rank(b));
+  // A new status also restarts `ageMs`, so the wait counts towards no time limit.
+  const message = next && facts.hold && `it waits for ${facts.hold}`;
+  if (message !== status.message) return withField(status, 'message', message);
+  if (message !== undefined) return status;
   const [unhealthy] = spec.machines.flatMap((machine) => {
     const problem = done.includes(machine.name) ? machineProblem(facts, machine) : undefined; // P3
     return problem === undefined ? [] : `${machine.name} is no longer healthy: ${problem}`;

@@ -47,7 +47,7 @@ const statusSchema = z.strictObject({
     })
     .optional()
     .describe('The machine that is switching.'),
-  message: z.string().optional().describe('Why it failed.'),
+  message: z.string().optional().describe('Why it failed, or what the next machine waits for.'),
 });
 
 const upgradeSchema = z.strictObject({

@@ -34,7 +34,11 @@ export const upgradeView: KindView<Upgrade> = {
   state: (upgrade) => span(upgrade.status.state, toneOf(upgrade)),
   facts: (upgrade) => [
     { title: 'State', value: upgrade.status.state, tone: toneOf(upgrade) },
-    { title: 'Problem', value: upgrade.status.message ?? '', tone: 'bad' },
+    {
+      title: upgrade.status.state === 'failed' ? 'Problem' : 'Waiting',
+      value: upgrade.status.message ?? '',
+      tone: toneOf(upgrade),
+    },
     { title: 'Machines', value: machinesOf(upgrade).join('\n') },
   ],
   problem: ({ status: { state, message = '' } }) =>

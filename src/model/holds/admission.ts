@@ -62,7 +62,7 @@ export type Action = keyof Row;
 
 /** Until its new images start, an update has changed nothing, and so can give way. */
 const update: Row = {
-  stop: 'go',
+  stop: ['preempt', 'go', 'go', 'go'], // Of a service with a new image, which could not be tried.
   delete: ['preempt', 'preempt', 'preempt', 'go'],
   failover: ['preempt', 'preempt', 'preempt', 'go'],
   start: ['go', 'wait', 'wait', 'go'],

@@ -25,6 +25,7 @@ import { freeCapacityOf } from '../scheduling/fit.ts';
 import { shownNodeState } from '../scheduling/node.ts';
 import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
+import { activeUpdate } from '../services/updates.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
 import { currentMirrorOf, mayWriteUnseen, obstacleToSync } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
@@ -155,7 +156,12 @@ export function obstacleToOperation(intent: Intent, rows: OperationRows): string
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
   if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
   // A user should not follow a hint only to learn that the target is too small.
-  return obstacleAtTarget(app, intent.to, rows) ?? obstacleInTies(intent, app, rows);
+  // An undo has stopped the app already, and needs the node with the kept data even if that is cordoned.
+  const ignoresCordon =
+    rows.level >= 5 &&
+    app.members.some((one) => activeUpdate(one)?.step === 'restoring') &&
+    intent.kind === 'restore';
+  return obstacleAtTarget(app, intent.to, rows, { ignoresCordon }) ?? obstacleInTies(intent, app, rows);
 }
 
 /** A failover or a restore may end on a node without synchronous volumes, but a move does not give them up. */
@@ -180,9 +186,14 @@ function unseenWriter({ volumes }: Intent, rows: OperationRows): string | undefi
 }
 
 /** Why the members of `app` cannot follow their volumes to another node. */
-export const obstacleAtTarget = (app: App, to: string, rows: OperationRows): string | undefined =>
+export const obstacleAtTarget = (
+  app: App,
+  to: string,
+  rows: OperationRows,
+  { ignoresCordon = false } = {},
+): string | undefined =>
   misfitOfUsers(app, to, rows) ??
-  cordonOf(to, rows) ??
+  (ignoresCordon ? undefined : cordonOf(to, rows)) ??
   obstacleOnNode(to, rows) ??
   directoryLeftBehind(app, to);
 

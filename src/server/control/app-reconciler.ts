@@ -4,6 +4,7 @@
 
 import { appOf, nodeOfApp, pinsOf } from '../../model/scheduling/app.ts';
 import { isTrial } from '../../model/services/replica.ts';
+import { awaitsUpdate } from '../../model/services/updates.ts';
 import type { View } from '../state/view.ts';
 import { stopping } from './plan.ts';
 import { claimOfApp } from './scheduler/app-placement.ts';
@@ -36,7 +37,9 @@ export function reconcileApp(
     const claim = preemption && claimOfApp(app, preemption.node);
     return { commands: preemption?.commands ?? [], unplaced: true, claim };
   }
-  const claim = decision.node === undefined ? undefined : claimOfApp(app, decision.node);
+  // An update stops the replicas, and another app could be placed as soon as one has ended.
+  const replicas = app.members.some(awaitsUpdate) ? [] : app.replicas;
+  const claim = decision.node === undefined ? undefined : claimOfApp({ ...app, replicas }, decision.node);
   if (decision.kind === 'stay') {
     const trials = app.replicas.filter(isTrial);
     const commands = trials.map((one) => stopping(one, view.services.get(one.spec.service), 'unwanted'));

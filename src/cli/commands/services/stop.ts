@@ -5,6 +5,7 @@ import { isOrionError } from '../../../lib/errors.ts';
 import { findTargets } from '../../apps.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { type AppOutcome, merged, stopApp } from '../apps/actions.ts';
+import { waitForJobs } from '../apps/job-wait.ts';
 import { FollowCommand } from './follow-command.ts';
 
 export class StopCommand extends FollowCommand {
@@ -24,7 +25,7 @@ export class StopCommand extends FollowCommand {
   names = Option.Rest({ name: 'NAME', required: 1 });
 
   protected override async run(): Promise<void> {
-    this.timeoutMs();
+    const untilMs = performance.now() + this.timeoutMs();
     const client = this.client();
     const { apps, services } = await findTargets(client, this.names);
     const outcomes: AppOutcome[] = [];
@@ -37,6 +38,7 @@ export class StopCommand extends FollowCommand {
       outcomes.push({ services: [service], lines: [line], warnings: [] });
     }
     await this.showAppOutcome(client, merged(outcomes));
+    if (this.follows && this.exitCode === 0) for (const app of apps) await waitForJobs(client, app, untilMs);
   }
 
   protected override advise(error: unknown): string | undefined {

@@ -30,6 +30,7 @@ import { isAsleep } from '../../../model/services/sleep.ts';
 import { isStopped } from '../../../model/services/updates.ts';
 import type { View } from '../../state/view.ts';
 import { type ControlCommand, stopping } from '../plan.ts';
+import { claimOfApp } from '../scheduler/app-placement.ts';
 import { preempt } from '../scheduler/preemption.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import type { Claim } from '../scheduler/standings.ts';
@@ -89,13 +90,14 @@ export function reconcileService(
     excessOf({ service, slots, view, pass }).map((one) => stopping(one, service, 'unwanted'));
   if (isStopped(service)) {
     const stops = unwanted();
+    const claim = claimUntilResumed(service, assignments);
     if (stops.length > 0 && awaitsDependents(service, view, pass.wallMs))
       return {
         commands: reportStop(service),
         unplaced: true,
         requeueAtMs: pass.wallMs + limits.controlTickMs,
+        claim,
       };
-    const claim = claimWhileSuspended(service, assignments);
     return { commands: [...stops, ...reportStop(service)], unplaced: false, claim };
   }
   if (awaitsReport(assignments, view)) return { commands: [], unplaced: true }; // V12
@@ -105,17 +107,21 @@ export function reconcileService(
   const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs, sightings });
   const situation = { service, slots, rollout, view, pass };
   const wait = planWait(situation);
-  if (wait !== undefined) return { ...wait, commands: [...excess, ...wait.commands] };
+  if (wait !== undefined)
+    return {
+      ...wait,
+      commands: [...excess, ...wait.commands],
+      claim: claimUntilResumed(service, assignments),
+    };
   return planReplicas(situation, excess);
 }
 
-/** Keeps its capacity from other services until an update starts it again. An app claims for its members. */
-function claimWhileSuspended(service: Service, replicas: readonly Assignment[]): Claim | undefined {
+/** Keeps the capacity of a service that an update has stopped from others, until it has replicas again. An app claims for its members. */
+function claimUntilResumed(service: Service, assignments: readonly Assignment[]): Claim | undefined {
   const { spec, status } = service;
   const node = status.volumes?.[0]?.node ?? status.resumesOn?.[0];
-  const isAwaited =
-    spec.stopped !== true && spec.app === undefined && spec.replicas > 0 && !replicas.some(isLive);
-  return isAwaited && node !== undefined ? { service, node } : undefined;
+  if (status.resumesOn === undefined || spec.app !== undefined || node === undefined) return undefined;
+  return claimOfApp({ name: '', members: [service], replicas: isStopped(service) ? [] : assignments }, node);
 }
 
 /** The plan of a service whose replicas may start. `excess`: the stops of those that it does not ask for. */

@@ -8,10 +8,11 @@
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
-import { activeUpdate, awaitsUpdate, isHeldByUpdate } from '../../../model/services/updates.ts';
+import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { startJobs } from './job-stop.ts';
+import { preemptUpdates } from './preemption.ts';
 import { currentOf } from './revision.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
@@ -21,6 +22,10 @@ export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined
 }
 
 export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>): ApplyResult {
+  const services = [overlay.get('service', command.name) ?? []]
+    .flat()
+    .filter((one) => activeUpdate(one)?.image !== undefined);
+  preemptUpdates(overlay, 'stop', { services, volumes: [] }, `${command.name} was stopped meanwhile`);
   return change(overlay, command, overlay.level < 5 ? stoppedAtLevel4 : stopped);
 }
 
@@ -44,7 +49,7 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
       ...service,
       spec: withField(service.spec, 'stopped', undefined),
     });
-    return overlay.level >= 5 && isHeldByUpdate(service) ? withResumes(started, true) : started; // S3
+    return awaitsUpdate(service) ? withResumes(started, true) : started; // S3
   });
 }
 

@@ -1,0 +1,276 @@
+// Holds on apps, at level 5. test/fuzz/holds.test.ts has all crossings of holds and actions, of which each seed picks a part here.
+
+import { describe, expect, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { diagnose, diagnoseJob } from '../../src/views/explain/diagnosis.ts';
+import { freshSeed } from '../seed.ts';
+import { applyingApp, type Members } from './app-world.ts';
+import { mount } from './data-world.ts';
+import { circumstances, cross, crossings } from './hold-crossing.ts';
+import {
+  beginUndo,
+  crashVersion2,
+  holdsIn,
+  operation,
+  raiseLevel,
+  runningShop,
+  shop,
+  shownHold,
+  until,
+  untilStep,
+} from './hold-world.ts';
+import { UpdateWorld } from './update-world.ts';
+
+/** It shares no factor with the number of actions, so that each action and each step is among the picked ones. */
+const pickEvery = 7;
+
+describe('a crossing', () => {
+  const picked = crossings.filter((_, at) => (at + freshSeed) % pickEvery === 0);
+  const cases = picked.map(
+    (one, at) => [one.title, circumstances[at % circumstances.length] ?? 'alone', one] as const,
+  );
+  test.each(cases)('%s, %s', (_title, circumstance, one) => cross(one, circumstance));
+});
+
+const cordon: CommandBody = { kind: 'node.schedule', name: 'n1', schedulable: false };
+
+async function running(services: Members, options = {}): Promise<UpdateWorld> {
+  const world = await UpdateWorld.running(services, options);
+  if (world.lab.state.level < 5) raiseLevel(world);
+  return world;
+}
+
+function objectsOf({ lab: { state, time } }: UpdateWorld): Parameters<typeof diagnoseJob>[1] {
+  return {
+    services: [...state.services.values()],
+    jobs: [...state.table('job').values()],
+    runs: [...state.table('run').values()],
+    nodes: [...state.nodes.values()],
+    assignments: [...state.assignments.values()],
+    volumes: [...state.table('volume').values()],
+    wallMs: time,
+  };
+}
+
+describe('on a cordoned node', () => {
+  const jobs = { cron: { image: 'db:1' } };
+
+  test.each<[string, Members, object]>([
+    ['a volume and a job', shop(), { jobs }],
+    ['a directory', { ...shop(), db: { image: 'db:1', mounts: [mount] } }, { together: false }],
+    ['no data', { web: { image: 'web:1', replicas: 2 } }, { together: false }],
+    ['no data, on one node', { web: { image: 'web:1' } }, { jobs }],
+  ])(
+    'an app with %s is updated where it runs, and the cordon then holds again',
+    async (_case, services, options) => {
+      const world = await running(services, options);
+      const before = world.where();
+      for (const name of ['n1', 'n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: false });
+      world.start(2, { skipsTrial: true });
+      expect([await world.finish(), world.where()]).toEqual(['updated', before]);
+      world.run({ kind: 'app.stop', name: 'shop' });
+      await world.pass(3);
+      world.run({ kind: 'app.start', name: 'shop' });
+      await world.pass(3);
+      expect(world.running('web')).toEqual([]);
+    },
+  );
+
+  test('a drain that begins in an update says that it waits, and then moves the app', async () => {
+    const world = await runningShop();
+    world.start();
+    world.run({ kind: 'node.drain', name: 'n1' });
+    await untilStep(world, 'update', 'keeping');
+    expect(world.drain()).toMatch(/^Waiting: .*volume data: it waits for the update of the app shop/);
+    expect([await world.finish(), world.where(), world.versions()]).toEqual([
+      'updated',
+      ['db@n2', 'web@n2'],
+      [2],
+    ]);
+  });
+});
+
+test('an update does not stop an app that could not start again', async () => {
+  const world = await running({ ...shop({ dependsOn: ['db', 'cache'] }), cache: { image: 'db:1' } });
+  world.run({ kind: 'service.stop', name: 'cache' });
+  await world.pass(3);
+  const before = world.running('web');
+  world.start(2, { skipsTrial: true });
+  expect([await world.finish(), world.running('web')]).toEqual(['unchanged', before]);
+  expect(world.update().result?.message).toMatch(/web could not start again.*`orion start cache`/);
+});
+
+test.each([true, false])(
+  'no other service takes the capacity of a suspended app (together: %s)',
+  async (together) => {
+    const large = { resources: { cpu: 3 }, placement: { labels: { size: 'large' } } };
+    const world = await running({ web: { image: 'web:1', ...large } }, { together });
+    world.connect('n1', { labels: { size: 'large' } });
+    await world.pass(5);
+    world.run(applyingApp({ greedy: { image: 'db:1', ...large } }, { name: 'second' }));
+    world.start(2, { skipsTrial: true });
+    expect([await world.finish(), world.versions(), world.running('greedy')]).toEqual(['updated', [2], []]);
+  },
+);
+
+describe('an apply during an undo', () => {
+  test.each<[string, object]>([
+    ['a variable', { env: { A: '1' } }],
+    ['a health check, which needs no revision', { health: { ready: { http: '/up' } } }],
+  ])('keeps its change of %s, on the earlier image and data', async (_case, change) => {
+    const world = await runningShop();
+    await beginUndo(world);
+    await untilStep(world, 'undo', 'restoring');
+    world.run(applyingApp(shop(change)));
+    expect([await world.finish(), world.versions(), world.schema]).toEqual(['undone', [1], 1]);
+    expect(world.lab.service('web').spec).toMatchObject(change);
+    expect(world.run(applyingApp(shop(change)))).not.toMatchObject({
+      changes: expect.arrayContaining([expect.objectContaining({ action: 'updated' })]),
+    });
+  });
+
+  test('starts a new service only afterwards, and with the earlier image', async () => {
+    const world = await runningShop();
+    await beginUndo(world);
+    world.run(applyingApp({ ...shop(), worker: { image: 'web:1' } }));
+    const isEarly = (): boolean => world.update().run?.step !== 'starting' && world.rows('worker').length > 0;
+    expect(await world.finish(() => expect(isEarly()).toBe(false))).toBe('undone');
+    expect([world.versions(), world.versions('worker')]).toEqual([[1], [1]]);
+  });
+});
+
+test('a stop during an undo stays, and a start waits for it', async () => {
+  const world = await runningShop();
+  await beginUndo(world);
+  expect(world.lab.service('web').spec.stopped).toBeUndefined();
+  world.run({ kind: 'app.stop', name: 'shop' });
+  world.run({ kind: 'service.start', name: 'db' });
+  expect([await world.finish(), world.where(), world.schema]).toEqual(['undone', ['db@n1'], 1]);
+});
+
+test('deleting an app in any step of its update leaves nothing running', async () => {
+  for (const step of ['preparing', 'stopping', 'keeping', 'starting'] as const) {
+    const world = await runningShop();
+    world.start();
+    await untilStep(world, 'update', step);
+    expect(world.run({ kind: 'app.delete', name: 'shop' }).kind).toBe('applied');
+    await world.pass(3);
+    expect([step, world.where(), holdsIn(world)]).toEqual([step, [], []]);
+  }
+});
+
+test('a failed rollout does not revert by itself while its update is judged', async () => {
+  const world = await runningShop(shop({ rollout: { onFailure: 'revert' } }));
+  crashVersion2(world);
+  world.start();
+  expect(await world.finish()).toBe('reverted');
+  expect(world.lab.state.revisionsOf('web').filter(({ reverts }) => reverts !== undefined)).toEqual([]);
+});
+
+test.each(['stopping', 'keeping', 'starting'] as const)(
+  'an update that began at level 4 goes on from the step %s, and keeps the stop of a user',
+  async (step) => {
+    const world = await UpdateWorld.running({ ...shop(), other: { image: 'db:1' } });
+    expect(world.lab.state.level).toBe(4);
+    world.start();
+    await untilStep(world, 'update', step);
+    world.run({ kind: 'service.stop', name: 'other' });
+    raiseLevel(world);
+    if (step !== 'starting') world.run(cordon);
+    expect([await world.finish(), world.where()]).toEqual(['updated', ['db@n1', 'web@n1']]);
+  },
+);
+
+describe('the jobs of a stopped app', () => {
+  const jobs = { cron: { image: 'db:1', schedule: '* * * * *', retries: 1 }, manual: { image: 'db:1' } };
+
+  async function stopped(): Promise<UpdateWorld> {
+    const world = await running(shop(), { jobs });
+    await until(world, 'the schedule should start a run', () => world.running('job/cron').length > 0);
+    world.run({ kind: 'app.stop', name: 'shop' });
+    await world.pass(3);
+    return world;
+  }
+
+  test('end, and get neither runs nor retries, also after an apply and under a new leader', async () => {
+    const world = await stopped();
+    world.run(applyingApp(shop(), { jobs: { ...jobs, cron: { ...jobs.cron, env: { A: '1' } } } }));
+    world.changeLeader();
+    await world.pass(3);
+    const entries = world.lab.log.length;
+    await world.pass(600, 20_000);
+    expect([world.where(), world.lab.state.runsOf('cron').length]).toEqual([[], 1]);
+    expect(world.lab.log).toHaveLength(entries);
+    const job = present(world.lab.state.table('job').get('cron'), 'it exists');
+    expect(diagnoseJob(job, objectsOf(world))).toMatchObject({
+      state: 'stopped',
+      cause: expect.stringContaining('`orion start app/shop`'),
+    });
+  });
+
+  test('still run on request', async () => {
+    const world = await stopped();
+    world.run({ kind: 'job.run', name: 'manual' });
+    await world.pass(3);
+    expect(world.where()).toEqual(['job/manual@n1']);
+  });
+
+  test.each<[string, CommandBody[]]>([
+    ['the app', [{ kind: 'app.start', name: 'shop' }]],
+    ['its last service', ['db', 'web'].map((name) => ({ kind: 'service.start', name }))],
+  ])('start with %s, and have missed no ticks', async (_case, commands) => {
+    const world = await stopped();
+    await world.pass(600, 20_000);
+    for (const command of commands) {
+      expect(world.running('job/cron')).toEqual([]);
+      world.run(command);
+      await world.pass(3);
+    }
+    await until(world, 'the job should run', () => world.running('job/cron').length > 0);
+    expect(world.lab.state.table('job').get('cron')?.status).toMatchObject({
+      nextTick: expect.any(String),
+      missedCount: 0,
+    });
+  });
+});
+
+test('the hold is named with its step, and with what it waits for', async () => {
+  const world = await runningShop();
+  const texts = new Set<string | undefined>();
+  await beginUndo(world);
+  expect(diagnose(world.lab.service('web'), { ...objectsOf(world), events: [] })).toMatchObject({
+    state: 'updating',
+    notes: expect.arrayContaining([shownHold(world)]),
+  });
+  world.readiness = () => false;
+  await untilStep(world, 'undo', 'restoring').then(() => texts.add(shownHold(world)));
+  await until(
+    world,
+    'it should start',
+    () => world.running('db').length > 0,
+    () => texts.add(shownHold(world)),
+  );
+  texts.add(shownHold(world));
+  world.readiness = () => undefined;
+  await world.finish();
+  world.run(operation('move', 'move'));
+  texts.add(shownHold(world));
+  world.kill('n2');
+  await until(
+    world,
+    'the move should fail',
+    () => holdsIn(world).length === 0,
+    () => texts.add(shownHold(world)),
+  );
+  expect([...texts]).toEqual(
+    expect.arrayContaining([
+      'the undo of the app shop is restoring its data, and waits for the restore of the volume data',
+      expect.stringMatching(
+        /^the undo of the app shop is starting the earlier images, and waits for .*web to become ready$/,
+      ),
+      'the move of the volume data is copying the data while the app runs',
+      'the move of the volume data is copying the data while the app runs, and waits for n2, which does not respond',
+    ]),
+  );
+});
