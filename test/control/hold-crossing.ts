@@ -300,7 +300,7 @@ export const crossings: readonly Crossing[] = (Object.keys(procedures) as Hold['
   ),
 );
 
-export async function cross(
+export async function expectCrossing(
   { kind, procedure, step, action }: Crossing,
   circumstance: Circumstance,
 ): Promise<void> {

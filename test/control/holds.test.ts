@@ -7,7 +7,7 @@ import { diagnose, diagnoseJob } from '../../src/views/explain/diagnosis.ts';
 import { freshSeed } from '../seed.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mount } from './data-world.ts';
-import { circumstances, cross, crossings } from './hold-crossing.ts';
+import { circumstances, crossings, expectCrossing } from './hold-crossing.ts';
 import {
   beginUndo,
   crashVersion2,
@@ -30,7 +30,7 @@ describe('a crossing', () => {
   const cases = picked.map(
     (one, at) => [one.title, circumstances[at % circumstances.length] ?? 'alone', one] as const,
   );
-  test.each(cases)('%s, %s', (_title, circumstance, one) => cross(one, circumstance));
+  test.each(cases)('%s, %s', (_title, circumstance, one) => expectCrossing(one, circumstance));
 });
 
 const cordon: CommandBody = { kind: 'node.schedule', name: 'n1', schedulable: false };

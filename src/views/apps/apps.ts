@@ -23,7 +23,7 @@ export interface App {
   /** That of its first service, or else of its first job. An app that an update has stopped is `updating`. */
   readonly state: State;
   /** The procedure that holds it, if any. */
-  readonly hold?: ShownHold;
+  readonly hold?: ShownHold | undefined;
   readonly urls: readonly string[];
   /** The copies and backups that exist, as in the output of 0.3.0. */
   readonly protection: Span;
@@ -74,7 +74,7 @@ export function appsOf(
           (services.some(isHeldByUpdate) ? 'updating' : ranked[0]?.word) ??
           jobs.get(name)?.[0]?.status.lastRun?.state ??
           'never ran',
-        ...(hold && { hold }),
+        hold,
         urls: endpoints.of(...services),
         protection,
         data: view === undefined ? explained(protection) : backupOf(view, world),

@@ -119,15 +119,16 @@ function withNodesToResumeOn(overlay: Overlay, service: Service): Service {
   return { ...service, status: withField(status, 'resumesOn', resumesOn) };
 }
 
+const isBack = (one: Service): boolean =>
+  !awaitsUpdate(one) &&
+  (one.status.resumesOn === undefined ||
+    one.spec.stopped === true ||
+    conditionOf(one, progressingType)?.reason === 'Complete');
+
 /** Once the whole app of `service` runs again, cordons apply to it as before. */
 export function maybeEndResumption(overlay: Overlay, service: Service): void {
   if (service.status.resumesOn === undefined) return;
   const members = overlay.services().filter((one) => appNameOf(one) === appNameOf(service));
-  const isBack = (one: Service): boolean =>
-    !awaitsUpdate(one) &&
-    (one.status.resumesOn === undefined ||
-      one.spec.stopped === true ||
-      conditionOf(one, progressingType)?.reason === 'Complete');
   if (!members.every(isBack)) return;
   for (const one of members)
     overlay.put('service', { ...one, status: withField(one.status, 'resumesOn', undefined) });
