@@ -87,7 +87,7 @@ export class StateUpload {
       return own
         .filter(({ tags }) => tags.includes(reason))
         .slice(keep)
-        .filter((one) => !young.has(one));
+        .filter((one) => reason === 'volumes' || !young.has(one)); // As `youngBackups` of src/model/state-backups.ts.
     };
     return removeBackups(repository, surplus, signal);
   }

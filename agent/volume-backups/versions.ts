@@ -20,12 +20,13 @@ import type { Restic } from './restic.ts';
 export const versionFileName = 'version.json';
 const idTag = 'version:';
 
+const tagOf = ({ name, files, values, image = '', digest = '' }: MemberSummary): string =>
+  `ran:${name}:${files}:${values}:${image}@${digest}`;
+
 /** Writes the record into `directory`, and returns the tags of its snapshot. Returns none if there is no record, or no space for it. */
 export function prepareVersion(directory: string, text: string | undefined): readonly string[] {
   const record = parseRecord(text ?? '');
   if (text === undefined || record === undefined) return [];
-  const tagOf = ({ name, files, values, image = '', digest = '' }: MemberSummary): string =>
-    `ran:${name}:${files}:${values}:${image}@${digest}`;
   const tags = unlessUnreadable(() => {
     fs.writeFileSync(join(directory, versionFileName), text, { mode: 0o600 });
     return [`${idTag}${versionIdOf(text)}`, ...record.members.map(summaryOf).map(tagOf)];

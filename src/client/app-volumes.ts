@@ -41,9 +41,10 @@ export class AppVolumesClient {
     at,
     group,
     partial,
+    withVersion,
     ...options
   }: AppRestoreBody & AppOptions<AppRestoreStarted> = {}): Promise<readonly Volume[]> {
-    return this.#perform('restore', { at, group, partial }, options);
+    return this.#perform('restore', { at, group, partial, withVersion }, options);
   }
 
   /** Its moments, newest first. */

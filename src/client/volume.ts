@@ -52,7 +52,8 @@ interface FileOptions {
   readonly at?: string | undefined;
 }
 
-interface RestorePathOptions extends FileOptions, Omit<RestoreOptions, 'as' | 'at' | 'onProgress'> {
+interface RestorePathOptions
+  extends FileOptions, Omit<RestoreOptions, 'as' | 'at' | 'withVersion' | 'onProgress'> {
   readonly at: string;
   readonly onProgress?: ((restore: PathRestore) => void) | undefined;
 }
@@ -119,8 +120,8 @@ export class VolumeClient {
   }
 
   /** Returns the volume that got the data, which is a new one with `as`. */
-  async restore({ at, as, onStart, ...options }: RestoreOptions = {}): Promise<Volume> {
-    const request = this.#post('restore', { at, as }, options);
+  async restore({ at, as, withVersion, onStart, ...options }: RestoreOptions = {}): Promise<Volume> {
+    const request = this.#post('restore', { at, as, withVersion }, options);
     const { id, volume, entry } = await this.#connection.json<RestoreStarted>(request);
     onStart?.(entry);
     return new VolumeClient(this.#connection, volume).wait({ id, kind: 'restore' }, options);

@@ -117,10 +117,12 @@ export interface RevisionRow {
   readonly updatedFrom?: string;
   /** An update has begun it, and had kept the data of the app under this time. */
   readonly keptAt?: string;
-  /** The nodes of that data. */
+  /** The nodes of that data. A restore that begins it sets this, too, since it keeps the data that it replaces. */
   readonly keptOn?: readonly string[];
   /** Its update has failed, although its own rollout may be complete. */
   readonly hasFailedUpdate?: true;
+  /** A restore has since replaced the data together with the version, so only a user returns to it. From level 5 on. */
+  readonly hasOtherData?: true;
   /** It has completed with zero replicas, and none has been ready since. From level 4 on. */
   readonly isUntried?: true;
 }

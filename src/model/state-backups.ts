@@ -8,15 +8,20 @@ export type BackupCopy = Backup['status']['copies'][number];
 export const newestFirst = (backups: Iterable<Backup>): readonly Backup[] =>
   [...backups].toSorted((a, b) => b.spec.index - a.spec.index);
 
-/** The names of those that no place may remove yet. Their ages count from the newest one, so all peers agree. */
+/**
+ * The names of those that no place may remove yet. Their ages count from the newest one, so all peers agree. Those that follow the
+ * backups of volumes may be frequent, and are never young.
+ */
 export function youngBackups(backups: Iterable<Backup>, level: number): ReadonlySet<string> {
   const dated = newestFirst(backups).map(({ metadata: { name, createdAt }, spec }) => ({
     name,
     time: createdAt,
     reason: spec.reason === 'manual' ? ('manual' as const) : ('scheduled' as const),
+    mayBeYoung: spec.reason !== 'volumes',
   }));
   if (level < 4 || dated[0] === undefined) return new Set();
-  return new Set(Array.from(protectedOf(dated, Date.parse(dated[0].time)), ({ name }) => name));
+  const young = [...protectedOf(dated, Date.parse(dated[0].time))];
+  return new Set(young.filter(({ mayBeYoung }) => mayBeYoung).map(({ name }) => name));
 }
 
 export const storedCopies = ({ status }: Backup): readonly BackupCopy[] =>

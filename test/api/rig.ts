@@ -42,7 +42,9 @@ import { noPlan } from './no-plan.ts';
 import { noUsage } from './no-usage.ts';
 import { noLocking, openRegistrar } from './open-registrar.ts';
 
-export interface TestApiOptions extends Partial<ApiOptions>, Partial<Omit<HistoryParts, 'clock'>> {
+export interface TestApiOptions extends Partial<ApiOptions>, Partial<Pick<HistoryParts, 'states'>> {
+  readonly backups?: Pick<HistoryParts['backups'], 'list'> & Partial<HistoryParts['backups']>;
+  readonly agents?: Partial<HistoryParts['agents']>;
   readonly controlPlane: ApiOptions['controlPlane'];
   readonly archives?: Archives;
   readonly streams?: FileParts['tunnels'];

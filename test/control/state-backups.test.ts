@@ -82,6 +82,30 @@ test('a change waits for the next day, and a new target does not', async () => {
   expect(backups()).toHaveLength(3);
 });
 
+test('from level 5, the state follows a backup of a volume if users have changed it, and only then', async () => {
+  world.lab.raiseLevel(5);
+  const backUp = async (): Promise<string[]> => {
+    world.lab.time += 60_000;
+    const id = `backup-${world.facts.view.appliedIndex}`;
+    const backup = { time: new Date(world.lab.time).toISOString(), snapshot: id, sizeBytes: 1, target: 'nas' };
+    world.run({ kind: 'volume.startTask', name: 'data', id, task: 'backup' });
+    world.run({ kind: 'volume.endTask', fence: world.lab.fence, id, backup });
+    await pass(0);
+    return backups().map(({ spec }) => spec.reason);
+  };
+  expect(await backUp()).toEqual(['volumes', 'daily']);
+  expect(await backUp()).toEqual(['volumes', 'daily']);
+  world.run(secret('new'));
+  expect(await pass(1)).toBe(0);
+  expect(await backUp()).toEqual(['volumes', 'volumes', 'daily']);
+  restart();
+  expect(await pass(1)).toBe(0);
+  world.run(secret('newer'));
+  const [newest] = backups();
+  expect(await backUp()).toEqual(['volumes', 'volumes', 'daily']);
+  expect(backups()[1]?.metadata.name).toBe(newest?.metadata.name);
+});
+
 test('large backups leave a voter early, and stay at a target', async () => {
   bytes = 600e6;
   for (let day = 0; day < 4; day += 1) {

@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { MiB } from '../../src/lib/limits.ts';
+import { versionText } from '../../src/views/explain/history-text.ts';
 import { orion } from '../cli/terminal.ts';
 import { whyNoNamespaces } from '../hosts/namespace.ts';
 import { journey } from '../journey.ts';
@@ -69,9 +70,10 @@ journey(
 
     const hookFile = (): string => join(rig.cluster.directory, 'hooks');
 
-    function deploy(backup: object = {}): Promise<void> {
+    function deploy(backup: object = {}, env: Record<string, string> = {}): Promise<void> {
       const hooks = { beforeStart: ['sh', '-c', `echo ran >> ${hookFile()}`] };
-      const service = { ...notesService('notes', { hooks }), health: { ready: { http: '/' } } };
+      const notes = notesService('notes', { hooks });
+      const service = { ...notes, env: { ...notes.env, ...env }, health: { ready: { http: '/' } } };
       return rig.apply('notes', [service], sections(backup));
     }
 
@@ -165,6 +167,35 @@ journey(
         expect([await rig.notes('notes'), await pids()]).toEqual([notes, running]);
       },
     );
+
+    step('a restore names the version of each entry, and --with-version brings it back', async () => {
+      const valueNow = async (): Promise<unknown> => {
+        await rig.notes('notes');
+        return (await rig.cluster.running('notes')).map(({ spec }) => spec.workload.env['FORMAT']).join();
+      };
+      const versions = async (): Promise<string[]> =>
+        (await rig.client.volume('notes').history()).entries
+          .filter((one) => one.kind !== 'kept' || one.only === undefined)
+          .map((one) => `${one.kind === 'kept' ? one.reason : one.kind} ${versionText(one)}`)
+          .sort();
+      const notes = await rig.notes('notes');
+      await deploy({}, { FORMAT: '2' });
+      await rig.cluster.until('the new version runs', async () => (await valueNow()) === '2');
+      await rig.addNote('notes', 'migrated');
+      await rig.succeeds('volume', 'copy', 'notes');
+      expect(await versions()).toEqual(['backup differs', 'copy current', 'rollout differs']);
+
+      const plain = await rig.cli('volume', 'restore', 'app/notes', '--yes');
+      expect(plain.stderr).toContain('warning: notes ran with other values on this data');
+      expect([await valueNow(), await rig.notes('notes')]).toEqual(['2', ['one']]);
+      const replaced = (await rig.client.volume('notes').history()).entries.find(
+        (one) => one.kind === 'kept' && one.reason === 'replaced' && one.only === undefined,
+      );
+      await rig.succeeds('volume', 'restore', 'app/notes', '--with-version', '--yes');
+      expect([await valueNow(), await rig.notes('notes')]).toEqual(['', ['one']]);
+      await rig.succeeds('volume', 'restore', 'notes', '--at', replaced?.id ?? '', '--with-version');
+      expect([await valueNow(), await rig.notes('notes')]).toEqual(['2', [...notes, 'migrated']]);
+    });
 
     /** More than restic reads ahead of its uploads. */
     const filmMiB = 192;

@@ -1,7 +1,7 @@
 // Volumes after a restore of the cluster ("All disks are lost" in docs/operations/runbook/recovery.md), when one machine is gone for good.
 
 import { execFile } from 'node:child_process';
-import { createWriteStream, rmSync, writeFileSync } from 'node:fs';
+import { createWriteStream, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
@@ -22,22 +22,39 @@ journey(
   (step) => {
     let rig: VolumeRig;
 
-    /** The backup of the cluster has all volumes on the machine that is then lost, together with the peer. */
+    /** The backup of the cluster has all volumes on the machine that is then lost, together with the peer. It has an earlier version, too. */
     beforeAll(async () => {
       rig = await VolumeRig.start();
       const { directory } = rig.cluster;
       await rig.client.putSecret('restic-key', 'the-password-of-restic');
-      const services = names.map((name) => notesService(name));
-      await rig.apply('notes', services, {
+      const sections = {
         backupTargets: [{ name: 'nas', repository: join(directory, 'nas'), password: 'restic-key' }],
         volumes: [{ name: 'saved', copies: 0, backup: { to: 'nas', schedule: '0 0 29 2 *' } }],
-      });
+      };
+      /** Each start appends its format to the notes' directory. */
+      const deploy = async (format: string): Promise<void> => {
+        const services = names.map((name) => {
+          const { env, ...service } = notesService(name);
+          const mark = `fs.appendFileSync(file + '.formats', process.env.FORMAT);`;
+          return Object.assign(service, {
+            script: `${service.script}${mark}`,
+            env: { ...env, FORMAT: format },
+          });
+        });
+        await rig.apply('notes', services, sections);
+        for (const name of names)
+          await rig.cluster.until(`${name} has the format ${format}`, async () =>
+            (await formatsOf(name)).endsWith(format),
+          );
+      };
+      await deploy('1');
       for (const name of names) await rig.addNote(name, 'before');
       await Promise.all(names.map((name) => rig.client.volume(name).move(lost)));
       const file = join(directory, 'home.backup');
       await pipeline(rig.client.backup(), createWriteStream(file));
 
       await rig.client.volume('moved').move(survivor);
+      await deploy('2');
       for (const name of names) await rig.addNote(name, 'after');
       await rig.untilCopied('copied');
       await Promise.all([rig.client.volume('copied').copy(), rig.client.volume('saved').backup()]);
@@ -46,6 +63,12 @@ journey(
     });
 
     afterAll(() => rig.stop());
+
+    /** The formats that have run on the live data, each once in a row. */
+    async function formatsOf(name: string): Promise<string> {
+      const data = rig.dataOf(name, (await rig.volume(name)).status.node);
+      return readFileSync(join(data, 'notes.formats'), 'utf8').replaceAll(/(.)\1+/g, '$1');
+    }
 
     /** Returns the id of the new cluster. */
     async function restoreCluster(file: string): Promise<string> {
@@ -78,6 +101,7 @@ journey(
       async () => {
         await rig.untilVolume('moved', 'is found', ({ node }) => node === survivor);
         expect(await rig.notes('moved')).toEqual(['before', 'after']);
+        expect(await formatsOf('moved')).toBe('12');
       },
     );
 
@@ -90,8 +114,9 @@ journey(
       await rig.untilVolume('saved', 'says what to do', ({ warnings }) =>
         String(warnings).includes('`orion volume restore saved`'),
       );
-      expect(await rig.cli('volume', 'restore', 'saved')).toMatchObject({ exitCode: 0 });
+      expect(await rig.cli('volume', 'restore', 'saved', '--with-version')).toMatchObject({ exitCode: 0 });
       expect(await rig.notes('saved')).toEqual(['before', 'after']);
+      expect(await formatsOf('saved')).toBe('12');
     });
 
     step('a volume comes back from its surviving copy once its node is given up', async () => {
@@ -99,6 +124,7 @@ journey(
       expect(await rig.cli('node', 'remove', lost, '--force')).toMatchObject({ exitCode: 0 });
       await rig.untilVolume('copied', 'is recovered', ({ node }) => node === survivor);
       expect(await rig.notes('copied')).toEqual(['before', 'after']);
+      expect(await formatsOf('copied')).toBe('12');
     });
   },
   { skip: systemRestic === undefined },

@@ -39,7 +39,9 @@ export function AppData({ app }: { readonly app: AppMembers }): VNode {
       volumes={volumes}
       readHistory={() => client.appVolumes(name).history()}
       backUp={(own) => own.appVolumes(name).backup()}
-      restore={(own, { id, isPartial }) => own.appVolumes(name).restore({ at: id, partial: isPartial })}
+      restore={(own, { id, isPartial }, withVersion) =>
+        own.appVolumes(name).restore({ at: id, partial: isPartial, withVersion })
+      }
     />
   );
 }
@@ -56,7 +58,7 @@ export function VolumeData({ subject: { name } }: About): VNode {
       volumes={volumes}
       readHistory={readHistory}
       backUp={(own) => own.volume(name).backup()}
-      restore={(own, moment) => own.volume(name).restore({ at: leadOf(moment).id })}
+      restore={(own, moment, withVersion) => own.volume(name).restore({ at: leadOf(moment).id, withVersion })}
     />
   );
 }

@@ -6,7 +6,18 @@ import type { Volume } from '../../src/model/objects.ts';
 import type { Moment } from '../../src/model/volumes/history-schema.ts';
 import { hasReachableCopy, leadOf } from '../../src/model/volumes/moments.ts';
 import { isExpendable } from '../../src/model/volumes/policy.ts';
-import { effectsOf, fateOf, keptText, namesIn, whereOf } from '../../src/views/explain/history-text.ts';
+import {
+  asEntry,
+  effectsOf,
+  fateOf,
+  hasOtherVersion,
+  keptText,
+  namesIn,
+  versionChanges,
+  versionText,
+  versionWarnings,
+  whereOf,
+} from '../../src/views/explain/history-text.ts';
 import { ask, line, write } from '../../src/views/model/questions.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
@@ -22,7 +33,7 @@ export interface Restorable {
   /** Of the app or the volume. */
   readonly name: string;
   readonly volumes: readonly Volume[];
-  readonly restore: (client: OrionClient, moment: Moment) => Promise<unknown>;
+  readonly restore: (client: OrionClient, moment: Moment, withVersion?: true) => Promise<unknown>;
 }
 
 type TimelineProps = Restorable & { readonly moments: readonly Moment[] };
@@ -65,12 +76,18 @@ export function Timeline(props: TimelineProps): VNode {
                   {timeText(moment.time)} · on {whereOf(lead)}
                   {Object.keys(moment.entries).length < volumes.length && ` · only of ${namesIn(moment)}`}
                 </p>
+                <p class="dim small">{printable(versionLine(moment))}</p>
               </div>
               {mayRead && (
                 <div class="row">
                   {isWhole && (
                     <button class="quiet" onClick={() => confirmRestore(moment, props)}>
                       Restore all
+                    </button>
+                  )}
+                  {isWhole && hasOtherVersion(asEntry(moment)) && (
+                    <button class="quiet" onClick={() => confirmRestore(moment, props, true)}>
+                      Restore with version
                     </button>
                   )}
                   <a class="button" href={filesPath(moment)}>
@@ -87,7 +104,17 @@ export function Timeline(props: TimelineProps): VNode {
   );
 }
 
-function confirmRestore(moment: Moment, { name, volumes, moments, restore }: TimelineProps): void {
+function versionLine(moment: Moment): string {
+  const entry = asEntry(moment);
+  return entry.version === undefined ? 'Version unknown' : `Version ${versionText(entry)}`;
+}
+
+function confirmRestore(
+  moment: Moment,
+  { name, volumes, moments, restore }: TimelineProps,
+  withVersion?: true,
+): void {
+  const entry = asEntry(moment);
   const omitted = volumes.filter(
     (one) => !Object.hasOwn(moment.entries, one.metadata.name) && !isExpendable(one),
   );
@@ -107,6 +134,10 @@ function confirmRestore(moment: Moment, { name, volumes, moments, restore }: Tim
     );
   const lines = [
     ...effectsOf(moment, volumes).map((effect, at) => line(`${at === 0 ? 'This' : 'It'} ${effect}.`)),
+    ...(withVersion ? versionChanges(entry) : []).map((change) =>
+      line(`It restores the version: ${change}.`),
+    ),
+    ...versionWarnings(entry, withVersion === true).map((text) => line(`${text}.`, 'warn')),
     ...warnings.map((text) => line(text, 'warn')),
     line(keptText, 'dim'),
   ];
@@ -114,7 +145,7 @@ function confirmRestore(moment: Moment, { name, volumes, moments, restore }: Tim
     ask(`Restore ${name}`, lines, [
       write(
         `restore ${name}`,
-        (client) => restore(client, moment),
+        (client) => restore(client, moment, withVersion),
         () => 'done',
       ),
     ]),

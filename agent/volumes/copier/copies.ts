@@ -103,13 +103,12 @@ export class Copies {
       const uptimeMs = this.#store.uptimes.get(uid);
       if (whole === undefined) return [];
       const { generation, version } = whole;
-      return {
-        name,
-        uid,
-        generation,
-        ...(uptimeMs !== undefined && { uptimeMs }),
-        ...(version !== undefined && { version }),
-      };
+      const copy: WholeCopy = { name, uid, generation };
+      return Object.assign(
+        copy,
+        uptimeMs !== undefined && { uptimeMs },
+        version !== undefined && { version },
+      );
     });
   }
 

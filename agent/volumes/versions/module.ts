@@ -12,9 +12,9 @@ interface Needs {
 }
 
 export const versionModule: AgentModule<Needs, VersionRecorder> = (host, { reconciler }) => {
-  const { on, serve, records, log } = host;
+  const { on, serve, nodeId, records, log } = host;
   const { versions } = reconciler.layout;
-  const recorder = new VersionRecorder({ host: reconciler, records, log });
+  const recorder = new VersionRecorder({ host: reconciler, nodeId, records, log });
   reconciler.extend(recorder);
   on('versions.current', (message) => recorder.onDescription(message));
   const summaryOfId = (id: string): (readonly [string, MemberSummary[]])[] => {
@@ -22,6 +22,8 @@ export const versionModule: AgentModule<Needs, VersionRecorder> = (host, { recon
     return record === undefined ? [] : [[id, record.members.map(summaryOf)]];
   };
   serve(summarizeVersions, async ({ ids }) => ({ versions: boundedSummaries(ids.flatMap(summaryOfId)) }));
-  serve(readVersion, async ({ id }) => ({ text: versions.read(id) }));
+  serve(readVersion, async ({ id, volume }) => ({
+    text: versions.read(volume === undefined ? id : recorder.labelOf(volume)),
+  }));
   return recorder;
 };

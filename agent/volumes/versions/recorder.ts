@@ -3,7 +3,9 @@
 // A replica is recorded before it can write, and after the data from before its rollout was kept. So no generation with its writes
 // has an earlier version, also without a leader. Members that the leader reports as started are recorded, too: that adds the
 // digest of an image, members on other nodes, and replicas that have run since before an upgrade.
+// After a restore of the cluster, no replica starts until the leader has read the record (src/features/volumes/versions/survivors.ts).
 
+import { EventEmitter, once } from 'node:events';
 import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -11,8 +13,9 @@ import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import { membersAfterStart, parseRecord, recordTextOf } from '../../../src/model/volumes/versions.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { GroupVersion } from '../../../src/protocol/agent/versions.ts';
+import { whileWanted } from '../../deadline.ts';
 import type { Records } from '../../replicas/records.ts';
-import type { ReplicaStep } from '../../replicas/step.ts';
+import type { Launch, ReplicaStep } from '../../replicas/step.ts';
 import { readRecord } from '../copier/records.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
@@ -21,7 +24,8 @@ import { labelVersion, versionLabelIn } from './store.ts';
 const pruneMs = 3_600_000;
 
 interface Options {
-  readonly host: Pick<VolumeHost, 'layout'> & { readonly directories: VolumeDirectories };
+  readonly host: Pick<VolumeHost, 'layout' | 'orders'> & { readonly directories: VolumeDirectories };
+  readonly nodeId: string;
   readonly records: Pick<Records, 'hasStarted'>;
   readonly log: Log;
 }
@@ -34,7 +38,18 @@ export class VersionRecorder implements VolumeExtension {
   readonly #described = new Map<string, { readonly volume: VolumeEpoch; readonly members: Members }>();
   #prunedMs = -Infinity;
 
-  readonly step: ReplicaStep = { name: 'version', run: ({ replica }) => this.#onStart(replica.assigned) };
+  /** Emits `orders`. */
+  readonly #events = new EventEmitter().setMaxListeners(0);
+
+  readonly step: ReplicaStep = {
+    name: 'version',
+    run: (launch) => {
+      const replica = launch.replica.assigned;
+      if (this.#options.records.hasStarted(replica.assignmentId)) return undefined;
+      if (!this.#awaitsCheck(replica)) return this.#onStart(replica);
+      return launch.waitFor('the leader to check the version of its data', this.#startAfterCheck(launch));
+    },
+  };
 
   constructor(options: Options) {
     this.#options = options;
@@ -48,7 +63,14 @@ export class VersionRecorder implements VolumeExtension {
     }
   }
 
+  /** The id of the version of a volume's directory. */
+  labelOf(volume: VolumeEpoch): string | undefined {
+    const directory = this.#directoryOf(volume);
+    return directory && versionLabelIn(directory);
+  }
+
   onOrders(): void {
+    this.#events.emit('orders');
     if (performance.now() - this.#prunedMs < pruneMs) return;
     this.#prunedMs = performance.now();
     const { host, log } = this.#options;
@@ -59,8 +81,22 @@ export class VersionRecorder implements VolumeExtension {
     }
   }
 
+  #awaitsCheck({ service }: Assigned): boolean {
+    const { host, nodeId } = this.#options;
+    return host
+      .orders()
+      .groups.some(({ owner, awaitingVersion }) => owner === nodeId && awaitingVersion?.includes(service));
+  }
+
+  async #startAfterCheck({ replica: { assigned }, isWanted }: Launch): Promise<void> {
+    await whileWanted(isWanted, async (signal) => {
+      while (this.#awaitsCheck(assigned) && !signal.aborted)
+        await once(this.#events, 'orders', { signal }).catch(() => {});
+    });
+    if (isWanted()) this.#onStart(assigned);
+  }
+
   #onStart(replica: Assigned): void {
-    if (this.#options.records.hasStarted(replica.assignmentId)) return;
     for (const claim of replica.volumes ?? [])
       if (this.#described.get(claim.uid)?.volume.epoch !== claim.epoch) this.#forget(claim);
     for (const { volume, members } of this.#described.values()) {
@@ -88,12 +124,16 @@ export class VersionRecorder implements VolumeExtension {
     this.#label(volume, () => undefined);
   }
 
-  #label({ name, uid, epoch }: VolumeEpoch, next: (id: string | undefined) => string | undefined): void {
-    const { host } = this.#options;
-    const marker = unlessUnreadable(() => host.directories.markerOf(name));
-    if (marker?.uid !== uid || marker.epoch !== epoch) return;
-    const directory = host.directories.pathOf(name);
-    labelVersion(directory, next(versionLabelIn(directory)));
+  #label(volume: VolumeEpoch, next: (id: string | undefined) => string | undefined): void {
+    const directory = this.#directoryOf(volume);
+    if (directory !== undefined) labelVersion(directory, next(versionLabelIn(directory)));
+  }
+
+  /** Undefined unless this node has it, in that epoch. */
+  #directoryOf({ name, uid, epoch }: VolumeEpoch): string | undefined {
+    const { directories } = this.#options.host;
+    const marker = unlessUnreadable(() => directories.markerOf(name));
+    return marker?.uid === uid && marker.epoch === epoch ? directories.pathOf(name) : undefined;
   }
 
   #usedIds(): readonly (string | undefined)[] {

@@ -24,10 +24,12 @@ export const stateBackupState = {
 
 function begin(
   overlay: Overlay,
-  { reason, fingerprint, voters }: CommandOf<'stateBackup.begin'>,
+  { reason, fingerprint, definitions, voters }: CommandOf<'stateBackup.begin'>,
 ): ApplyResult {
   const [previous] = newestFirst(overlay.backups());
   if (reason === 'daily' && previous?.spec.fingerprint === fingerprint)
+    return stale('this state has a backup');
+  if (reason === 'volumes' && previous?.spec.definitions === definitions)
     return stale('this state has a backup');
   if (reason === 'manual' && isFull(overlay))
     return refused('CONFLICT', ['too-many-backups', stateBackupLimits.youngMax]);
@@ -44,7 +46,7 @@ function begin(
       name: `${reason}-${time.slice(0, 10).replaceAll('-', '')}-${index}`,
       labels: {},
     }),
-    spec: { reason, index, fingerprint },
+    spec: { reason, index, fingerprint, ...(definitions !== undefined && { definitions }) },
     status: statusOf(copies, true),
   };
   overlay.put('backup', backup);

@@ -1,8 +1,9 @@
-// Daily backups of the cluster's state, on each voter and at the backup targets.
+// Backups of the cluster's state, daily and with those of volumes, on each voter and at the backup targets.
 
 import { join } from 'node:path';
 import { youngBackups } from '../../model/state-backups.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
+import type { RowChange } from '../../server/state/view.ts';
 import { openBackupFile } from './download.ts';
 import { BackupFiles } from './files.ts';
 import { stateBackupLimits } from './limits.ts';
@@ -38,7 +39,7 @@ export const stateBackupFeature = {
     const wake = (): void => void worker.wake();
     const timer = setInterval(wake, stateBackupLimits.lookMs);
     const unsubscribe = peer.onChanges((_index, changes) => {
-      if (changes.some(({ after }) => after?.kind === 'Backup')) clock.soon(wake);
+      if (changes.some(isOfBackup)) clock.soon(wake);
     });
     host.onStop(() => {
       clearInterval(timer);
@@ -49,6 +50,12 @@ export const stateBackupFeature = {
     return { routes: stateBackupRoutes() };
   },
 } satisfies Feature;
+
+const lastBackupOf = (row: RowChange['after']): string | undefined =>
+  row?.kind === 'Volume' ? row.status.backup?.snapshot : undefined;
+
+const isOfBackup = ({ before, after }: RowChange): boolean =>
+  after?.kind === 'Backup' || lastBackupOf(before) !== lastBackupOf(after);
 
 async function* currentState(
   { peer, ports }: FeatureHost,

@@ -4,7 +4,7 @@ const minuteMs = 60_000;
 
 export const stateBackupLimits = {
   /** Backups that each place keeps, by reason. Young ones stay, too (src/model/volumes/retention.ts). */
-  keep: { daily: 7, manual: 3 },
+  keep: { daily: 7, volumes: 2, manual: 3 },
   /** The count for a target at which none may be removed. */
   keepAll: 1_000_000,
   /** A manual backup is refused while the last 7 days have this many. */

@@ -1,7 +1,7 @@
 // Decides when the state needs a backup. The times are in the state, so restarts and elections do not shift them.
 
 import { hash128 } from '../../lib/hash.ts';
-import { tableNames } from '../../model/kinds.ts';
+import { type TableName, tableNames } from '../../model/kinds.ts';
 import type { Backup } from '../../model/objects.ts';
 import { newestFirst } from '../../model/state-backups.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
@@ -27,6 +27,17 @@ export function isDue(view: View, wallMs: number, uptimeMs: number): boolean {
   return (hasNewTarget && isSettled) || apartMs >= stateBackupLimits.periodMs;
 }
 
+/** Identifies the last backups of the volumes, if one of them is later than the last backup of the state. */
+export function laterVolumeBackups(view: View): string | undefined {
+  const [newest] = newestFirst(view.table('backup').values());
+  if (view.level < 5 || newest?.status.state === 'running') return undefined;
+  const later = [...view.table('volume').values()].flatMap(({ status: { backup, results = [] } }) => {
+    const { time = '' } = results.find(({ kind, error }) => kind === 'backup' && error === undefined) ?? {};
+    return backup !== undefined && time > (newest?.metadata.createdAt ?? '') ? backup.snapshot : [];
+  });
+  return later.length === 0 ? undefined : later.join();
+}
+
 export function beginCommand(
   peer: Pick<ControlPlane, 'view' | 'cluster'>,
   reason: Backup['spec']['reason'],
@@ -35,7 +46,42 @@ export function beginCommand(
     .cluster()
     .peers.flatMap(({ id, voter }) => (voter ? [id] : []))
     .toSorted();
-  return { fingerprint: fingerprintOf(peer.view, voters), kind: 'stateBackup.begin', reason, voters };
+  const { view } = peer;
+  const definitions = view.level >= 5 && { definitions: definitionsOf(view) };
+  return {
+    ...definitions,
+    fingerprint: fingerprintOf(view, voters),
+    kind: 'stateBackup.begin',
+    reason,
+    voters,
+  };
+}
+
+/** Their specs follow from the cluster's own work, or are not needed to run the apps. */
+const derivedTables: ReadonlySet<TableName> = new Set([
+  'assignment',
+  'run',
+  'event',
+  'backup',
+  'modelUsage',
+  'silence',
+]);
+
+/** Covers what users have defined, the images of revisions, and where the volumes are. No backup, job or autoscaling changes it. */
+function definitionsOf(view: View): string {
+  const objects = tableNames
+    .filter((name) => name !== 'service' && !derivedTables.has(name))
+    .map((name) =>
+      Array.from(view.table(name).values(), ({ metadata }) => [metadata.uid, metadata.generation]),
+    );
+  const services = Array.from(view.services.values(), ({ metadata, spec, status }) => [
+    metadata.uid,
+    spec.scale === undefined ? metadata.generation : { ...spec, replicas: 0 },
+    status.revision,
+    view.revisionsOf(metadata.name).at(-1)?.image?.id,
+  ]);
+  const epochs = Array.from(view.table('volume').values(), ({ status }) => status.epoch);
+  return hash128(JSON.stringify([objects, services, epochs]));
 }
 
 /** Leaves out what elections and backups themselves write: the log index, events, the audit and the backups. */

@@ -20,9 +20,17 @@ const copySchema = z.strictObject({
 });
 
 const specSchema = z.strictObject({
-  reason: z.enum(['daily', 'manual']).describe('Whether the leader or a user started it.'),
+  reason: z
+    .enum(['daily', 'volumes', 'manual'])
+    .describe('daily: a day has passed; volumes: a volume was backed up; manual: a user started it.'),
   index: z.int().describe('It has every write up to this log index.'),
   fingerprint: z.string().describe('Of the state. No daily backup follows while it stays the same.'),
+  definitions: z
+    .string()
+    .optional()
+    .describe(
+      'A fingerprint of what users have defined. No backup follows those of volumes while it stays the same.',
+    ),
 });
 
 const backupSchema = z.strictObject({

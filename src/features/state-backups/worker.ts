@@ -1,4 +1,4 @@
-// Runs on every peer, and stores its copy of the newest backup. The leader also begins daily backups, and serves the targets.
+// Runs on every peer, and stores its copy of the newest backup. The leader also begins the backups that are due, and serves the targets.
 
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
@@ -6,7 +6,7 @@ import type { Backup } from '../../model/objects.ts';
 import { type BackupCopy, newestFirst, placeOf } from '../../model/state-backups.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { stateBackupLimits } from './limits.ts';
-import { beginCommand, isDue } from './schedule.ts';
+import { beginCommand, isDue, laterVolumeBackups } from './schedule.ts';
 
 interface WorkerOptions {
   readonly id: string;
@@ -32,6 +32,8 @@ export class BackupWorker {
   #isWoken = false;
   /** The applied index at which the state was last found unchanged. */
   #unchangedAt = 0;
+  /** The backups of volumes after which the definitions were last found unchanged. */
+  #unchangedAfter: string | undefined;
 
   constructor(options: WorkerOptions) {
     this.#options = options;
@@ -58,6 +60,7 @@ export class BackupWorker {
   async #step(): Promise<void> {
     const { id, peer } = this.#options;
     await this.#beginIfDue();
+    await this.#beginAfterVolumes();
     const backup = this.#newest();
     if (backup === undefined) return;
     for (const copy of backup.status.copies.filter(({ state }) => state !== 'stored')) {
@@ -74,6 +77,17 @@ export class BackupWorker {
     if (!isDue(peer.view, clock.wallMs(), clock.monotonicMs() - this.#startedMs)) return;
     const command = beginCommand(peer, 'daily');
     if (command.fingerprint === this.#newest()?.spec.fingerprint) this.#unchangedAt = peer.view.appliedIndex;
+    else await peer.proposeAsLeader(term, command);
+  }
+
+  /** A recovery then finds the state that belongs to the data. A backup of the state causes none of a volume, so this cannot loop. */
+  async #beginAfterVolumes(): Promise<void> {
+    const { peer } = this.#options;
+    const term = peer.controlTerm();
+    const later = term === undefined ? undefined : laterVolumeBackups(peer.view);
+    if (term === undefined || later === undefined || later === this.#unchangedAfter) return;
+    const command = beginCommand(peer, 'volumes');
+    if (command.definitions === this.#newest()?.spec.definitions) this.#unchangedAfter = later;
     else await peer.proposeAsLeader(term, command);
   }
 

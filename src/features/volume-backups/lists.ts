@@ -5,6 +5,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isPath } from '../../model/volumes/targets.ts';
+import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import { sharedPart } from '../../server/feature.ts';
@@ -12,7 +13,12 @@ import { identityOf, sealedRepository } from './repositories.ts';
 import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
 
 /** `reader`: the node that has listed it. */
-export type Backup = Snapshot & { readonly target: string; readonly reader: string };
+export type Backup = Snapshot & {
+  readonly target: string;
+  readonly reader: string;
+  /** Of its version. */
+  readonly summary?: readonly MemberSummary[] | undefined;
+};
 
 /** Nodes that are asked about a path without an identity. */
 const nodesMax = 8;
@@ -92,6 +98,8 @@ export class BackupLists {
     const listed = await this.#options.agents.call(node, listBackups, { repository }, slotWait.query);
     if (listed === undefined || listed.error !== undefined)
       throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
-    return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target, reader: node }));
+    return listed.snapshots.map((snapshot) =>
+      Object.assign(snapshot, { target, reader: node, summary: listed.versions?.[snapshot.version ?? ''] }),
+    );
   }
 }

@@ -27,6 +27,7 @@ import {
   withoutSource,
 } from './history.ts';
 import { beginOperation } from './operation-routes.ts';
+import { versionToRestore, withVersions } from './versions/entries.ts';
 
 type Groups = readonly (readonly Volume[])[];
 
@@ -40,7 +41,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
   handle(appVolumeSpec.appHistory, async ({ context, request, reply, params, view, isLeader, forward }) => {
     if (!isLeader()) return forward();
     await context.controlPlane.readBarrier();
-    const listed = await listAll(parts, groupsOfApp(view, params.name));
+    const listed = await listAll(parts, view, groupsOfApp(view, params.name));
     const visible = (one: ListedHistory): ListedHistory => ({
       ...one,
       entries: visibleEntries(view, request, one.volume, one.entries),
@@ -103,6 +104,8 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       return entry === undefined ? [] : [{ volume, entry }];
     });
     for (const { volume, entry } of restored) assertOwnEntry(request.raw, volume, entry);
+    const version =
+      body.withVersion === true && (await versionToRestore(parts, call, { restored, isOfGroup: true }));
     const volumes = restored.map(({ volume }) => volume);
     const first = present(
       volumes.find(({ status }) => status.phase === 'ready') ?? volumes[0],
@@ -126,6 +129,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
       ...(emptied.length > 0 && { emptied }),
       ...originOfEntries(view, restored),
+      ...version,
     });
     const work = namesOf(volumes).map((volume) => ({ volume, id }));
     return sendJson(reply, 202, { work, skipped: moment.lacks, moment });
@@ -175,12 +179,14 @@ const volumesWithoutSource = (lacking: readonly ListedHistory[], to: string, fac
 const isId = (at: string | undefined): boolean => at !== undefined && lastMsOf(at) === undefined;
 
 function listAll(
-  { states, backups }: HistoryParts,
+  parts: HistoryParts,
+  view: View,
   groups: Groups,
 ): Promise<readonly (readonly ListedHistory[])[]> {
   const list = async (volume: Volume): Promise<ListedHistory> => {
-    const { entries, ...problems } = await listBackups(backups, volume);
-    return { volume, entries: inHistoryOrder([...entriesOnNodes(states, volume), ...entries]), ...problems };
+    const { entries, ...problems } = await listBackups(parts.backups, volume);
+    const all = inHistoryOrder([...entriesOnNodes(parts.states, volume), ...entries]);
+    return { volume, entries: await withVersions(parts, view, volume, all), ...problems };
   };
   return Promise.all(groups.map((group) => Promise.all(group.map(list))));
 }
@@ -207,12 +213,18 @@ async function momentAt(
   view: View,
   { app, groups, at }: { readonly app: string; readonly groups: Groups; readonly at: string | undefined },
 ): Promise<{ readonly moment: Moment; readonly listed: readonly ListedHistory[] }> {
-  const onNodes = groups.map((group) =>
-    group.map((volume) => ({ volume, entries: entriesOnNodes(parts.states, volume) })),
-  );
+  const listOnNodes = async (volume: Volume): Promise<ListedHistory> => ({
+    volume,
+    entries: await withVersions(parts, view, volume, entriesOnNodes(parts.states, volume)),
+  });
+  const onNodes = isId(at)
+    ? await Promise.all(groups.map((group) => Promise.all(group.map(listOnNodes))))
+    : [];
   const facts = { view, states: parts.states };
   const isOnNode = historyOf(onNodes, facts).moments.some(({ id, isComplete }) => id === at && isComplete);
-  const listed: readonly (readonly ListedHistory[])[] = isOnNode ? onNodes : await listAll(parts, groups);
+  const listed: readonly (readonly ListedHistory[])[] = isOnNode
+    ? onNodes
+    : await listAll(parts, view, groups);
   for (const { error, doubt } of listed.flat()) {
     if (error !== undefined)
       throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);

@@ -2,7 +2,7 @@
 
 import { present } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';
-import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
+import { isInherited, isUnconfirmed } from '../../model/volumes/inheritance.ts';
 import { isAlive } from '../../model/volumes/operations.ts';
 import type { Origin } from '../../model/volumes/status-schema.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -35,7 +35,7 @@ export function commitEpoch(
   const next = latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1);
   const { lagSeconds: _lagSeconds, ...idle } = withoutWork(overlay, volume.status, error);
   const status: Volume['status'] = {
-    ...withField(idle, 'holders', swapped),
+    ...withVersionCheck(overlay, volume, withField(idle, 'holders', swapped), origin),
     ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
     phase: 'ready',
     node,
@@ -54,6 +54,18 @@ export function commitEpoch(
       ? { ...status, ...withNewLink(overlay, volume, former) }
       : withNewDevice(overlay, { ...volume, status }, device !== undefined && !isOrderly),
   });
+}
+
+/** A restore decides the version itself. Other data that turns up after a restore of the cluster is checked again. */
+function withVersionCheck(
+  { level, clusterId }: Overlay,
+  volume: Volume,
+  status: Volume['status'],
+  origin: Origin,
+): Volume['status'] {
+  if (level < 5 || !isInherited(volume.metadata.uid, clusterId)) return status;
+  if (origin.kind === 'staged') return { ...status, versionCheckedIn: clusterId };
+  return isUnconfirmed(volume, clusterId) ? withField(status, 'versionCheckedIn', undefined) : status;
 }
 
 /** A mirror that is not current continues none of the earlier epochs. */

@@ -217,7 +217,13 @@ function adopt(
   if (uid === expected.uid && epoch <= expected.epoch) {
     commitEpoch(overlay, volume, { node, origin: { kind: 'directory', epoch }, error });
   } else {
-    const { origin: _origin, fence: _fence, holders, ...status } = withoutWork(overlay, volume.status, error);
+    const {
+      origin: _origin,
+      fence: _fence,
+      versionCheckedIn: _checked,
+      holders,
+      ...status
+    } = withoutWork(overlay, volume.status, error);
     // Its mirror has the data of the directory that loses.
     const adopted = withNewDevice(
       overlay,

@@ -27,6 +27,7 @@ import type {
   VolumeOperation,
   VolumeResult,
 } from '../../model/volumes/status-schema.ts';
+import { versionChangesOf } from '../../model/volumes/version-changes.ts';
 import { placeReplica } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { preemptUpdates } from '../../server/state/apply/preemption.ts';
@@ -40,6 +41,12 @@ import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
 import { withRoleOf } from './apply-protection.ts';
 import { withResult } from './apply-tasks.ts';
+import {
+  changeVersion,
+  obstacleToPlannedVersion,
+  obstacleToVersion,
+  planVersionChanges,
+} from './apply-version.ts';
 import { volumeLimits } from './limits.ts';
 
 /** An operation in the state, with all its volumes. */
@@ -78,7 +85,8 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const scope = scopeOfVolumes(intent.volumes, overlay);
   const undo = holdsOn(scope).find((hold) => hold.kind === 'undo' && id.startsWith(`${hold.id}.`));
-  const obstacle = obstacleToBegin(intent, overlay, undo?.id);
+  const changes = (command.operation === 'move' || overlay.level < 5 ? undefined : command.version) ?? [];
+  const obstacle = obstacleToBegin(intent, overlay, undo?.id) ?? obstacleToVersion(overlay, changes);
   if (obstacle !== undefined)
     return refused('CONFLICT', ['operation-blocked', name, kind, ['detail', obstacle]]);
   preemptUpdates(
@@ -87,7 +95,9 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
     scope,
     `the ${kind} of the volume ${name} has begun`,
   );
-  return begin(overlay, intent, { id, ...outage }, sources);
+  const result = begin(overlay, intent, { id, ...outage }, sources);
+  planVersionChanges(overlay, name, changes);
+  return result;
 }
 
 function outageOf(command: CommandOf<'volume.begin'>): Pick<VolumeOperation, 'isOwnerOutdated' | 'emptied'> {
@@ -238,7 +248,8 @@ function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['st
 
 /** Asks all replicas that use the volumes to stop (X3 of src/model/volumes/operations.ts). */
 function stopUsers(overlay: Overlay, running: Running): ApplyResult {
-  const obstacle = obstacleToOperation(running, overlay); // X5
+  const obstacle =
+    obstacleToOperation(running, overlay) ?? obstacleToPlannedVersion(overlay, running.volumes); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   suspendApp(overlay, { kind: 'operation', intent: running });
   return enter(overlay, running, 'stopping');
@@ -256,7 +267,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
   const { id, kind, to, step, volumes } = running;
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
-  const obstacle = obstacleToOperation(running, overlay); // X5
+  const obstacle = obstacleToOperation(running, overlay) ?? obstacleToPlannedVersion(overlay, volumes); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   const app = convertedAppOf(volumes);
   if (app !== undefined && step !== 'finishing') return stale('the conversion has no final copy');
@@ -283,6 +294,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
     });
   }
   if (app !== undefined) switchToVolumes(overlay, app, originalsOf(overlay, running, command));
+  changeVersion(overlay, versionChangesOf(volumes), to);
   resumeApp(overlay, { kind: 'volumes', volumes, node: to });
   return { kind: 'done' };
 }

@@ -3,6 +3,7 @@
 import type { Reason } from '../../model/refusals/reason.ts';
 import { type CommandRoles, fromLevel4, type Rule } from '../../server/state/command-roles.ts';
 import { firstOf, type Privileges } from '../../server/state/privileged.ts';
+import { reasonForVersion } from './apply-version.ts';
 import type { VolumeCommand } from './schema.ts';
 
 type Named = { readonly name: string };
@@ -31,6 +32,8 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     to: 'developer',
     isOwnerOutdated: 'developer',
     isOfEarlier: 'developer',
+    version: (command, privileges) =>
+      'version' in command ? reasonForVersion(command.version ?? [], privileges) : undefined,
     emptied: (command, privileges) =>
       'emptied' in command ? privileges.protectionOfVolumes(command.emptied ?? []) : undefined,
   },

@@ -18,6 +18,7 @@ import { placeVolumes } from './apply-placement.ts';
 import { protectLeftVolumes } from './apply-protection.ts';
 import { volumeRoles } from './apply-roles.ts';
 import { endTask, startTask, startTasks } from './apply-tasks.ts';
+import { checkVersion } from './apply-version-check.ts';
 import type { VolumeCommand } from './schema.ts';
 import { deleteVolume, putDeletions } from './state/deletion.ts';
 import { withNewDevice } from './state/devices.ts';
@@ -30,6 +31,7 @@ export const volumeState = {
     ...mirrorAppliers,
     'volume.accept': acceptVolumes,
     'volume.acknowledge': acknowledgeFence,
+    'volume.checkVersion': checkVersion,
     'volume.delete': deleteVolume,
     'volume.moveCopy': moveCopy,
     'volume.provide': provideVolumes,

@@ -14,6 +14,7 @@ import type { SpaceFacts } from './control/space.ts';
 import { volumeFeedOf } from './feed.ts';
 import { volumeMetrics } from './metrics.ts';
 import { volumeRoutes, volumeSpec } from './routes.ts';
+import { SurvivingVersions } from './versions/survivors.ts';
 
 export const volumeFeature = {
   spec: volumeSpec,
@@ -28,7 +29,11 @@ export const volumeFeature = {
       onError: logError('failed to update a volume'),
     };
     return {
-      controllers: [new VolumeController(common), new OperationController(common)],
+      controllers: [
+        new VolumeController(common),
+        new OperationController(common),
+        new SurvivingVersions({ ...common, agents: host.agents, archives: () => host.ports().archives }),
+      ],
       routes: volumeRoutes({ ...host, states: facts.states, backups: backupListsOf(host), spareBytesOf }),
       ports: { ...volumePorts(facts), volumePlanner },
       metrics: volumeMetrics(facts, () => peer.controlTerm() !== undefined),

@@ -32,11 +32,12 @@ import {
 } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
+import { versionToRestore, withVersions } from './versions/entries.ts';
 
 export interface HistoryParts {
   readonly states: VolumeStates;
-  readonly backups: Pick<BackupLists, 'list'>;
-  readonly agents: Pick<Agents, 'send'>;
+  readonly backups: Pick<BackupLists, 'list' | 'repositoryFor'>;
+  readonly agents: Pick<Agents, 'send' | 'call'>;
   readonly clock: Clock;
 }
 
@@ -49,7 +50,8 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       const volume = findObject(view, 'Volume', name);
       const backups = await listBackups(parts.backups, volume);
       const onNodes = visibleEntries(view, request, volume, entriesOnNodes(parts.states, volume));
-      const entries = inHistoryOrder([...onNodes, ...backups.entries]).map(withoutSource);
+      const all = inHistoryOrder([...onNodes, ...backups.entries]);
+      const entries = (await withVersions(parts, view, volume, all)).map(withoutSource);
       return sendJson(reply, 200, {
         entries,
         ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
@@ -99,7 +101,12 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const volume = findObject(view, 'Volume', params.name);
-    const { at, as } = await call.readBody();
+    const { at, as, withVersion = false } = await call.readBody();
+    if (withVersion && as !== undefined)
+      throw new OrionError(
+        'INVALID',
+        'A new volume has no services, so "as" cannot be combined with "withVersion".',
+      );
     assertUnprotected(context.unredactedView, request.raw, volume);
     const entry = await entryAt(parts, volume, at);
     assertOwnEntry(request.raw, volume, entry);
@@ -107,6 +114,10 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     if (as !== undefined) assertFree(view, request, as);
     else assertWithGroup(volume, entry, { view, states: parts.states });
     const name = as ?? volume.metadata.name;
+    const [shown = entry] = await withVersions(parts, view, volume, [entry]);
+    const version =
+      withVersion &&
+      (await versionToRestore(parts, call, { restored: [{ volume, entry }], isOfGroup: false }));
     const site = restoreOf(volume, { view, states: parts.states });
     const to = entry.kind === 'backup' ? site?.to : entry.node;
     if (to === undefined)
@@ -118,8 +129,9 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       sources: { [name]: entry.source },
       ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
       ...originOfEntries(view, [{ volume, entry }]),
+      ...version,
     });
-    return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
+    return sendJson(reply, 202, { id, volume: name, entry: withoutSource(shown) });
   }),
 
   handle(historySpec.import, async (call) => {

@@ -6,6 +6,7 @@ import type { Volume } from '../../model/objects.ts';
 import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
+import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
 import { copyIn, type VolumeStates } from './control/states.ts';
@@ -16,6 +17,10 @@ export type Restorable = HistoryEntry & {
   readonly uid: string;
   /** Of a backup: the node that has listed it. */
   readonly reader?: string;
+  /** The id of the record of its version. */
+  readonly versionId?: string | undefined;
+  /** Of a backup: the summary of that record. */
+  readonly summary?: readonly MemberSummary[] | undefined;
 };
 
 export interface Backups {
@@ -35,7 +40,7 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
     // By name: after a restore of the cluster, kept data may have an earlier uid.
     const kept = state.kept
       .filter(({ name, uid }) => name === volume && !states.isDeleted(uid))
-      .map(({ id, uid, reason, cause, time, path, only }): Restorable => {
+      .map(({ id, uid, reason, cause, time, path, only, version }): Restorable => {
         const source = { kind: 'kept', volume, id } as const;
         return {
           kind: 'kept',
@@ -48,6 +53,7 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
           only,
           node,
           source,
+          versionId: version,
         };
       });
     const copy = copyIn(state, metadata);
@@ -55,16 +61,27 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
     const { time, ...generation } = copy;
     const id = `copy-${node}-${generation.epoch}.${generation.number}`;
     const source = { kind: 'copy', volume, generation } as const;
-    return kept.concat({ kind: 'copy', id, uid: metadata.uid, time, node, source });
+    const versionId = state.copies.find(({ uid }) => uid === metadata.uid)?.version;
+    return kept.concat({ kind: 'copy', id, uid: metadata.uid, time, node, source, versionId });
   });
 }
 
 export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Volume): Promise<Backups> {
   try {
     const listed = await backups.list(volume);
-    const entries = listed.map(({ snapshot, uid, time, target, reader }): Restorable => {
+    const entries = listed.map(({ snapshot, uid, time, target, reader, version, summary }): Restorable => {
       const source = { kind: 'backup', volume: volume.metadata.name, target, snapshot } as const;
-      return { kind: 'backup', id: snapshot.slice(0, 8), uid, time, target, source, reader };
+      return {
+        kind: 'backup',
+        id: snapshot.slice(0, 8),
+        uid,
+        time,
+        target,
+        source,
+        reader,
+        versionId: version,
+        summary,
+      };
     });
     return { entries, doubt: doubtAboutNewest(listed) };
   } catch (error) {
@@ -76,6 +93,8 @@ export const withoutSource = ({
   source: _source,
   uid: _uid,
   reader: _reader,
+  versionId: _versionId,
+  summary: _summary,
   ...entry
 }: Restorable): HistoryEntry => entry;
 

@@ -44,8 +44,8 @@ export function revertTarget(
 }
 
 /** Whether the revision is known to work. */
-export const isGood = ({ result, isUntried, hasFailedUpdate }: RevisionRow): boolean =>
-  result === 'complete' && isUntried !== true && hasFailedUpdate !== true;
+export const isGood = ({ result, isUntried, hasFailedUpdate, hasOtherData }: RevisionRow): boolean =>
+  result === 'complete' && isUntried !== true && hasFailedUpdate !== true && hasOtherData !== true;
 
 /** Whether an update has replaced the image of `row`. That image may not fit the data any more, so only a user returns to it. */
 export const isBeforeUpdate = (row: RevisionRow, revisions: readonly RevisionRow[]): boolean =>

@@ -11,6 +11,7 @@ import {
   type storedStatusShape,
   type VolumeTask,
 } from './status-schema.ts';
+import type { VersionChange } from './version-changes.ts';
 
 export const failoverBodySchema = z.strictObject({
   to: nameSchema
@@ -146,7 +147,17 @@ export type CopyCommand =
       readonly directory: Omit<VolumeEpoch, 'name'>;
     })
   /** The owner has the directory, and no node has a later one. */
-  | (Fenced & { readonly kind: 'volume.confirm'; readonly volume: VolumeEpoch });
+  | (Fenced & { readonly kind: 'volume.confirm'; readonly volume: VolumeEpoch })
+  /** Gives the services and jobs of `volumes` the version that has run on the surviving data. */
+  | (Fenced & {
+      readonly kind: 'volume.checkVersion';
+      readonly volumes: readonly VolumeEpoch[];
+      readonly changes: readonly VersionChange[];
+      /** Why that version cannot run. */
+      readonly problem?: string;
+      /** The members that are stopped if it cannot, because their programs differ. */
+      readonly waiting: readonly string[];
+    });
 
 export const copyCommandLevels = {
   'volume.startTask': 3,
@@ -165,4 +176,5 @@ export const copyCommandLevels = {
   'volume.recover': 3,
   'volume.adopt': 3,
   'volume.confirm': 3,
+  'volume.checkVersion': 5,
 } as const;

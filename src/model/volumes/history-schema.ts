@@ -4,9 +4,40 @@ import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import { keptSchema, originalSourceSchema } from './status-schema.ts';
 
+const memberName = z.string().describe('That of a service, or job/NAME.');
+
+const entryVersionSchema = z.strictObject({
+  members: z
+    .array(
+      z.strictObject({
+        name: memberName,
+        image: z.string().optional().describe('The name of its image.'),
+        digest: z.string().optional().describe('The digest of that image, or its id if no registry has it.'),
+      }),
+    )
+    .describe('The services and jobs that have run on it.'),
+  differences: z
+    .array(
+      z.strictObject({
+        name: memberName,
+        message: z.string().describe('A sentence about it.'),
+        stays: z.literal(true).optional().describe('A restore neither creates nor deletes a service or job.'),
+      }),
+    )
+    .describe('How the current version differs, in images, files or plain values.'),
+});
+
+const withVersion = z
+  .boolean()
+  .optional()
+  .describe(
+    'Also restores the images, files and plain values that ran on the data. This needs the role that applying them would.',
+  );
+
 const entryShape = {
   id: z.string().describe('Identifies it among the entries of this volume.'),
   time: z.iso.datetime().describe('The moment that its data shows.'),
+  version: entryVersionSchema.optional().describe('What has run on its data. Absent: it is unknown.'),
 };
 
 const node = z.string().describe('The node that has it.');
@@ -46,6 +77,7 @@ export const restoreBodySchema = z.strictObject({
       'The id of an entry of the history, or an RFC 3339 time for the newest entry at or before it. Absent: the newest backup.',
     ),
   as: nameSchema.optional().describe('Restores into a new volume of this name. Absent: replaces the data.'),
+  withVersion,
 });
 
 export const restoreStartedSchema = z.strictObject({
@@ -92,6 +124,7 @@ export const appRestoreBodySchema = z.strictObject({
     .describe(
       'Accepts a partial moment. The volumes that it lacks keep their data, or start empty if their node is lost and they have no copy.',
     ),
+  withVersion,
 });
 
 const appWorkShape = {
@@ -120,6 +153,7 @@ export const importBodySchema = z.strictObject({
   source: z.discriminatedUnion('kind', [pathSource, engineSource]).describe('The data. It is only read.'),
 });
 
+export type EntryVersion = z.infer<typeof entryVersionSchema>;
 export type HistoryEntry = z.infer<typeof historyEntrySchema>;
 export type VolumeHistory = z.infer<typeof volumeHistorySchema>;
 export type Moment = z.infer<typeof momentSchema>;

@@ -9,3 +9,13 @@ export const isInherited = (uid: string, clusterId: string): boolean =>
 /** Its node and epoch come from a backup of the cluster, and have not been compared with the disks yet. */
 export const isUnconfirmed = ({ metadata, status }: Volume, clusterId: string): boolean =>
   isInherited(metadata.uid, clusterId) && status.confirmedIn !== clusterId;
+
+/** From level 5 on: another version than that of the restored state may have run on its data. */
+export const awaitsVersionCheck = (
+  { metadata, status }: Volume,
+  { level, clusterId }: { readonly level: number; readonly clusterId: string },
+): boolean =>
+  level >= 5 &&
+  status.phase === 'ready' &&
+  isInherited(metadata.uid, clusterId) &&
+  status.versionCheckedIn !== clusterId;

@@ -5,6 +5,7 @@ import { nameSchema } from '../name-schema.ts';
 import type { Fenced } from '../preconditions.ts';
 import type { Converted } from './conversion-schema.ts';
 import type { DataSource, Generation, OriginalMarks } from './status-schema.ts';
+import type { VersionChange } from './version-changes.ts';
 
 export const moveBodySchema = z.strictObject({
   to: nameSchema.describe('The node that gets the volume.'),
@@ -28,6 +29,8 @@ export type OperationRequest = {
       readonly emptied?: readonly string[];
       /** Level 5. The data is of an earlier volume of the same name. */
       readonly isOfEarlier?: true;
+      /** Level 5. The services and jobs that get the version of the data. */
+      readonly version?: readonly VersionChange[];
     }
 );
 

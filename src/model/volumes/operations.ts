@@ -4,6 +4,7 @@
 // X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps. Those of a conversion
 //     (conversion.ts) include its app.
 // X3. From the step `stopping` on, no user gets a replica. The final copy and the commit wait until all replicas have ended.
+//     The same holds for the other services and jobs whose version a restore changes (version-changes.ts).
 // X4. Held replicas prepare the target. Only the end of the operation releases or stops them.
 // X5. The target must fit all users. That is checked at the beginning, before they stop, and at the commit.
 // X6. A volume that is not ready gets no replica during an operation, because that replica would create it empty.
@@ -30,6 +31,7 @@ import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
 import { currentMirrorOf, mayWriteUnseen, obstacleToSync } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
 import type { VolumeOperation } from './status-schema.ts';
+import { versionChangesOf } from './version-changes.ts';
 
 interface Tables {
   readonly volume: Volume;
@@ -82,6 +84,22 @@ export function usersOf(volumes: readonly Volume[], rows: OperationRows): readon
   return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
 }
 
+/** The users, and the other members of their apps whose version the operation changes. */
+export function stoppedFor(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
+  const users = usersOf(volumes, rows);
+  const others = versionChangesOf(volumes).filter(({ name }) =>
+    users.every((one) => one.metadata.name !== name),
+  );
+  return [...users, ...others.flatMap(({ name }) => userNamed(name, rows) ?? [])];
+}
+
+/** The volume whose restore has stopped `member` to change its version. */
+const restoreChanging = ({ metadata }: Service, rows: OperationRows): Volume | undefined =>
+  (rows.level < 5 ? [] : rows.all('volume')).find(
+    ({ status: { operation } }) =>
+      operation?.step === 'stopping' && operation.version?.changes.some(({ name }) => name === metadata.name),
+  );
+
 /** The users of the volumes of `user`, which must all run on one node. */
 export const sharersOf = (user: Service, rows: OperationRows): App => usersAsApp(volumesOf(user, rows), rows);
 
@@ -91,7 +109,9 @@ export const preparesTarget = (replica: Assignment, to: string): boolean =>
 
 /** X3: the replicas that must end before the data is final. Those of earlier revisions and of deleted services count. */
 export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): readonly Assignment[] {
-  const ofUsers = usersOf(volumes, rows).flatMap(({ metadata }) => rows.assignmentsOfService(metadata.name));
+  const ofUsers = stoppedFor(volumes, rows).flatMap(({ metadata }) =>
+    rows.assignmentsOfService(metadata.name),
+  );
   const mounting = volumes.flatMap(({ metadata, status }) =>
     rows
       .assignmentsOfNode(status.node ?? '')
@@ -105,7 +125,7 @@ export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): rea
 
 /** X3, X4, X6: the volume whose operation keeps the controllers from changing the replicas of `user`. */
 export function suspendingVolume(user: Service, rows: OperationRows): Volume | undefined {
-  if ((user.spec.volumes ?? user.spec.app) === undefined) return undefined;
+  if ((user.spec.volumes ?? user.spec.app) === undefined) return restoreChanging(user, rows);
   const { app } = user.spec;
   const [converted] = app === undefined || rows.level < 4 ? [] : conversionOf(app, rows);
   if (converted !== undefined && converted.status.operation?.step !== 'preparing') return converted;

@@ -161,6 +161,16 @@ export const operationSchema = z.strictObject({
     .readonly()
     .optional()
     .describe('Other volumes that start empty after this restore, if their node cannot hand them over.'),
+  version: z
+    .strictObject({
+      changes: z
+        .array(z.looseObject({ name: z.string().describe('That of a service, or job/NAME.') }))
+        .readonly()
+        .describe('The services and jobs that change with the commit. Their other fields are internal.'),
+      needsAdmin: z.boolean().describe('A developer could not have applied them when the restore began.'),
+    })
+    .optional()
+    .describe('On one volume of a restore that also restores the version of the data.'),
 });
 
 const taskKindSchema = z.enum(['copy', 'verify', 'backup', 'test']);
@@ -315,6 +325,12 @@ export const storedStatusShape = {
     .string()
     .optional()
     .describe('After a restore of the cluster: the id of the cluster that has found its data again.'),
+  versionCheckedIn: z
+    .string()
+    .optional()
+    .describe(
+      'After a restore of the cluster: the id of the cluster that has compared the version of its data with its services.',
+    ),
   operation: operationSchema.optional().describe('The move, restore or import in progress.'),
   tasks: z.array(taskSchema).optional().describe('Requested work, at most one task of each kind.'),
   results: z.array(resultSchema).optional().describe('How the last task or operation of each kind ended.'),

@@ -39,7 +39,7 @@ const valueFields: readonly Field[] = [
 const fittingFields: readonly Field[] = ['ports', 'publish', 'health', 'stop', 'volumes'];
 
 /** The fields of a spec that belong to a version. The others, such as placement and directories of nodes, belong to the cluster. */
-export const programFields: readonly Field[] = ['image', ...fileFields, ...valueFields, ...fittingFields];
+const programFields: readonly Field[] = ['image', ...fileFields, ...valueFields, ...fittingFields];
 
 const pick = (object: object, keys: readonly string[]): Record<string, unknown> =>
   Object.fromEntries(
@@ -48,6 +48,12 @@ const pick = (object: object, keys: readonly string[]): Record<string, unknown> 
 
 export const programOf = (spec: ServiceSpec | JobSpec): RecordedMember['program'] =>
   pick(spec, programFields);
+
+/** `spec` with the version of `program`, whose other fields are ignored. */
+export function withProgram<Spec extends ServiceSpec | JobSpec>(spec: Spec, program: object): Spec {
+  const others = Object.keys(spec).filter((key) => !programFields.some((field) => field === key));
+  return { ...pick(spec, others), ...pick(program, programFields) } as Spec;
+}
 
 /** JSON with sorted keys, so that equal values have equal texts. */
 const sortedJson = (value: unknown): string =>

@@ -48,12 +48,12 @@ const recordResult = {
   error: z.string().max(4_096).optional(),
 };
 
-/** Asks for a record on the node. */
+/** Asks for a record on the node, by its id or by the volume whose directory has it. */
 export const readVersion = agentCall({
   request: 'versions.read',
   response: 'versions.found',
   capability: 'level5',
-  body: { id: versionIdSchema },
+  body: { id: versionIdSchema.optional(), volume: volumeEpochSchema.optional() },
   result: recordResult,
   timeoutMs: 10_000,
 });

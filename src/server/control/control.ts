@@ -27,7 +27,7 @@ import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
-import { sharersOf, usersOf } from '../../model/volumes/operations.ts';
+import { sharersOf, stoppedFor } from '../../model/volumes/operations.ts';
 import { Privileges } from '../state/privileged.ts';
 import { rowsOf } from '../state/rows.ts';
 import { same } from '../state/same.ts';
@@ -220,7 +220,7 @@ export class Control {
       if (before?.kind === 'Service' || before?.kind === 'Job') this.#onMemberChange(run, before.spec.app);
       if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
       if (before?.kind === 'Volume' && before.status.operation !== undefined) {
-        const users = usersOf([before], rowsOf(this.#options.view)); // K12
+        const users = stoppedFor([before], rowsOf(this.#options.view)); // K12
         this.#enqueue(
           run,
           users.map(({ metadata }) => metadata.name),

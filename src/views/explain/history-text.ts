@@ -37,12 +37,50 @@ export const whereOf = (entry: HistoryEntry): string => (entry.kind === 'backup'
 /** A moment is shown as its first entry, with its own id and time. */
 export const asEntry = (moment: Moment): HistoryEntry => ({
   ...leadOf(moment),
+  version: Object.values(moment.entries).find(({ version }) => version !== undefined)?.version,
   id: moment.id,
   time: moment.time,
 });
 
 export const describeEntry = (entry: HistoryEntry): string =>
   `the data of ${timeText(entry.time)} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
+
+/** The images that have run on an entry, without their registries. */
+export function versionText({ version }: Pick<HistoryEntry, 'version'>): string {
+  if (version === undefined) return 'version unknown';
+  const differing = new Set(version.differences.map(({ name }) => name));
+  // The cell may be cut, so the images that differ come first.
+  const images = version.members
+    .toSorted((a, b) => Number(differing.has(b.name)) - Number(differing.has(a.name)))
+    .flatMap(({ image, digest = '' }) => {
+      const name = image?.replace(/^.*\//, '');
+      const hasVersion = /[:@].*\d/.test(name ?? '') || digest === '';
+      return name === undefined
+        ? []
+        : hasVersion
+          ? name
+          : `${name}@${digest.replace(/^\w+:/, '').slice(0, 12)}`;
+    });
+  const state = differing.size === 0 ? 'current' : 'differs';
+  return images.length === 0 ? state : `${state}: ${[...new Set(images)].join(', ')}`;
+}
+
+/** Whether a restore with the version would change a service or job. */
+export const hasOtherVersion = ({ version }: Pick<HistoryEntry, 'version'>): boolean =>
+  version?.differences.some(({ stays }) => stays !== true) === true;
+
+/** A sentence for each way in which the version that will run differs from that of the data. */
+export function versionWarnings(
+  { version }: Pick<HistoryEntry, 'version'>,
+  withVersion: boolean,
+): readonly string[] {
+  const differences = version?.differences.filter(({ stays }) => stays === true || !withVersion) ?? [];
+  return differences.map(({ message }) => message);
+}
+
+/** A sentence for each service or job that a restore with the version changes. */
+export const versionChanges = ({ version }: Pick<HistoryEntry, 'version'>): readonly string[] =>
+  (version?.differences ?? []).flatMap(({ stays, message }) => (stays === true ? [] : message));
 
 export const namesIn = ({ entries }: Moment): string => Object.keys(entries).join(', ');
 

@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import { presentMs } from '../../../model/volumes/ages.ts';
 import type { HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
-import { asEntry, whatOf, whereOf } from '../../../views/explain/history-text.ts';
+import { asEntry, versionText, whatOf, whereOf } from '../../../views/explain/history-text.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { confirm } from '../../confirm.ts';
@@ -27,6 +27,7 @@ const columnsFor = <Row extends Pick<HistoryEntry, 'id' | 'time'>>(
 
 const entryColumnsFor = (style: TableStyle, nowMs: number): readonly Column<HistoryEntry>[] => [
   ...columnsFor(style, nowMs, (entry: HistoryEntry) => entry),
+  { title: 'VERSION', cell: versionText, isCut: true },
   { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
 ];
 
@@ -40,6 +41,7 @@ function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean):
       cell: ({ lacks, isComplete }) =>
         lacks.map((name) => (isComplete ? `${name} (no copy)` : name)).join(', '),
     },
+    { title: 'VERSION', cell: (moment) => versionText(asEntry(moment)), isCut: true },
   ];
 }
 
@@ -49,7 +51,7 @@ export class VolumeHistoryCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'List the copies, backups and kept data of a volume or an app.',
     details:
-      'Nodes keep the data from before a rollout, a restore, an import or a collapse, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories. An app has a row for each moment, with the volumes that it lacks.',
+      'Nodes keep the data from before a rollout, a restore, an import or a collapse, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories. An app has a row for each moment, with the volumes that it lacks. VERSION has the images that ran on the data, and whether the current images, files or values differ.',
     examples: [
       ['What can be restored?', '$0 volume history db'],
       ['The moments of an app', '$0 volume history app/photos'],

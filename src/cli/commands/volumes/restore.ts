@@ -14,8 +14,11 @@ import {
   describeEntry,
   effectsOf,
   fateOf,
+  hasOtherVersion,
   keptText,
   namesIn,
+  versionChanges,
+  versionWarnings,
 } from '../../../views/explain/history-text.ts';
 import { progressText } from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
@@ -32,10 +35,11 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Replace the data of a volume or an app with earlier data.',
     details:
-      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. On a terminal it asks for confirmation, except with --as or --path. With --path, the services keep running, files that were added since stay, and only the replaced files are kept.',
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. If another version ran on the data, a warning says so, and --with-version restores its images, files and plain values, too. On a terminal it asks for confirmation, except with --as or --path. With --path, the services keep running, files that were added since stay, and only the replaced files are kept.',
     examples: [
       ['Restore the newest backup', '$0 volume restore db'],
       ['Restore all volumes of an app', '$0 volume restore app/photos'],
+      ['Also go back to the version that ran on them', '$0 volume restore app/photos --with-version'],
       ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
       ['Get one directory back', '$0 volume restore photos --at 1d --path 2026/rome'],
     ] as [string, string][],
@@ -44,9 +48,14 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
   at = Option.String('--at', { description: 'An ID from the history, an age or a time' });
   as = Option.String('--as', { description: 'Restore into a new volume with this name' });
   only = Option.String('--path', { description: 'Restore only this file or directory; needs --at' });
+  withVersion = Option.Boolean('--with-version', false, {
+    description: 'Also restore the images, files and values that ran on the data',
+  });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override run(): Promise<void> {
+    if (this.withVersion && (this.as ?? this.only) !== undefined)
+      throw new OrionError('USAGE', '--with-version cannot be combined with --as or --path');
     return this.only === undefined ? super.run() : this.#restorePath(this.only);
   }
 
@@ -93,14 +102,29 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const wanted = this.at === undefined ? undefined : timeOrId(this.at);
     const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
     const at = asks ? await this.#confirmed(wanted) : wanted;
-    const onStart = (entry: HistoryEntry): void => this.say(`restoring ${describeEntry(entry)}`);
+    const onStart = (entry: HistoryEntry): void => {
+      if (!asks && as === undefined) this.#sayVersion(entry);
+      this.say(`restoring ${describeEntry(entry)}`);
+    };
     await this.follow(
       (options) =>
         this.client()
           .volume(name)
-          .restore({ at, as, onStart, ...options }),
+          .restore({ at, as, withVersion: this.withVersion || undefined, onStart, ...options }),
       ({ status }) => `restored on ${status.node}`,
     );
+  }
+
+  /** Names the differences between the current version and that of `entry`. */
+  #sayVersion(entry: HistoryEntry): void {
+    const { withVersion } = this;
+    if (withVersion && entry.version === undefined) return; // The leader refuses it, or finds its record.
+    for (const change of withVersion ? versionChanges(entry) : [])
+      this.say(`restoring the version: ${change}`);
+    for (const warning of versionWarnings(entry, withVersion)) this.say(`warning: ${warning}`);
+    if (entry.version === undefined) this.say('version unknown: the current one will start on this data');
+    else if (!withVersion && hasOtherVersion(entry))
+      this.say('The current version will start on this data. --with-version restores both.');
   }
 
   /** Returns `at` for exactly the entry that the user has confirmed. */
@@ -111,6 +135,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     for (const warning of warnings) this.say(`warning: ${warning}`);
     const entry = chooseEntry(name, entries, at);
     assertWhole(name, entry);
+    this.#sayVersion(entry);
     const caches = failover?.emptied.filter((one) => one !== name) ?? [];
     const effects = [
       `this replaces the volume ${name} with ${describeEntry(entry)}`,
@@ -168,6 +193,13 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       this.say(
         `app/${name} lacks \`together: true\`, so only the volumes that a service ties together share a moment.`,
       );
+    const unknown = moments.find((one) => this.withVersion && asEntry(one).version === undefined);
+    if (unknown !== undefined && moments.length > 1)
+      throw new OrionError(
+        'CONFLICT',
+        `the version of ${unknown.id} is unknown: restore without --with-version`,
+      );
+    for (const moment of moments) this.#sayVersion(asEntry(moment));
     const asks = !this.yes && isTerminal(this.context.stdin);
     const lacking = new Set([
       ...skipped,
@@ -188,6 +220,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     // The leader verifies that the newest backup is a safe default, and refuses a time while it cannot list the backups.
     return moments.map(({ id, entries, isPartial }) => ({
       partial: isPartial,
+      withVersion: this.withVersion || undefined,
       at: asks && at !== undefined ? id : at,
       group: Object.keys(entries)[0],
     }));

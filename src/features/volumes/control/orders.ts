@@ -6,15 +6,18 @@
 // D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
 // D5. So is that of a former owner while the new one misses the volume. It may be the last version, and a restore needs it in the history.
 
+import { serviceNameOfMember } from '../../../model/apps.ts';
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { copyIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
-import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { awaitsVersionCheck, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import { withField } from '../../../server/state/with-field.ts';
+import { membersOfVersion } from '../versions/describe.ts';
 import {
   volumeEpoch,
   hasCurrentCopy,
@@ -50,7 +53,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   for (const { metadata, spec } of facts.view.nodes.values())
     if (spec.disks !== undefined && hasLevel4(metadata.name)) of(metadata.name).disks = [...spec.disks];
   for (const group of [...groupsIn(facts.view), ...beingFilled(facts)]) {
-    const order = orderOf(group, facts);
+    const order = { ...orderOf(group, facts), ...awaitingVersionOf(group, facts) };
     const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
     for (const node of concerned)
@@ -91,6 +94,12 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   for (const transfer of keptTransfersOf(facts))
     for (const node of [transfer.from, transfer.to]) (of(node).keptTransfers ??= []).push(transfer);
   return orders;
+}
+
+function awaitingVersionOf(group: VolumeGroup, { view }: VolumeFacts): Pick<GroupOrder, 'awaitingVersion'> {
+  if (!group.volumes.some((one) => awaitsVersionCheck(one, view))) return {};
+  if (!agentSupports(view.nodes.get(group.node), 'level5')) return {};
+  return { awaitingVersion: membersOfVersion(group, rowsOf(view)).map(serviceNameOfMember) };
 }
 
 function isEndangered(name: string, { view, states }: VolumeFacts): boolean {
@@ -173,7 +182,7 @@ function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
     keepBeforeRollout,
     ...((volume.spec.keepBeforeRollout ?? 0) > 0 && { isKeepRequired: true }),
     ...(volume.spec.disk !== undefined && { disk: volume.spec.disk }),
-    ...(operation !== undefined && { operation }),
+    ...(operation !== undefined && { operation: withField(operation, 'version', undefined) }),
   };
 }
 

@@ -10,6 +10,7 @@ import type { RecordedMember } from '../../../model/volumes/version-schema.ts';
 import { programOf, recordTextOf } from '../../../model/volumes/versions.ts';
 import type { GroupVersion } from '../../../protocol/agent/versions.ts';
 import type { Rows } from '../../../server/state/rows.ts';
+import { withField } from '../../../server/state/with-field.ts';
 
 /**
  * The services and jobs that make up the version of a group: its users, and the members of their apps that mount no volume. Those may
@@ -45,6 +46,10 @@ export function describeMember(member: AppMember, rows: Rows): RecordedMember {
   };
 }
 
+/** Whether it wants no replicas. */
+export const isIdle = ({ spec }: Service): boolean =>
+  spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
+
 const isStarted = ({ spec, status }: Assignment): boolean =>
   spec.desired === 'running' && status.state !== 'lost' && status.startedAt !== undefined;
 
@@ -56,16 +61,18 @@ const hasStarted = ({ metadata, status }: Service, rows: Rows): boolean =>
         one.spec.serviceUid === metadata.uid && one.spec.revision === status.revision && isStarted(one),
     );
 
+/** Until the first replica of an edit reports, its node may find that a user has given the tag another image. */
+const withSettledImage = (member: RecordedMember, rows: Rows): RecordedMember =>
+  rows.revisionsOf(member.name).at(-1)?.followsTag === true ? withField(member, 'image', undefined) : member;
+
 /** The order for the group's node. A job counts as started with the services, since its next run has its current spec. */
 export function describeGroup(group: VolumeGroup, rows: Rows): GroupVersion {
   const all = membersOfVersion(group, rows);
   const services = all.filter((one) => one.kind === 'Service');
   const started = services.filter((one) => hasStarted(one, rows));
-  const isIdle = ({ spec }: Service): boolean =>
-    spec.stopped === true || (spec.replicas === 0 && !spec.everyNode);
   const isRolledOut = started.length > 0 && services.every((one) => started.includes(one) || isIdle(one));
   const ofService = (service: Service): GroupVersion['members'][number] => ({
-    member: describeMember(service, rows),
+    member: withSettledImage(describeMember(service, rows), rows),
     revision: service.status.revision,
     hasStarted: started.includes(service),
   });

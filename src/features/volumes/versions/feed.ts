@@ -5,6 +5,7 @@ import { hash128 } from '../../../lib/hash.ts';
 import { type AppMember, appNameOf } from '../../../model/apps.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { awaitsVersionCheck } from '../../../model/volumes/inheritance.ts';
 import type { FeatureHost } from '../../../server/feature.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { RowChange, View } from '../../../server/state/view.ts';
@@ -16,7 +17,9 @@ interface FeedHost extends Pick<FeatureHost, 'agents' | 'clock'> {
 }
 
 const epochOf = (row: RowChange['after']): string | undefined =>
-  row?.kind === 'Volume' ? `${row.status.phase} ${row.status.epoch}` : undefined;
+  row?.kind === 'Volume'
+    ? `${row.status.phase} ${row.status.epoch} ${row.status.versionCheckedIn}`
+    : undefined;
 
 export class VersionFeed {
   readonly #host: FeedHost;
@@ -81,7 +84,8 @@ export class VersionFeed {
         .some((member) => changed === 'all' || changed?.has(appNameOf(member)));
     for (const group of groupsIn(view).filter(isConcerned)) {
       const sent = this.#sent.get(group.node);
-      if (sent === undefined) continue;
+      // The restored state would overwrite the record that survivors.ts has yet to read.
+      if (sent === undefined || group.volumes.some((one) => awaitsVersionCheck(one, view))) continue;
       const description = describeGroup(group, rowsOf(view));
       const hash = hash128(JSON.stringify(description));
       if (description.volumes.every(({ uid }) => sent.get(uid) === hash)) continue;

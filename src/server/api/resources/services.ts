@@ -86,6 +86,7 @@ function revisionView(row: RevisionRow): RevisionView {
     keptAt: _keptAt,
     keptOn: _keptOn,
     hasFailedUpdate: _hasFailedUpdate,
+    hasOtherData: _hasOtherData,
     image,
     ...view
   } = row;

@@ -5,7 +5,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { isKind, type ObjectKind } from '../../../model/kinds.ts';
-import type { Assignment, Event, ObjectOf, OrionObject, Run } from '../../../model/objects.ts';
+import type { Assignment, Event, ObjectOf, OrionObject, Run, Volume } from '../../../model/objects.ts';
 import { includes, type Role } from '../../../model/security/roles.ts';
 import { hasUpstreamInput } from '../../../model/security/secret-output.ts';
 import { callerOf } from '../callers.ts';
@@ -55,7 +55,7 @@ const visibilities: { readonly [Kind in ObjectKind]: Visibility<ObjectOf[Kind]> 
   Job: { ...open, linked: true },
   Run: { role: 'readonly', linked: true, readonlySees: withoutData },
   Plugin: { ...open, linked: true },
-  Volume: { ...open, linked: true },
+  Volume: { role: 'readonly', linked: true, readonlySees: withoutPlannedValues },
   BackupTarget: { ...open, linked: true },
   Address: { ...open, linked: true },
   Channel: { ...open, linked: true },
@@ -119,6 +119,14 @@ function withoutData(run: Run): Run {
       ...(lastLines.length > 0 && hasUpstreamInput(run) && { lastLines: [hiddenText] }),
     },
   };
+}
+
+/** A restore that changes the version has the texts of settings. */
+function withoutPlannedValues(volume: Volume): Volume {
+  const { operation } = volume.status;
+  if (operation?.version === undefined) return volume;
+  const version = { ...operation.version, changes: operation.version.changes.map(({ name }) => ({ name })) };
+  return { ...volume, status: { ...volume.status, operation: { ...operation, version } } };
 }
 
 /** Its variables and files have settings filled in. */

@@ -196,7 +196,10 @@ export function rollOutValue(overlay: Overlay, service: Service, list: keyof Kep
 }
 
 /** `spec` for a revision of level 3 that repeats `row`. */
-export const withStopMark = (spec: ServiceSpec, row: RevisionRow | undefined): ServiceSpec =>
+export const withStopMark = (
+  spec: ServiceSpec,
+  row: Pick<RevisionRow, 'overridesImageSignal'> | undefined,
+): ServiceSpec =>
   row?.overridesImageSignal === true ? { ...spec, stop: { ...spec.stop, overridesImage: true } } : spec;
 
 /**

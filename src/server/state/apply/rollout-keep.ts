@@ -94,7 +94,7 @@ function imageBefore(
   node: string,
 ): ImageId | undefined {
   if (activeUpdate(service)?.keptAt !== undefined) return undefined;
-  if ((isGood(row) || row.keptAt !== undefined) && pinFor(row, node).pin !== undefined) return undefined;
+  if ((isGood(row) || row.keptOn !== undefined) && pinFor(row, node).pin !== undefined) return undefined;
   const { image } =
     overlay
       .revisionsOf(row.service)

@@ -84,7 +84,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
 export function specOfUndo(
   overlay: Overlay,
   service: Service,
-  target: RevisionRow,
+  target: Pick<RevisionRow, 'revision' | 'spec' | 'overridesImageSignal'>,
 ): ServiceSpec | ApplyResult {
   const { everyNode: _everyNode, ...earlier } = withCurrentNetworking(overlay, service, target.spec);
   const { everyNode, scale } = service.spec;

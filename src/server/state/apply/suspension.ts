@@ -10,7 +10,7 @@ import { conditionOf, progressingType } from '../../../model/services/progress.t
 import { isFaultOfNode, isReserving, isTrial } from '../../../model/services/replica.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
-import { type Intent, replicasToEnd, usersOf } from '../../../model/volumes/operations.ts';
+import { type Intent, replicasToEnd, stoppedFor, usersOf } from '../../../model/volumes/operations.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { askToStop } from './assignment-stop.ts';
@@ -42,6 +42,9 @@ export function suspendApp(overlay: Overlay, suspension: Suspension): void {
     if (isAttempt(replica)) overlay.put('assignment', stopping(replica));
     else askToStop(overlay, replica, 'volume');
   }
+  if (suspension.kind === 'operation')
+    for (const service of untiedServices(overlay, suspension.intent.volumes))
+      overlay.put('service', withNodesToResumeOn(overlay, service));
   if (suspension.kind !== 'update') return;
   for (const service of resumedBy(overlay, suspension)) {
     if (overlay.level < 5) borrowStopAtLevel4(overlay, service);
@@ -58,6 +61,12 @@ export function resumeApp(overlay: Overlay, resumption: Resumption): void {
     else overlay.put('service', withNodesToResumeOn(overlay, withNewDeadline(overlay, service)));
   }
 }
+
+/** The services that a restore stops only for their version. No volume ties them to its node. */
+const untiedServices = (overlay: Overlay, volumes: readonly Volume[]): readonly Service[] =>
+  stoppedFor(volumes, overlay)
+    .slice(usersOf(volumes, overlay).length)
+    .flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? []);
 
 function replicasToStop(overlay: Overlay, suspension: Suspension): readonly Assignment[] {
   switch (suspension.kind) {
