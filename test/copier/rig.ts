@@ -208,10 +208,12 @@ export class TestHolder implements Holder {
   async sendKept(to: TestHolder): Promise<boolean> {
     const entry = present(keptIn(`${this.directory}.kept`).at(-1), 'it has kept data');
     const source = { uid: entry.uid, entry: dirname(entry.path) };
-    return sendEntry(await to.connect(), await offerOf(entry), {
+    const sent = sendEntry(await to.connect(), await offerOf(entry), {
       read: (use) => this.copies.readEntry(source, {}, use),
       bytesPerSecond: Infinity,
-    }).finally(() => to.received);
+    });
+    await Promise.allSettled([sent, to.received]);
+    return sent;
   }
 
   /** The ids of the kept data that needs its copy or its volume. */

@@ -73,9 +73,7 @@ function transfersOf(
   const { megabytesPerSecond } = policyOf(volume.spec);
   return lacking.flatMap((to) => {
     const [address, port] = [view.nodes.get(to)?.status.address, states.current.get(to)?.port];
-    return address === undefined
-      ? []
-      : { uid, id, from: source.node, to, address, ...(port !== undefined && { port }), megabytesPerSecond };
+    return address === undefined ? [] : { uid, id, from: source.node, to, address, port, megabytesPerSecond };
   });
 }
 

@@ -140,12 +140,12 @@ function withoutStopped({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpe
 /** R2, R5: leaves space for one more. */
 function evictOldest(overlay: Overlay, service: string): void {
   const kept = overlay.revisionsOf(service);
-  const spared = [
+  const spared = new Set([
     ...(overlay.level >= 2 ? [kept.findLast(isGood)] : []),
     ...(overlay.level >= 5 ? rowsForWayBack(kept, overlay.time) : []),
-  ];
+  ]);
   const excess = Math.max(0, kept.length + 1 - limits.revisionsMax);
-  for (const row of kept.filter((one) => !spared.includes(one)).slice(0, excess)) overlay.deleteRevision(row);
+  for (const row of kept.filter((one) => !spared.has(one)).slice(0, excess)) overlay.deleteRevision(row);
 }
 
 /**
