@@ -1,6 +1,7 @@
 // Finds jobs whose last run has failed, or whose last success is too old.
 
 import type { Rule } from '../../model/alerts/rule-schema.ts';
+import { appNameOf } from '../../model/apps.ts';
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
@@ -41,7 +42,10 @@ export function overdueText(
   { noSuccessSeconds = 0 }: Rule,
 ): string | undefined {
   const { name, createdAt } = job.metadata;
-  if (job.status.stopped !== undefined) return undefined;
+  // A job that has stayed stopped while its app runs is overdue like any other.
+  const isAppRunning = (): boolean =>
+    [...view.services.values()].some((one) => appNameOf(one) === appNameOf(job) && one.spec.stopped !== true);
+  if (job.status.stopped !== undefined && !isAppRunning()) return undefined;
   // Before level 3, only the run recorded a success.
   const last =
     job.status.lastSuccess ??

@@ -12,6 +12,7 @@ import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { changeRun, putUpdate } from './apply-run.ts';
+import { updateLimits } from './limits.ts';
 import { appIn } from './state/facts.ts';
 
 /** The fields that name the version of a service, and so belong to its data. */
@@ -64,8 +65,45 @@ function noteEdit(overlay: Overlay, service: Service): void {
   const follows =
     run.revision === before.status.revision && verdictUnder(holdOfService(service), action) !== 'preempt';
   putUpdate(overlay, service.metadata.name, {
-    run: { ...run, ...(edited && { edited }), ...(follows && { revision: service.status.revision }) },
+    run: {
+      ...run,
+      ...(edited && { edited, editedFields: editedFieldsOf(overlay, before, service) }),
+      ...(follows && { revision: service.status.revision }),
+    },
   });
+}
+
+const differingKeys = (a: object, b: object): readonly string[] =>
+  Object.keys({ ...a, ...b }).filter((key) => !same(Reflect.get(a, key), Reflect.get(b, key)));
+
+/** Those of this edit and of the earlier ones. Beyond a limit, all variables count as one field. */
+function editedFieldsOf(overlay: Overlay, before: Service, after: Service): string[] {
+  const isRevised = before.status.revision !== after.status.revision;
+  const fields = new Set([
+    ...(activeUpdate(after)?.editedFields ?? []),
+    ...differingKeys(before.spec, after.spec).filter((key) => key !== 'env'),
+    ...differingKeys(before.spec.env, after.spec.env).map((name) => `env.${name}`),
+    ...(same(before.metadata.labels, after.metadata.labels) ? [] : ['labels']),
+    ...(isRevised && currentOf(overlay, after)?.changedValues !== undefined ? ['values'] : []),
+  ]);
+  if (fields.size <= updateLimits.editedFieldsMax) return [...fields];
+  return [...new Set([...fields].map((one) => (one.startsWith('env.') ? 'env' : one)))];
+}
+
+/** `earlier`, with the values that `later` has for the keys that were edited. */
+const merged = <Part extends object>(earlier: Part, later: Part, isEdited: (key: string) => boolean): Part =>
+  Object.fromEntries([
+    ...Object.entries(earlier).filter(([key]) => !isEdited(key)),
+    ...Object.entries(later).filter(([key]) => isEdited(key)),
+  ]) as Part;
+
+function withEditedFields(earlier: ServiceSpec, later: ServiceSpec, fields: readonly string[]): ServiceSpec {
+  const env = merged(
+    earlier.env,
+    later.env,
+    (name) => fields.includes('env') || fields.includes(`env.${name}`),
+  );
+  return { ...merged(earlier, later, (key) => fields.includes(key)), env };
 }
 
 function actionBetween(
@@ -88,7 +126,7 @@ function noteMembers(overlay: Overlay, app: AppMembers | undefined): void {
   const added = app.services.filter((one) => activeUpdate(one) === undefined);
   if (added.length === 0 && hold.run.services === app.services.length) return;
   if (verdictUnder(hold, added.length > 0 ? 'edit' : 'delete') === 'preempt') return;
-  const { image: _image, returnsTo: _returnsTo, ...shared } = hold.run;
+  const { image: _image, returnsTo: _returnsTo, editedFields: _editedFields, ...shared } = hold.run;
   for (const { metadata, status } of added) {
     const run: UpdateRun = { ...shared, revision: status.revision, resumes: true, edited: 'new' };
     putUpdate(overlay, metadata.name, { run });
@@ -98,14 +136,14 @@ function noteMembers(overlay: Overlay, app: AppMembers | undefined): void {
 
 /**
  * Makes the noted edits again, after the services have returned to their earlier revisions. `services`: their rows from before that.
- * An edit that has kept its image gets the earlier one. So does a new service with the image of one that has returned.
+ * An edit that has kept its image changes only its own fields, and gets the earlier image. So does a new service with the image of one that has returned.
  */
 export function repeatEdits(overlay: Overlay, services: readonly Service[]): void {
   const returned = services.filter((one) => activeUpdate(one)?.returnsTo !== undefined);
   for (const service of services) {
-    const [{ edited } = {}, own] = [activeUpdate(service), currentOf(overlay, service)];
+    const [{ edited, editedFields = [] } = {}, own] = [activeUpdate(service), currentOf(overlay, service)];
     if (edited === undefined || own === undefined) continue;
-    const { name, labels } = service.metadata;
+    const { name } = service.metadata;
     const model =
       edited === 'new'
         ? returned.find(({ spec }) => spec.image !== undefined && spec.image === service.spec.image)
@@ -115,17 +153,23 @@ export function repeatEdits(overlay: Overlay, services: readonly Service[]): voi
       overlay.revisionsOf(model?.metadata.name ?? '').at(-1),
     ];
     if (now === undefined || earlier === undefined) continue;
-    const version = edited === 'image' ? own : earlier;
-    const wanted = {
-      ...now,
-      metadata: { ...now.metadata, labels },
-      spec: withProgramOf(version.spec, service.spec),
-    };
-    if (edited === 'settings' && same(wanted, now) && same(own.kept, earlier.kept)) continue;
+    // A file that names the earlier image again means the digest that goes with the restored data.
+    const namesEarlier =
+      same(programOf(own.spec), programOf(earlier.spec)) &&
+      own.pullsImage !== true &&
+      same(own.pushed, earlier.pushed);
+    const version = edited === 'image' && !namesEarlier ? own : earlier;
+    const stays = (field: string): boolean => edited !== 'settings' || editedFields.includes(field);
+    const { labels } = (stays('labels') ? service : now).metadata;
+    const { kept } = stays('values') ? own : earlier;
+    const spec =
+      edited === 'settings' ? withEditedFields(now.spec, service.spec, editedFields) : service.spec;
+    const wanted = { ...now, metadata: { ...now.metadata, labels }, spec: withProgramOf(version.spec, spec) };
+    if (edited === 'settings' && same(wanted, now) && same(kept, earlier.kept)) continue;
     beginRevision(overlay, wanted, {
       revision: now.status.revision + 1,
       commit: own.commit,
-      kept: own.kept,
+      kept,
       image: version.image,
       pushed: version.pushed,
     });

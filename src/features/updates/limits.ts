@@ -38,5 +38,7 @@ export const updateLimits = {
   crashGraceMs: 20_000,
   /** The rollouts have deadlines of their own. This ends a wait for the service of another app. */
   startingMs: 6 * hourMs,
+  /** Of one service during one update. */
+  editedFieldsMax: 256,
   messageCharsMax: 2_400,
 } as const;

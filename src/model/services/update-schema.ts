@@ -64,6 +64,10 @@ const runSchema = z.strictObject({
     .describe(
       'A user has changed or added this service meanwhile, which stays if the app goes back. From level 5 on.',
     ),
+  editedFields: z
+    .array(z.string())
+    .optional()
+    .describe('What has changed: fields of the spec, `env.NAME`, `labels` or `values`.'),
   interruption: z.string().optional().describe('Why it is about to end. From level 5 on.'),
   skipsTrial: z.literal(true).optional().describe('The images are not tried first.'),
   keptAt: timestampSchema.optional().describe('Identifies the data from before the update.'),

@@ -9,7 +9,7 @@ import {
   membersOf,
   serviceNameOfMember,
 } from '../../model/apps.ts';
-import { type Hold, holdsOn, type OperationHold, scopeOfApp } from '../../model/holds/hold.ts';
+import { activeHold, type Hold, type OperationHold, scopeOfApp } from '../../model/holds/hold.ts';
 import type { Assignment, Job, Node, Service, Volume } from '../../model/objects.ts';
 import { conditionOf, progressingType } from '../../model/services/progress.ts';
 import { isHeld, isReserving } from '../../model/services/replica.ts';
@@ -37,7 +37,8 @@ const operationActivities: Readonly<Record<OperationHold['step'], string>> = {
 };
 
 export function shownHoldOf(app: AppMembers, objects: HoldObjects): ShownHold | undefined {
-  const [hold, inner] = holdsOn(scopeOfApp(app, objects.volumes ?? []));
+  const scope = scopeOfApp(app, objects.volumes ?? []);
+  const [hold, inner] = [activeHold(scope), activeHold({ ...scope, services: [] })];
   if (hold === undefined) return undefined;
   const { kind, id, step, title } = hold;
   const activity = 'run' in hold ? updateActivity(hold.run) : operationActivities[hold.step];

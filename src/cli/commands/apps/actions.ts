@@ -69,7 +69,10 @@ async function startApp(client: OrionClient, { name, jobs: before }: AppMembers)
     started.length === 0
       ? `app/${name} was not stopped: orion restart app/${name} replaces its replicas`
       : `app/${name} started (${listed(started)})`;
-  return { services, lines: [line], warnings: [] };
+  const warnings = jobs
+    .filter(isStopped)
+    .map((job) => `${nameOf(job)} is privileged, and stays stopped until an admin starts the app`);
+  return { services, lines: [line], warnings };
 }
 
 /** Starts the apps and services in `given`. Returns undefined, and starts nothing, if it names no app. A path wins over an app. */

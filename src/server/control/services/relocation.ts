@@ -34,7 +34,13 @@ export function isMisplaced(service: Service, current: Assignment, view: Pick<Vi
   // The move of its volume takes it along (src/features/volumes/control/evacuation.ts).
   const isDrained =
     node.spec.drain !== undefined && service.spec.everyNode !== true && service.status.volumes === undefined;
-  return isDrained || !meetsPlacement(service.spec, node) || isBoundElsewhere(service, current.spec);
+  // An update first starts it again where it ran.
+  const isResuming = service.status.resumesOn?.includes(node.metadata.name) === true;
+  return (
+    (isDrained && !isResuming) ||
+    !meetsPlacement(service.spec, node) ||
+    isBoundElsewhere(service, current.spec)
+  );
 }
 
 /** A relative clause that follows the node's name. */

@@ -2,7 +2,7 @@
 
 import { appNameOf } from '../../../model/apps.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
-import type { Job } from '../../../model/objects.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
 import { withField } from '../with-field.ts';
@@ -24,6 +24,30 @@ export function stopJobs(overlay: Overlay, app: string): void {
     for (const attempt of overlay.assignmentsOfService(serviceNameOf(job.metadata.name)))
       overlay.put('assignment', stopping(attempt));
   }
+}
+
+/** Starts the jobs of an app whose last stopped service, `leaving`, is about to be started or deleted. */
+export function maybeStartJobs(overlay: Overlay, leaving: Service): void {
+  if (leaving.spec.stopped !== true) return;
+  const app = appNameOf(leaving);
+  const isOtherStopped = overlay
+    .services()
+    .some(
+      (one) =>
+        appNameOf(one) === app && one.metadata.name !== leaving.metadata.name && one.spec.stopped === true,
+    );
+  if (!isOtherStopped) startJobs(overlay, app);
+}
+
+/** The status of a new job, which is stopped if its app is. */
+export function stoppedWithApp(overlay: Overlay, app: string): Pick<Job['status'], 'stopped'> {
+  if (overlay.level < 5) return {};
+  const services = overlay.services().filter((one) => appNameOf(one) === app);
+  const isStopped =
+    services.length > 0
+      ? services.every(({ spec }) => spec.stopped === true)
+      : overlay.jobs().some((one) => appNameOf(one) === app && one.status.stopped !== undefined);
+  return isStopped ? { stopped: { afterRun: 0 } } : {};
 }
 
 export function startJobs(overlay: Overlay, app: string): void {

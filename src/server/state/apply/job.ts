@@ -25,6 +25,7 @@ import { commitAfter, withCommit } from './commit.ts';
 import { neverStarting } from './dependencies.ts';
 import { hookIssues } from './hook-secrets.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
+import { stoppedWithApp } from './job-stop.ts';
 import { prunedBy, rootOf } from './outcome.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
@@ -89,7 +90,14 @@ export function applyJob(
   const existing = overlay.get('job', name);
   const level = overlay.level >= 3 && { level: overlay.level };
   if (existing === undefined) {
-    const first: Job['status'] = { runs: 0, active: 0, missed: [], missedCount: 0, ...level };
+    const first: Job['status'] = {
+      runs: 0,
+      active: 0,
+      missed: [],
+      missedCount: 0,
+      ...level,
+      ...stoppedWithApp(overlay, owner),
+    };
     const status = statusInApp(overlay, spec.app, withCommit(first, commit));
     overlay.put('job', { kind: 'Job', metadata: overlay.metadata({ name, labels, owner }), spec, status });
     return { kind: 'Job', name, action: 'created' };

@@ -36,6 +36,7 @@ export function beginMaintenance(overlay: Overlay): void {
 type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label' | 'node.trust'>;
 
 export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): ApplyResult {
+  if (!command.schedulable) endResumptions(overlay, command.name, isWithoutUpdate);
   return change(overlay, command, (node) => {
     const { drain, ...spec } = node.spec;
     const { schedulable } = command;
@@ -51,6 +52,7 @@ export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule
 
 /** Records the drain in the node's row, so the next leader continues it (M1). */
 export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): ApplyResult {
+  endResumptions(overlay, command.name, isWithoutUpdate);
   return change(overlay, command, (node) => {
     const { deadlineSeconds } = command;
     const drain = {
@@ -132,17 +134,28 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
   return { kind: 'done' };
 }
 
+const isWithoutUpdate = (service: Service): boolean => holdOfService(service) === undefined;
+
+/** Makes the cordon of the node `name` apply again to the chosen services, even if they have not come back from their update. */
+function endResumptions(overlay: Overlay, name: string, isChosen: (service: Service) => boolean): void {
+  for (const service of overlay.services()) {
+    const { status } = service;
+    if (status.resumesOn?.includes(name) !== true || !isChosen(service)) continue;
+    const others = status.resumesOn.filter((one) => one !== name);
+    overlay.put('service', { ...service, status: withField(status, 'resumesOn', others) });
+  }
+}
+
 /** At the deadline of a drain, no service may resume on the node any more. Returns those for whose update the drain waits. */
 function closeNode(overlay: Overlay, name: string): ReadonlySet<string> {
-  const spared = new Set<string>();
-  for (const service of overlay.services()) {
-    const { metadata, status } = service;
-    if (verdictUnder(holdOfService(service), 'evict') === 'wait') spared.add(metadata.name);
-    else if (status.resumesOn?.includes(name) === true) {
-      const others = status.resumesOn.filter((one) => one !== name);
-      overlay.put('service', { ...service, status: withField(status, 'resumesOn', others) });
-    }
-  }
+  const isSpared = (service: Service): boolean => verdictUnder(holdOfService(service), 'evict') === 'wait';
+  const spared = new Set(
+    overlay
+      .services()
+      .filter(isSpared)
+      .map(({ metadata }) => metadata.name),
+  );
+  endResumptions(overlay, name, (service) => !isSpared(service));
   const services = overlay
     .assignmentsOfNode(name)
     .flatMap(({ spec }) => overlay.get('service', spec.service) ?? []);

@@ -13,6 +13,7 @@ import { refusedApp } from './app.ts';
 import { askToStop } from './assignment-stop.ts';
 import { leaveData } from './binding.ts';
 import { keepImageVolumes } from './image-volumes.ts';
+import { maybeStartJobs } from './job-stop.ts';
 import { leaveUpdates } from './left-updates.ts';
 import { withCurrentModel } from './models.ts';
 import { withoutKnownTags } from './moved-tags.ts';
@@ -143,6 +144,9 @@ export function removeService(overlay: Overlay, service: Service): void {
   for (const assignment of overlay.assignmentsOfService(service.metadata.name))
     askToStop(overlay, assignment, 'deleted');
   leaveData(overlay, service);
+  const isAppRunning = (): boolean =>
+    overlay.services().some((one) => appNameOf(one) === appNameOf(service) && one.spec.stopped !== true);
+  if (service.spec.stopped === true && isAppRunning()) maybeStartJobs(overlay, service);
   overlay.delete(service);
   dropRevisions(overlay, service);
 }

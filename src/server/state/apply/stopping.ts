@@ -11,7 +11,7 @@ import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
-import { startJobs } from './job-stop.ts';
+import { maybeStartJobs } from './job-stop.ts';
 import { preemptUpdates } from './preemption.ts';
 import { currentOf } from './revision.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
@@ -42,7 +42,7 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
   const held = overlay.get('service', command.name);
   if (overlay.level < 5 && held !== undefined && awaitsUpdate(held))
     return refused('CONFLICT', ['update-running', appNameOf(held)]); // S3
-  if (held?.spec.stopped === true && isLastStopped(overlay, held)) startJobs(overlay, appNameOf(held)); // S4
+  if (held !== undefined) maybeStartJobs(overlay, held); // S4
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
     const started = withNewDeadline(overlay, {
@@ -52,11 +52,6 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
     return awaitsUpdate(service) ? withResumes(started, true) : started; // S3
   });
 }
-
-const isLastStopped = (overlay: Overlay, service: Service): boolean =>
-  overlay
-    .services()
-    .every((one) => one === service || appNameOf(one) !== appNameOf(service) || one.spec.stopped !== true);
 
 /** Lets the deadline of an unfinished rollout count from now (S2). */
 export function withNewDeadline(overlay: Overlay, service: Service): Service {
