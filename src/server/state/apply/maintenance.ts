@@ -146,9 +146,10 @@ function endResumptions(overlay: Overlay, name: string, isChosen: (service: Serv
   }
 }
 
+const isSpared = (service: Service): boolean => verdictUnder(holdOfService(service), 'evict') === 'wait';
+
 /** At the deadline of a drain, no service may resume on the node any more. Returns those for whose update the drain waits. */
 function closeNode(overlay: Overlay, name: string): ReadonlySet<string> {
-  const isSpared = (service: Service): boolean => verdictUnder(holdOfService(service), 'evict') === 'wait';
   const spared = new Set(
     overlay
       .services()
