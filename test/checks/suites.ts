@@ -23,6 +23,7 @@ const simVolumes = (seeds: number | string) =>
 const simLeases = (seeds: number) =>
   search('sim-leases', `sim/whole/volumes/main.js --leases --seeds ${seeds}`);
 const simMirrors = (seeds: number) => search('sim-mirrors', `sim/whole/mirrors/main.js --seeds ${seeds}`);
+const simLife = (size: string) => search('sim-life', `life/main.js ${size} --from $ORION_TEST_SEED`);
 const crash = (size: string) => search('crash', `crash/main.js ${size} --seed $ORION_TEST_SEED`);
 
 /** The seed is arbitrary, but the same in every run: a change must not fail to land because a search found an unrelated bug. */
@@ -57,9 +58,16 @@ export const landingTier: readonly Suite[] = [
   staticCheck('types', 'npm run -s types'),
   staticCheck('dead-code', 'npm run -s dead'),
   staticCheck('format', 'npm run -s format:check'),
-  ...[simVolumes(50), simLeases(6), simMirrors(6), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')].map(
-    brief,
-  ),
+  ...[
+    simVolumes(50),
+    simLeases(6),
+    simMirrors(6),
+    simWhole(6),
+    simLife('--seeds 10'),
+
+    sim(150),
+    crash('--scripts 1 --cuts 20'),
+  ].map(brief),
 ];
 
 const group = (name: string, suites: readonly Suite[]): Group => ({ name, suites });
@@ -104,7 +112,7 @@ export const groups: readonly Group[] = [
       ]),
     ),
     search('mutants-whole', 'sim/gate-main.js --only whole:'),
-    search('mutants-core', 'sim/gate-main.js --without whole:'),
+    search('mutants-core', 'sim/gate-main.js --without whole: --without life:'),
     sim(500),
     simWhole(20),
   ]),
@@ -189,6 +197,12 @@ export const groups: readonly Group[] = [
         2,
       ),
     ),
+    withSizes({ SEEDS: [200, 1_000] }, simLife('--seeds $SEEDS')),
+    search('mutants-life', 'sim/gate-main.js --only life:'),
+    needing('podman registry restic', {
+      ...withSizes({ LIVES: [2, 8] }, tests('life', filesIn('life/real', 'lives'))),
+      timeout: '120m',
+    }),
     needing('compose', tests('compose', ['test/compose/'])),
   ]),
 

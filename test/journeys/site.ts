@@ -25,7 +25,6 @@ import type { Box } from '../hosts/box.ts';
 import { startCluster } from '../hosts/cluster.ts';
 import { Hosts } from '../hosts/hosts.ts';
 
-const nodeNames = ['pi-1', 'pi-2', 'pi-3'];
 const commandMs = 60_000;
 /** Longer than the 5 s for which a proxy holds a request while no replica is ready. */
 const requestMs = 8_000;
@@ -37,6 +36,7 @@ interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** The machine that gets it. Default: the host of the URL. */
   readonly via?: Box;
+  readonly timeoutMs?: number;
 }
 
 interface Response {
@@ -53,10 +53,16 @@ export class Site {
   #hosts: Hosts | undefined;
   #cluster: Cluster | undefined;
   #token = '';
+  readonly #nodeNames: readonly string[];
+
+  /** Of fewer than three machines, only the first has a peer. */
+  constructor(machines = 3) {
+    this.#nodeNames = Array.from({ length: machines }, (_, at) => `pi-${at + 1}`);
+  }
 
   /** Resolves when every node is ready. Call `close` even if it fails. */
   async start({ hasPodman }: { readonly hasPodman: boolean }): Promise<void> {
-    this.#hosts = await Hosts.start([...nodeNames, 'laptop'], { ownHostsFiles: true });
+    this.#hosts = await Hosts.start([...this.#nodeNames, 'laptop'], { ownHostsFiles: true });
     for (const { name, inside, prefix } of this.nodes) {
       // The sockets, locks and secret files of a machine disappear with it.
       for (const path of ['/run', '/dev/shm']) inside.do('mount', '-t', 'tmpfs', 'tmpfs', path);
@@ -64,7 +70,7 @@ export class Site {
     }
     await startCluster(this.#hosts, {
       isSecure: true,
-      peers: this.nodes,
+      peers: this.#peerBoxes,
       nodes: this.nodes,
       variablesOf: ({ name }) => [
         'ORION_NAMES=',
@@ -87,7 +93,12 @@ export class Site {
 
   /** Those that have power. */
   get nodes(): readonly Box[] {
-    return nodeNames.map((name) => this.machine(name)).filter((box) => !this.#lost.has(box));
+    return this.#nodeNames.map((name) => this.machine(name)).filter((box) => !this.#lost.has(box));
+  }
+
+  get #peerBoxes(): readonly Box[] {
+    const names = this.#nodeNames;
+    return (names.length < 3 ? names.slice(0, 1) : names).map((name) => this.machine(name));
   }
 
   machine(name = ''): Box {
@@ -100,7 +111,7 @@ export class Site {
 
   /** The variables with which a program on the laptop finds the cluster. */
   get login(): Readonly<Record<string, string>> {
-    const peers = nodeNames.map((name) => `https://${this.machine(name).address}:6060`);
+    const peers = this.#peerBoxes.map(({ address }) => `https://${address}:6060`);
     return { ORION_PEERS: peers.join(','), ORION_TOKEN: this.#token };
   }
 
@@ -141,7 +152,8 @@ export class Site {
   }
 
   /** One HTTPS request over a new connection, without retries. It verifies the certificate. */
-  async request(url: string, { via, method, headers, body }: RequestOptions = {}): Promise<Response> {
+  async request(url: string, options: RequestOptions = {}): Promise<Response> {
+    const { via, method, headers, body, timeoutMs = requestMs } = options;
     const { host, hostname } = new URL(url);
     const outgoing = request(await this.laptop.reach(url.replace(hostname, via?.address ?? hostname)), {
       method,
@@ -150,7 +162,7 @@ export class Site {
       ca: this.#trusted,
       servername: isIP(hostname) === 0 ? hostname : '',
       checkServerIdentity: (_, certificate) => checkServerIdentity(hostname, certificate),
-      signal: AbortSignal.timeout(requestMs),
+      signal: AbortSignal.timeout(timeoutMs),
     });
     const [response] = (await once(outgoing.end(JSON.stringify(body)), 'response')) as [IncomingMessage];
     return { status: response.statusCode ?? 0, body: await text(response) };

@@ -1,6 +1,6 @@
 // The mutation gate: puts each known bug back, and exits with status 1 if the simulators miss one.
 //   npm run sim:mutants -- --only TEXT       only bugs whose name contains TEXT
-//   npm run sim:mutants -- --without TEXT    all other bugs ("whole:" leaves those of the Raft core)
+//   npm run sim:mutants -- --without TEXT    all other bugs (twice, with "whole:" and "life:", leaves those of the Raft core)
 //   npm run sim:mutants -- --shard 1/2       every second bug, starting with the first
 //   npm run sim:mutants -- --record          also updates their rows in findings.tsv
 //
@@ -36,15 +36,20 @@ async function find({ name, hunt }: Suspect, records: boolean): Promise<Finding>
 
 interface Choice {
   readonly only?: string | undefined;
-  readonly without?: string | undefined;
+  readonly without?: readonly string[] | undefined;
   readonly shard?: string | undefined;
   readonly record?: boolean | undefined;
 }
 
-async function main({ only = '', without, shard = '1/1', record: records = false }: Choice): Promise<void> {
+async function main({
+  only = '',
+  without = [],
+  shard = '1/1',
+  record: records = false,
+}: Choice): Promise<void> {
   const [part = 0, parts = 0] = shard.split('/').map(Number);
   const chosen = suspects
-    .filter(({ name }) => name.includes(only) && (without === undefined || !name.includes(without)))
+    .filter(({ name }) => name.includes(only) && !without.some((text) => name.includes(text)))
     .filter((_, index) => index % parts === part - 1);
   const findings: Finding[] = [];
   for (const suspect of chosen) {
@@ -70,7 +75,7 @@ async function main({ only = '', without, shard = '1/1', record: records = false
 const { values } = parseArgs({
   options: {
     only: { type: 'string' },
-    without: { type: 'string' },
+    without: { type: 'string', multiple: true },
     shard: { type: 'string' },
     record: { type: 'boolean' },
   },

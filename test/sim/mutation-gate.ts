@@ -82,13 +82,23 @@ export async function simulateApps(mutation: Mutation): Promise<(seed: number) =
   return (seed) => runApps(seed);
 }
 
+/** The same for the generated lives of a user. */
+export async function simulateLives(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
+  const built = await rebuildWith(mutation, 'test/sim/life/run.ts');
+  const { runLife } = built as { readonly runLife: (seed: number) => Promise<Outcome> };
+  return (seed) => runLife(seed);
+}
+
 async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {
-  let patched = false;
+  const { name, alongWith } = mutation;
+  const patches = [mutation, ...(alongWith === undefined ? [] : [{ ...mutation, ...alongWith }])];
+  const unpatched = new Set(patches.map(({ file }) => file));
   const rebuilt = await rebuild(entry, (path, source) => {
-    if (path !== mutation.file) return source;
-    patched = true;
-    return applyEdits(source, mutation);
+    const patch = patches.find(({ file }) => file === path);
+    unpatched.delete(path);
+    return patch === undefined ? source : applyEdits(source, patch);
   });
-  if (!patched) throw new Error(`"${mutation.name}" patches ${mutation.file}, which is not simulated`);
+  if (unpatched.size > 0)
+    throw new Error(`"${name}" patches ${[...unpatched].join()}, which is not simulated`);
   return rebuilt;
 }

@@ -35,7 +35,13 @@ export async function rebuild(entry: string, change: Change): Promise<unknown> {
     configFile: false,
     logLevel: 'silent',
     plugins: [plugin],
-    build: { ssr: join(root, entry), write: false, minify: false, target: 'es2023' },
+    build: {
+      ssr: join(root, entry),
+      write: false,
+      minify: false,
+      target: 'es2023',
+      rolldownOptions: { output: { codeSplitting: false } },
+    },
     ssr: { noExternal: true },
   });
   if (!('output' in built)) throw new Error('one entry gives one bundle');

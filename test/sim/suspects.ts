@@ -1,6 +1,7 @@
 // Everything that the mutation gate puts back: known bugs as patches of the sources, and parts that lie; for the simulation of
 // cores and for that of whole peers.
 
+import { lifeMutations } from './life/mutations.ts';
 import { mutants } from './mutants.ts';
 import {
   hunt,
@@ -9,6 +10,7 @@ import {
   seedsMax,
   simulate,
   simulateApps,
+  simulateLives,
   simulateMirrors,
   simulateVolumes,
   simulateWhole,
@@ -99,5 +101,10 @@ export const suspects: readonly Suspect[] = [
     name: `whole: mirrors: ${mutation.name}`,
     source: mutation.source,
     hunt: async (options: HuntOptions) => huntWhole(await simulateMirrors(mutation), options),
+  })),
+  ...lifeMutations.map((mutation) => ({
+    name: `life: ${mutation.name}`,
+    source: mutation.source,
+    hunt: async (options: HuntOptions) => huntWhole(await simulateLives(mutation), options),
   })),
 ];

@@ -10,6 +10,8 @@ export interface Mutation {
   readonly file: string;
   /** Each `find` occurs exactly once in the file: a patch that no longer fits fails the gate. */
   readonly edits: readonly { readonly find: string; readonly replace: string }[];
+  /** For a bug against which a second file protects, too. */
+  readonly alongWith?: Pick<Mutation, 'file' | 'edits'>;
 }
 
 /** `text` with the edits made. Throws when one does not fit. */

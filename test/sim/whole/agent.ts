@@ -19,14 +19,16 @@ import {
   type AgentUp,
   type Assigned,
 } from '../../../src/protocol/agent/agent.ts';
+import type { Dispatcher } from '../../../src/server/dispatcher/dispatcher.ts';
+import type { ControlPlane } from '../../../src/server/peer/control-plane.ts';
 import { announced, type Release } from '../../releases.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { AgentSession, type Dial, nowhere } from './agent-session.ts';
 import type { Program, SimBox } from './box.ts';
 import type { SimLinks } from './links.ts';
+import type { SimProcess } from './process.ts';
 import type { Situations } from './situations.ts';
 import { SimSupervisor } from './supervisor.ts';
-import type { WholePeer } from './whole-peer.ts';
 import { Wire } from './wire.ts';
 
 const wallStartMs = 1_700_000_000_000;
@@ -46,6 +48,17 @@ export interface AgentVolumes {
   onStart(program: Program): void;
 }
 
+/** A peer, as far as an agent connects to it. */
+export interface DialledPeer {
+  readonly name: string;
+  readonly api: string;
+  readonly isFounder: boolean;
+  readonly isDown: boolean;
+  readonly peer: Pick<ControlPlane, 'controlTerm' | 'leaderApi'> | undefined;
+  readonly run: { readonly gateway: Dispatcher | undefined; readonly process: SimProcess } | undefined;
+  enter(run: () => void): void;
+}
+
 export interface SimAgentOptions {
   /** With it, the node has a proxy, and its name is its address. */
   readonly probe: ((from: string, probe: MachineProbe) => Promise<ProbeOutcome>) | undefined;
@@ -54,9 +67,9 @@ export interface SimAgentOptions {
   readonly box: SimBox;
   readonly time: VirtualTime;
   readonly prng: Prng;
-  readonly peers: readonly WholePeer[];
+  readonly peers: readonly DialledPeer[];
   readonly links: Pick<SimLinks, 'isCut'>;
-  readonly situations: Situations;
+  readonly situations: Pick<Situations, 'add'>;
   readonly note: (what: string, ...fields: (string | number | undefined)[]) => void;
 }
 
@@ -100,12 +113,12 @@ export class SimAgent {
     return this.#run?.session.isLive === true && !this.#isLeaving;
   }
 
-  knows({ api }: WholePeer): boolean {
+  knows({ api }: DialledPeer): boolean {
     return (this.#run?.session.peers ?? this.#remembered).includes(api);
   }
 
   /** A3. */
-  restartWith(peers: readonly WholePeer[]): void {
+  restartWith(peers: readonly DialledPeer[]): void {
     this.kill();
     this.#configured = peers.map(({ api }) => api);
     this.start();

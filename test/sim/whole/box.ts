@@ -6,6 +6,7 @@
 // B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/replicas/lease.ts).
 
 import { type LeaseStage, leaseStageOf } from '../../../agent/replicas/lease-stages.ts';
+import type { Status } from '../../../agent/replicas/status.ts';
 import type { Handle } from '../../../agent/runtimes/runtime.ts';
 import { defaultTiming } from '../../../agent/timing.ts';
 import { present } from '../../../src/lib/assert.ts';
@@ -16,7 +17,7 @@ import { startSecondsDefault } from '../../../src/model/services/health.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
-import { versionOf } from './workload.ts';
+import { type Version, versionOf } from './workload.ts';
 
 const serveMs = { from: 50, to: 900 };
 const slowServeMs = { from: 4_000, to: 9_000 };
@@ -104,6 +105,17 @@ export class SimBox {
     return versionOf(workload) === 'unpullable' ? 'failed' : 'done';
   }
 
+  /** As `pull`, for a replica that is about to start. */
+  obtain(assigned: Assigned): 'pulling' | 'done' | 'failed' {
+    return this.pull(assigned.workload);
+  }
+
+  /** What the runtime adds to the status of a replica. */
+  reportOf({ assignmentId, workload }: Assigned): Partial<Status> {
+    const hasContainer = workload.image !== undefined && this.everStarted.has(assignmentId);
+    return hasContainer ? { data: { mounts: [], imageVolumes: [] } } : {};
+  }
+
   hasImage(workload: Pick<Workload, 'image' | 'args'>): boolean {
     return this.#pulls.has(workload.image ?? '') && this.pull(workload) === 'done';
   }
@@ -123,7 +135,7 @@ export class SimBox {
     };
     this.programs.set(assigned.assignmentId, program);
     this.#codes.delete(assigned.assignmentId);
-    const version = versionOf(assigned.workload);
+    const version = this.begin(assigned);
     if (version === 'crashing')
       this.#after(program, drawFrom(this.#prng, crashMs), () => this.#end(program, 1));
     if (assigned.workload.run !== undefined || (isStep(assigned.workload) && version === 'good')) {
@@ -185,6 +197,11 @@ export class SimBox {
     this.#codes.clear();
     this.#boots += 1;
     this.heardMs = -Infinity;
+  }
+
+  /** Does what a program does first, and returns how it goes on (B1). */
+  protected begin({ workload }: Assigned): Version {
+    return versionOf(workload);
   }
 
   /** B2. */

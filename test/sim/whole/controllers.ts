@@ -8,7 +8,11 @@ import type { VolumeStates } from '../../../src/features/volumes/control/states.
 import { limits } from '../../../src/lib/limits.ts';
 import type { CommandBody } from '../../../src/model/command.ts';
 import { Control } from '../../../src/server/control/control.ts';
-import { type Controller, runWhileLeading } from '../../../src/server/control/leader-loop.ts';
+import {
+  type Controller,
+  type Leadership,
+  runWhileLeading,
+} from '../../../src/server/control/leader-loop.ts';
 import { LevelRaise } from '../../../src/server/control/level-raise.ts';
 import type { Peer } from '../../../src/server/peer/peer.ts';
 import { Decisions } from './decisions.ts';
@@ -93,7 +97,7 @@ export function runVolumeControllers(options: {
   runOnLeader(peer, process, controllers);
 }
 
-export function runOnLeader(peer: Peer, process: SimProcess, controllers: readonly Controller[]): void {
+export function runOnLeader(peer: Leadership, process: SimProcess, controllers: readonly Controller[]): void {
   runWhileLeading(peer, controllers, (tick) => {
     let cancel: () => void;
     const later = (): void => {

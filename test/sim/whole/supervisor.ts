@@ -214,7 +214,7 @@ export class SimSupervisor {
         return this.#input(unit, { kind: 'launchFailed', reason: 'STOPPED', message });
       }
       const { assigned } = unit.replica;
-      const pull = box.pull(assigned.workload);
+      const pull = box.obtain(assigned);
       if (pull === 'pulling') return this.#launch(unit);
       if (pull === 'failed')
         return this.#input(unit, { kind: 'launchFailed', reason: 'IMAGE_FAILED', message: 'no such image' });
@@ -286,8 +286,7 @@ export class SimSupervisor {
     const ports = program === undefined ? {} : { http: firstPort + program.handle.pid };
     unit.status = withIsolation(statusOf(replica, ports, nextSequence(), health), replica, unit.desired);
     if (preparation !== undefined) unit.status = { ...unit.status, preparation };
-    if (replica.assigned.workload.image !== undefined && box.everStarted.has(replica.assigned.assignmentId))
-      unit.status = { ...unit.status, data: { mounts: [], imageVolumes: [] } };
+    unit.status = { ...unit.status, ...box.reportOf(replica.assigned) };
     onStatus(unit.status);
   }
 }

@@ -1,0 +1,395 @@
+// What a user does, and what happens to them. To add a command to the generated lives, add an entry to `actions`: it types the command,
+// and notes in the diary what the reply lets the user expect. rules.ts then checks that.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { present } from '../../src/lib/assert.ts';
+import type { Backup } from '../../src/model/objects.ts';
+import type { AppView } from '../../src/protocol/api/apps.ts';
+import { app, type Conduct, conducts, webService } from './app.ts';
+import { Broken, hintsIn, type Reply, type User, within } from './user.ts';
+
+export interface Action {
+  /** How often it is drawn, relative to the others. It is also part of this many lives in {@link weightOfAll}. */
+  readonly weight: number;
+  /** The possible values of each argument. A sequence shrinks towards the first. */
+  readonly choices?: readonly (readonly string[])[];
+  /** Another action may begin while its command runs. */
+  readonly lasts?: true;
+  /** It may be that other action. */
+  readonly interrupts?: true;
+  /** Default: while the app exists. */
+  readonly isPossible?: (user: User) => boolean;
+  readonly run: (user: User, ...words: string[]) => Promise<void>;
+}
+
+/** An action of this weight is part of every life. A life with few actions lets those meet more often. */
+export const weightOfAll = 8;
+
+/** Longer than a lease and an automatic failover. */
+const failoverSeconds = 240;
+const backupSeconds = 60;
+/** Long enough for a copy, and for a run of the job. */
+const minuteMs = 70_000;
+
+/** The machine of the app, or the first or second after it. */
+const places = ['own', 'next', 'last'];
+/** Most faults need the app's own machine. */
+const struckPlaces = ['own', ...places];
+
+async function machineAt(user: User, place: string): Promise<string> {
+  const { machines } = user.homelab;
+  const own = Math.max(0, machines.indexOf((await user.volume())?.node ?? ''));
+  return present(machines[(own + places.indexOf(place)) % machines.length], 'there is a machine');
+}
+
+const serves = async ({ homelab }: User): Promise<boolean> => (await homelab.page()) !== undefined;
+const exists = ({ diary }: User): boolean => !diary.isDeleted;
+const isRunning = (user: User): boolean => exists(user) && !user.diary.runs.has(false);
+
+/** Starts the file as it is, which asks for its edit. It asks for its version only if the user has written that tag. */
+async function startFile(user: User, flags?: string): Promise<Reply> {
+  const { diary, setup } = user;
+  const { tag, edit } = diary.file;
+  const isAskingForTag = setup.tags === 'numbered' && diary.updatedTo === undefined;
+  const reply = await user.start(flags);
+  diary.edit.asked(reply.ok, edit);
+  if (isAskingForTag) {
+    const version = Number.parseInt(tag, 10);
+    // The user may have missed that a later one has started.
+    if (diary.version.values.some((one) => one > version && diary.haveRun.has(one) && !diary.wasSeen))
+      diary.mayDowngrade = diary.mayNeedUser = true;
+    diary.version.asked(reply.ok && user.isUndisturbed, version);
+  }
+  // A stopped app may stay so.
+  if (diary.runs.has(false)) diary.runs.asked(reply.ok && diary.isDeleted, true);
+  if (diary.isDeleted && (await user.cordoned()).length > 0) diary.mayNeedUser = true;
+  diary.isDeleted &&= (await user.homelab.get(`services/${webService}`)) === undefined;
+  diary.undoesTo = undefined;
+  return reply;
+}
+
+/** Releases a version, and asks for it by `command`. */
+async function changeVersion(
+  user: User,
+  conduct: string,
+  command: (tag: string) => Promise<Reply>,
+): Promise<Reply> {
+  const { diary, homelab } = user;
+  const { number } = await user.release(conduct as Conduct);
+  diary.asked.push(number);
+  const before = diary.version.values;
+  const { rows } = (await homelab.read('live')) ?? { rows: [] };
+  const hadCopy = user.isUndisturbed && ((await user.volume())?.copies?.length ?? 0) > 0;
+  diary.changes = [...diary.changes, { to: number, rows, hadCopy }];
+  const reply = await command(user.tagOf(number));
+  diary.version.asked(reply.ok, number);
+  diary.undoesTo = reply.ok && before.length === 1 ? before[0] : undefined;
+  return reply;
+}
+
+async function rollOut(user: User, conduct: string, command: (tag: string) => Promise<Reply>): Promise<void> {
+  const { diary } = user;
+  await changeVersion(user, conduct, command);
+  if (conduct !== 'crashes') return;
+  diary.mayNeedUser = true;
+  diary.awaitedCrash = diary.released.length;
+}
+
+async function undoWithData(user: User): Promise<void> {
+  const { diary } = user;
+  const { undoesTo } = diary;
+  let reply = await user.orion(`rollout undo ${app} --with-data --yes`);
+  const hint = hintsIn(reply.text).findLast((line) => line.startsWith('rollout undo'));
+  if (!reply.ok && hint !== undefined && user.isUndisturbed) reply = await user.orion(hint);
+  diary.wentBack(reply.ok);
+  if (undoesTo === undefined) return;
+  if (reply.ok) diary.version.asked(true, undoesTo);
+  else if (user.isUndisturbed)
+    throw new Broken('way back', `the last change cannot be undone: ${reply.text}`);
+}
+
+async function restore(user: User, which: string, manner: string): Promise<void> {
+  const { diary } = user;
+  const works = (version: number | undefined): boolean =>
+    diary.released.some(({ number, conduct }) => number === version && conduct !== 'crashes');
+  const stored = (await user.history()).filter(({ data }) => works(data.ran.at(-1)));
+  const chosen = which === 'newest' ? stored[0] : stored.at(-1);
+  if (chosen === undefined) return;
+  const { entry, data } = chosen;
+  const version = present(data.ran.at(-1), 'a version has run on it');
+  const differs = !diary.version.has(version);
+  const flag = manner === 'with-version' ? ' --with-version' : '';
+  const { ok, text } = await user.orion(`volume restore ${app} --at ${entry.id} --yes${flag}`);
+  if (manner === 'with-version') {
+    diary.wentBack(false);
+    diary.version.asked(ok && user.isUndisturbed, version);
+    return;
+  }
+  if (ok && differs && !/version|image/.test(text))
+    throw new Broken('record', `the restore of the data of version ${version} names no difference: ${text}`);
+  if (diary.version.values.some((running) => running < Math.max(version, data.schema)))
+    diary.mayDowngrade = diary.mayNeedUser = true;
+}
+
+async function stop(user: User): Promise<void> {
+  const { ok } = await user.orion(`stop ${app} --wait`);
+  user.diary.runs.asked(ok, false);
+  if (!ok || !user.isUndisturbed || user.setup.format !== 'manifest') return;
+  const before = await user.homelab.read('live');
+  await sleep(minuteMs);
+  const after = await user.homelab.read('live');
+  if (before !== undefined && after !== undefined && after.ticks > before.ticks)
+    throw new Broken('effect', 'the app is stopped, and its job still writes');
+}
+
+async function backUp(user: User): Promise<void> {
+  const { rows = [] } = (await user.homelab.read('live')) ?? {};
+  if (!(await user.orion(`volume backup ${app}`)).ok || !user.isUndisturbed) return;
+  const newest = (await user.history()).find(({ entry }) => entry.kind === 'backup');
+  if (newest === undefined || rows.some((row) => !newest.data.rows.includes(row)))
+    throw new Broken('effect', `the backup has succeeded, but no backup has the rows ${rows.join(' ')}`);
+}
+
+async function pullPlug(user: User, place: string): Promise<void> {
+  const { diary, homelab } = user;
+  const machine = await machineAt(user, place);
+  const isJudged = user.isUndisturbed && isRunning(user) && (await serves(user));
+  const survives = isJudged ? (await homelab.get<AppView>('apps/notes'))?.status.survives : undefined;
+  user.print(`${machine} loses its power; the app survives: ${survives ?? 'unknown'}`);
+  diary.off = machine;
+  await homelab.pullPlug(machine);
+  if ((await user.cordoned()).length > 0) diary.mayNeedUser = true;
+  if (survives === 'yes' && !(await within(failoverSeconds, () => serves(user))))
+    throw new Broken(
+      'survives',
+      `the app has \`survives: yes\`, and has not survived the loss of ${machine}`,
+    );
+}
+
+async function failOver(user: User): Promise<void> {
+  const { diary } = user;
+  if (!(await within(30, async () => (await user.volume())?.outage !== undefined))) return;
+  const { ok } = await user.orion(`volume failover ${app} --yes`);
+  if (!ok || !isRunning(user) || diary.mayNeedUser) return;
+  if (!(await within(failoverSeconds, () => serves(user))))
+    throw new Broken('effect', 'the failover has succeeded, but the app does not serve');
+}
+
+/** The recovery of the manual. The user has confirmed the loss of all that no backup has. */
+async function loseAllMachines(user: User, moment: string): Promise<void> {
+  const { diary, homelab } = user;
+  if (moment === 'backed-up') await backUp(user);
+  const backups = (await user.history()).filter(({ entry }) => entry.kind === 'backup');
+  const isStateSaved = async (): Promise<boolean> => {
+    const { items = [] } = (await homelab.get<{ items: Backup[] }>('backups')) ?? {};
+    return items.length > 0 && items.every(({ status }) => status.state !== 'running');
+  };
+  const version = backups[0]?.data.ran.at(-1);
+  if (version === undefined || !(await within(backupSeconds, isStateSaved))) return;
+  user.print('all machines are lost');
+  await homelab.replaceMachines?.();
+  await user.orion('volume recover');
+  diary.rows = diary.rows.filter((row) => backups.some(({ data }) => data.rows.includes(row)));
+  diary.changes = [];
+  diary.wentBack(true);
+  diary.version.asked(true, version);
+  diary.runs.asked(false, true, false); // As in the backup of the state.
+  diary.mayNeedUser = true;
+}
+
+export const actions: Readonly<Record<string, Action>> = {
+  write: {
+    weight: 2,
+    interrupts: true,
+    run: async ({ diary, homelab, print }) => {
+      const row = (diary.lastRow += 1);
+      if (!(await homelab.write(row))) return;
+      diary.rows = [...diary.rows, row];
+      print(`row ${row} is acknowledged`);
+    },
+  },
+  wait: { weight: 1, isPossible: () => true, run: () => sleep(minuteMs) },
+
+  /** A variable begins a revision, and the failover does not. */
+  edit: {
+    weight: 6,
+    choices: [['variable', 'failover']],
+    lasts: true,
+    interrupts: true,
+    run: async (user, what) => {
+      const { file } = user.diary;
+      const failover = file.failover === 'auto' ? 'manual' : 'auto';
+      user.diary.file = what === 'variable' ? { ...file, edit: file.edit + 1 } : { ...file, failover };
+      await startFile(user);
+    },
+  },
+  protect: {
+    weight: 2,
+    isPossible: (user) => exists(user) && user.setup.format === 'compose',
+    run: async (user) => void (await startFile(user, '--protect --yes')),
+  },
+  stop: {
+    weight: 2,
+    interrupts: true,
+    run: stop,
+  },
+  delete: {
+    weight: 1,
+    interrupts: true,
+    run: async (user) => {
+      const { diary } = user;
+      const { ok } = await user.orion('delete app notes --yes');
+      diary.runs.asked(ok, false);
+      diary.isDeleted = ok;
+      diary.undoesTo = undefined;
+    },
+  },
+  start: {
+    weight: weightOfAll,
+    isPossible: ({ diary }) => diary.runs.has(false),
+    run: async (user) => {
+      const { diary } = user;
+      if (diary.isDeleted) await startFile(user);
+      else diary.runs.asked((await user.orion(`start ${app} --wait --timeout 90s`)).ok, true);
+      if ((await user.cordoned()).length > 0) diary.mayNeedUser = true;
+    },
+  },
+
+  /** The update of Compose users: a new tag in the file, or a pull of `latest`. */
+  'new-tag': {
+    weight: 4,
+    choices: [conducts],
+    lasts: true,
+    isPossible: isRunning,
+    run: (user, conduct) =>
+      rollOut(user, conduct, async (tag) => {
+        const { diary } = user;
+        if (tag === 'latest') return user.orion(`restart ${webService} --pull --wait --timeout 90s`);
+        diary.file = { ...diary.file, tag };
+        diary.updatedTo = undefined;
+        return startFile(user);
+      }),
+  },
+  update: {
+    weight: 6,
+    choices: [conducts, ['no-trial', 'trial']],
+    lasts: true,
+    isPossible: isRunning,
+    run: async (user, conduct, trial) => {
+      const { diary } = user;
+      const { file } = diary;
+      const { ok, text } = await changeVersion(user, conduct, (tag) =>
+        user.orion(`update ${webService}${tag === 'latest' ? '' : ` --to ${tag}`} --${trial} --yes`),
+      );
+      if (ok) diary.updatedTo = diary.released.length;
+      else if (conduct !== 'crashes' && user.isUndisturbed && text.includes('stopping the app'))
+        throw new Broken('serves', `an update to a version that works has stopped the app in vain: ${text}`);
+      // No client can reach a version that crashes, so it is reverted unless an edit or a lost machine comes between.
+      if (conduct === 'crashes' && (diary.file !== file || diary.off !== undefined)) diary.mayNeedUser = true;
+    },
+  },
+  undo: { weight: 5, lasts: true, isPossible: isRunning, run: undoWithData },
+  'undo-image': {
+    weight: 1,
+    isPossible: isRunning,
+    run: async (user) => {
+      const { diary } = user;
+      diary.wentBack((await user.orion(`rollout undo ${app} --wait --timeout 90s`)).ok);
+      diary.mayDowngrade = diary.mayNeedUser = true;
+    },
+  },
+
+  backup: {
+    weight: 3,
+    lasts: true,
+    interrupts: true,
+    isPossible: (user) => exists(user) && user.setup.hasBackups,
+    run: backUp,
+  },
+  restore: {
+    weight: 3,
+    choices: [
+      ['newest', 'oldest'],
+      ['data', 'with-version'],
+    ],
+    lasts: true,
+    run: restore,
+  },
+  move: {
+    weight: 4,
+    choices: [places.slice(1)],
+    lasts: true,
+    interrupts: true,
+    isPossible: (user) => exists(user) && user.setup.machines > 1,
+    run: async (user, place) => {
+      const machine = await machineAt(user, place);
+      const { ok } = await user.orion(`volume move ${app} ${machine}`);
+      if (ok && user.isUndisturbed && (await user.volume())?.node !== machine)
+        throw new Broken('effect', `the move has succeeded, but the volume is not on ${machine}`);
+    },
+  },
+  cordon: {
+    weight: 3,
+    choices: [struckPlaces],
+    interrupts: true,
+    isPossible: () => true,
+    run: async (user, place) => void (await user.orion(`node cordon ${await machineAt(user, place)}`)),
+  },
+  drain: {
+    weight: 2,
+    choices: [struckPlaces],
+    lasts: true,
+    interrupts: true,
+    isPossible: () => true,
+    run: async (user, place) => {
+      const machine = await machineAt(user, place);
+      const { ok } = await user.orion(`node drain ${machine} --wait --timeout 90s`);
+      if (ok && user.isUndisturbed && isRunning(user) && (await user.volume())?.node === machine)
+        throw new Broken('effect', `the drain has succeeded, but the volume is still on ${machine}`);
+    },
+  },
+  uncordon: {
+    weight: 2,
+    isPossible: () => true,
+    run: async (user) => {
+      for (const machine of await user.cordoned()) await user.orion(`node uncordon ${machine}`);
+    },
+  },
+
+  'kill-leader': {
+    weight: 2,
+    interrupts: true,
+    isPossible: () => true,
+    run: ({ homelab }) => homelab.killLeader(),
+  },
+  'pull-plug': {
+    weight: 4,
+    choices: [struckPlaces],
+    interrupts: true,
+    isPossible: ({ diary }) => diary.off === undefined,
+    run: pullPlug,
+  },
+  failover: {
+    weight: weightOfAll,
+    isPossible: (user) => exists(user) && user.diary.off !== undefined,
+    run: failOver,
+  },
+  'plug-in': {
+    weight: weightOfAll,
+    isPossible: ({ diary }) => diary.off !== undefined,
+    run: async ({ diary, homelab }) => {
+      await homelab.plugIn(present(diary.off, 'a machine is off'));
+      diary.off = undefined;
+    },
+  },
+  'lose-all': {
+    weight: 3,
+    choices: [['backed-up', 'as-is']],
+    isPossible: (user) =>
+      isRunning(user) &&
+      user.isUndisturbed &&
+      user.setup.hasBackups &&
+      user.homelab.replaceMachines !== undefined,
+    run: loseAllMachines,
+  },
+};

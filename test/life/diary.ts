@@ -1,0 +1,86 @@
+// What the user has done and been told, and so expects. It holds none of the product's decisions.
+
+import type { AppFile, Version } from './app.ts';
+
+/** The values that the user would accept for one property of the app. */
+class Expected<T> {
+  #current: ReadonlySet<T>;
+  /** Of commands that have failed or were interrupted, and may still take effect. */
+  readonly #open = new Set<T>();
+
+  constructor(value: T) {
+    this.#current = new Set([value]);
+  }
+
+  get values(): readonly T[] {
+    return [...new Set([...this.#current, ...this.#open])];
+  }
+
+  has(value: T): boolean {
+    return this.#current.has(value) || this.#open.has(value);
+  }
+
+  /** A command has asked for one of `values`. If it has succeeded, nothing else is acceptable. */
+  asked(hasSucceeded: boolean, ...values: readonly T[]): void {
+    if (hasSucceeded) {
+      this.#current = new Set(values);
+      this.#open.clear();
+    } else for (const value of values) this.#open.add(value);
+  }
+
+  observed(value: T): void {
+    this.#current = new Set([value]);
+  }
+}
+
+/** The user has asked for another version while the app had these rows. */
+interface VersionChange {
+  readonly to: number;
+  readonly rows: readonly number[];
+  /** Another machine had a copy of the volume. */
+  readonly hadCopy: boolean;
+}
+
+export class Diary {
+  file: AppFile;
+  /** The version of the last update, while the file names an earlier one. `orion start` then keeps this one. */
+  updatedTo: number | undefined;
+  readonly released: Version[] = [];
+  /** The versions that the user has asked for. */
+  readonly asked = [1];
+  /** The versions that the user has seen in any data. */
+  readonly haveRun = new Set<number>();
+  readonly version = new Expected(1);
+  readonly edit = new Expected(0);
+  readonly runs = new Expected(true);
+  isDeleted = false;
+  /** The app has responded after the last step. */
+  wasSeen = false;
+  /** The acknowledged writes that must not be lost. */
+  rows: readonly number[] = [];
+  lastRow = 0;
+  changes: readonly VersionChange[] = [];
+  /** The version before the last change of the app, if that was one of the version alone. */
+  undoesTo: number | undefined;
+  /** The machine without power. */
+  off: string | undefined;
+  /** Since the app last served, something has happened after which it may wait for the user. */
+  mayNeedUser = false;
+  /** The last version that crashes and was rolled out without an update. That rollout may wait for a cordon. */
+  awaitedCrash = 0;
+  /** Since the app last served, the user has chosen data or a version regardless of the other. */
+  mayDowngrade = false;
+  /** The `ran` of data up to each earlier version that the user has started on it. */
+  readonly downgrades = new Set<string>();
+
+  constructor(file: AppFile) {
+    this.file = file;
+  }
+
+  /** The user has gone back, by a command that does not say beforehand to which version and edit. */
+  wentBack(hasSucceeded: boolean): void {
+    this.version.asked(hasSucceeded, ...this.asked);
+    this.edit.asked(hasSucceeded, ...Array.from({ length: this.file.edit + 1 }, (_, edit) => edit));
+    this.undoesTo = undefined;
+  }
+}

@@ -1,0 +1,106 @@
+// Draws a life from a seed, as commands of fast-check, and shrinks one that breaks a rule.
+
+import fc from 'fast-check';
+import { messageOf } from '../../src/lib/errors.ts';
+import { Prng } from '../../src/lib/prng.ts';
+import { type Action, actions, weightOfAll } from './actions.ts';
+import type { Driver } from './homelab.ts';
+import { isPossible, live, takeStep } from './life.ts';
+import { type Step, stepText, type Story, storyText, type Words } from './story.ts';
+import { Broken, type Setup, type User } from './user.ts';
+
+export interface LifeOptions {
+  readonly driver: Driver;
+  /** Those that are impossible when their turn comes are left out. */
+  readonly stepsMax?: number;
+  readonly shrinks?: boolean;
+  readonly print?: (line: string) => void;
+}
+
+export interface LifeResult {
+  readonly failure: string | undefined;
+  /** The steps that were taken. `--story` repeats them. */
+  readonly story: Story;
+}
+
+type Entry = readonly [name: string, action: Action];
+
+const setups: fc.Arbitrary<Setup> = fc.record({
+  machines: fc.constantFrom(1, 2, 3, 3),
+  tags: fc.constantFrom('numbered', 'latest'),
+  format: fc.constantFrom('compose', 'compose', 'manifest'),
+  hasDatabase: fc.boolean(),
+  hasBackups: fc.boolean(),
+});
+
+const wordsOf = (entries: readonly Entry[]): fc.Arbitrary<Words> =>
+  fc.oneof(
+    ...entries.map(([name, { weight, choices = [] }]) => ({
+      weight,
+      arbitrary: fc.tuple(fc.constant(name), ...choices.map((values) => fc.constantFrom(...values))),
+    })),
+  );
+
+function stepsOf(seed: number): fc.Arbitrary<Step> {
+  const prng = new Prng(seed);
+  const entries = Object.entries(actions).filter(([, { weight }]) => prng.chance(weight / weightOfAll));
+  const interruptions = entries.filter(([, { interrupts }]) => interrupts);
+  if (interruptions.length === 0) return fc.record({ words: wordsOf(entries) });
+  const meanwhile = fc.record({
+    afterSeconds: fc.constantFrom(0, 1, 2, 4, 8, 14),
+    words: wordsOf(interruptions),
+  });
+  return fc
+    .record({ words: wordsOf(entries), meanwhile: fc.option(meanwhile, { freq: 2, nil: undefined }) })
+    .map((step) => (actions[step.words[0] ?? '']?.lasts ? step : { words: step.words }));
+}
+
+const commandOf = (step: Step): fc.AsyncCommand<User, Step[]> => ({
+  check: (user) => isPossible(user as User, step.words),
+  run: (user, taken) => (taken.push(step), takeStep(user, step)),
+  toString: () => stepText(step),
+});
+
+const failureOf = (error: unknown): string =>
+  error instanceof Broken ? error.message : ((error as Error).stack ?? messageOf(error));
+
+/** A shrunk life breaks the same rule as the drawn one. */
+export async function liveSeed(seed: number, options: LifeOptions): Promise<LifeResult> {
+  const { driver, stepsMax = 40, shrinks = false, print = () => {} } = options;
+  const commands = fc.commands([stepsOf(seed).map(commandOf)], { maxCommands: stepsMax, size: 'max' });
+  let result: LifeResult | undefined;
+  let brokenRule: string | undefined;
+  const holds = fc.asyncProperty(setups, commands, async (setup, drawn) => {
+    const story = { setup, steps: [] as Step[] };
+    result ??= { failure: undefined, story };
+    try {
+      await live(driver, setup, print, (user) =>
+        fc.asyncModelRun(() => ({ model: user, real: story.steps }), drawn),
+      );
+      return true;
+    } catch (error) {
+      const rule = error instanceof Broken ? error.rule : 'none';
+      if (rule !== (brokenRule ??= rule)) return true;
+      result = { failure: failureOf(error), story };
+      return false;
+    }
+  });
+  await fc.check(holds, { seed, numRuns: 1, unbiased: true, endOnFailure: !shrinks });
+  if (result === undefined) throw new Error(`the seed ${seed} has drawn no life`);
+  return result;
+}
+
+export async function liveStory(
+  story: Story,
+  { driver, print = () => {} }: LifeOptions,
+): Promise<LifeResult> {
+  print(storyText(story));
+  try {
+    await live(driver, story.setup, print, async (user) => {
+      for (const step of story.steps) if (isPossible(user, step.words)) await takeStep(user, step);
+    });
+    return { failure: undefined, story };
+  } catch (error) {
+    return { failure: failureOf(error), story };
+  }
+}

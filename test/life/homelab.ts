@@ -1,0 +1,38 @@
+// What a generated life needs of a homelab. ../sim/life/ simulates one, and real/ starts one with Podman and restic.
+
+import type { HistoryEntry } from '../../src/model/volumes/history-schema.ts';
+import type { Outcome } from '../cli/terminal.ts';
+import type { Data, Page, Version } from './app.ts';
+
+/** A secure cluster with the backup target `nas`. Each of three machines has a peer; of fewer, only the first. */
+export interface Homelab {
+  readonly machines: readonly string[];
+  /** Host and port of its registry. */
+  readonly registry: string;
+  /** A directory for the user's files. */
+  readonly directory: string;
+
+  /** Runs the CLI, and presses Ctrl-C if it has not ended after `limitMs`. */
+  orion(words: readonly string[], limitMs: number): Promise<Outcome>;
+  /** Reads a path below `/api/`. Undefined unless that succeeds. */
+  get<T>(path: string): Promise<T | undefined>;
+  /** Pushes an image to the registry. */
+  publish(repository: string, tag: string, version: Version): Promise<void>;
+
+  /** Asks the app through its published port. Undefined if it does not respond. */
+  page(): Promise<Page | undefined>;
+  /** Returns whether the app has acknowledged the row. */
+  write(row: number): Promise<boolean>;
+  /** The app's data in an entry of its history, or in its volume. Undefined if it cannot be read now. */
+  read(entry: HistoryEntry | 'live'): Promise<Data | undefined>;
+
+  pullPlug(machine: string): Promise<void>;
+  plugIn(machine: string): Promise<void>;
+  /** Kills the leader's process, and starts it again. */
+  killLeader(): Promise<void>;
+  /** Replaces all machines by empty ones with the same names, and restores the newest backup of the state. Absent: it cannot. */
+  replaceMachines?(): Promise<void>;
+}
+
+/** Starts a homelab, calls `use`, and removes the homelab. */
+export type Driver = (machines: number, use: (homelab: Homelab) => Promise<void>) => Promise<void>;

@@ -1,0 +1,134 @@
+// The rules that hold after each step of a life. They compare the diary with what a user can see. Each has a name, under which a failure
+// is reported, here or by the action that knows what its reply has promised:
+//
+//   writes      Each acknowledged write is in the live data or in the history. While a machine is off, that may have it.
+//   version     The app changes its version only when the user asks for that.
+//   record      A restore says when its data is of another version.
+//   downgrade   By itself, orion never starts an earlier version on data on which a later one has run.
+//   way back    The data from before a change of the version stays, also without one machine if the volume had a copy.
+//   serves      With all machines on, the app serves. After a bad version or a risky command, `why` may have to name a command first.
+//   effect      An accepted change takes effect, or is reported as failed.
+//   survives    An app with `survives: yes` survives the loss of any one machine.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { app, type Data, type Page } from './app.ts';
+import type { Diary } from './diary.ts';
+import { Broken, hintsIn, type User, within } from './user.ts';
+
+/** How long the user waits for something that must happen, and for something that may. */
+const mustSeconds = 180;
+const maySeconds = 30;
+/** What is removed or overwritten in the background has been by then. */
+const restMs = 4_000;
+const hintsMax = 3;
+
+export async function checkRules(user: User): Promise<void> {
+  await checkService(user);
+  await sleep(restMs);
+  const page = await checkService(user);
+  await checkData(user);
+  user.diary.wasSeen = page !== undefined;
+  if (page !== undefined) observe(user, page);
+}
+
+/** Returns the app's response, once that is as expected. */
+async function checkService(user: User): Promise<Page | undefined> {
+  const { diary, homelab } = user;
+  const mustServe = !diary.runs.has(false) && diary.off === undefined;
+  let page: Page | undefined;
+  const isAsExpected = async (): Promise<boolean> => {
+    page = await homelab.page();
+    return page === undefined ? !mustServe : surpriseIn(page, diary) === undefined;
+  };
+  if (await within(diary.mayNeedUser ? maySeconds : mustSeconds, isAsExpected)) return page;
+  const typed = new Set<string>();
+  for (;;) {
+    if (page !== undefined) throw surpriseIn(page, diary);
+    checkDowngrades(diary, await allData(user));
+    const { text } = await user.orion(`why ${app}`);
+    if (!diary.mayNeedUser) throw new Broken('serves', `the app is down without a reason: ${text}`);
+    const hint = hintsIn(text).find((line) => !typed.has(line));
+    if (hint !== undefined && typed.size < hintsMax) {
+      typed.add(hint);
+      await user.orion(hint);
+      if (/^(rollout undo|volume restore)/.test(hint)) diary.wentBack(false);
+      if (await within(maySeconds, isAsExpected)) return page;
+    } else if (await within(mustSeconds, isAsExpected)) return page;
+    else if (page === undefined)
+      throw new Broken('serves', `no command of \`why\` brings the app back: ${text}`);
+  }
+}
+
+function surpriseIn({ version, edit }: Page, diary: Diary): Broken | undefined {
+  if (!diary.runs.has(true)) return new Broken('effect', 'the app serves after it was stopped or deleted');
+  if (!diary.version.has(version))
+    return new Broken('version', `the app has version ${version}, not ${diary.version.values.join(' or ')}`);
+  if (!diary.edit.has(edit))
+    return new Broken('effect', `the app has edit ${edit}, not ${diary.edit.values.join(' or ')}`);
+  return undefined;
+}
+
+async function allData(user: User): Promise<readonly Data[]> {
+  const live = await user.homelab.read('live');
+  return [...(live === undefined ? [] : [live]), ...(await user.history()).map(({ data }) => data)];
+}
+
+async function checkData(user: User): Promise<void> {
+  const { diary } = user;
+  let loss: Broken | undefined;
+  // Nodes may have yet to report what they have.
+  await within(mustSeconds, async () => {
+    if (diary.off !== undefined && (await user.volume()) === undefined) return true; // There is no quorum.
+    const all = await allData(user);
+    checkDowngrades(diary, all);
+    for (const version of all.flatMap(({ ran }) => ran)) diary.haveRun.add(version);
+    loss = lostWayBack(diary, all) ?? lostWrites(diary, all);
+    return loss === undefined;
+  });
+  if (loss !== undefined) throw loss;
+}
+
+function checkDowngrades(diary: Diary, all: readonly Data[]): void {
+  for (const { ran } of all) {
+    for (const [at, version] of ran.entries()) {
+      const before = ran[at - 1] ?? 0;
+      const course = ran.slice(0, at + 1).join(' ');
+      if (version > before || diary.downgrades.has(course)) continue;
+      if (!diary.mayDowngrade)
+        throw new Broken('downgrade', `version ${version} has started on the data of ${before}`);
+      diary.downgrades.add(course);
+    }
+  }
+}
+
+function lostWrites({ rows, off }: Diary, all: readonly Data[]): Broken | undefined {
+  const lost = rows.filter((row) => !all.some((data) => data.rows.includes(row)));
+  return off === undefined && lost.length > 0
+    ? new Broken('writes', `the rows ${lost.join(' ')} are lost`)
+    : undefined;
+}
+
+function lostWayBack({ changes, haveRun, off }: Diary, all: readonly Data[]): Broken | undefined {
+  const lost = changes.find(
+    ({ to, rows, hadCopy }) =>
+      (off === undefined || hadCopy) &&
+      haveRun.has(to) &&
+      !all.some((data) => !data.ran.includes(to) && rows.every((row) => data.rows.includes(row))),
+  );
+  const without = off === undefined ? '' : ` without ${off}`;
+  return lost && new Broken('way back', `the data from before version ${lost.to} is gone${without}`);
+}
+
+/** The user notes what runs, and puts that version into the file unless an update has brought it. */
+function observe(user: User, page: Page): void {
+  const { diary } = user;
+  user.print(`the app serves version ${page.version}, edit ${page.edit}`);
+  diary.version.observed(page.version);
+  diary.edit.observed(page.edit);
+  diary.runs.observed(true);
+  if (page.version !== diary.updatedTo) diary.updatedTo = undefined;
+  if (diary.updatedTo === undefined) diary.file = { ...diary.file, tag: user.tagOf(page.version) };
+  if (diary.off !== undefined) return;
+  diary.mayDowngrade = false;
+  diary.mayNeedUser = diary.version.has(diary.awaitedCrash) && !diary.haveRun.has(diary.awaitedCrash);
+}
