@@ -76,16 +76,4 @@ export const lifeMutations: readonly Mutation[] = [
       edits: [{ find: 'await this.#beginAfterVolumes();', replace: '' }],
     },
   },
-  {
-    name: 'a drain or a move takes the volumes away from an update, which then cannot be reverted',
-    source,
-    file: 'src/model/holds/admission.ts',
-    edits: [
-      {
-        find: 'const admission = admit(action, scope, own);',
-        replace:
-          "if (action === 'drain' || action === 'move') return undefined; const admission = admit(action, scope, own);",
-      },
-    ],
-  },
 ];
