@@ -16,6 +16,11 @@ test.each([
   [order('stop-first'), { strategy: 'recreate' }],
   [order('start-first'), undefined],
   [{ scale: 2 }, undefined],
+  [
+    { deploy: { update_config: { failure_action: 'rollback' } } },
+    { strategy: 'recreate', onFailure: 'revert' },
+  ],
+  [{ deploy: { update_config: { failure_action: 'continue' } } }, { strategy: 'recreate' }],
   [order('stop-first', 2), { surge: 0, unavailable: 1 }],
   [{ healthcheck: { test: 'true', start_period: '10m' } }, { strategy: 'recreate', deadlineSeconds: 900 }],
 ])('%j gets the rollout %j', (web, rollout) => {

@@ -72,7 +72,10 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   const mode = service.get('deploy')?.get('mode')?.text() ?? 'replicated';
   if (mode !== 'replicated') draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
   // Below level 4, the result must be that of release 0.3.0.
-  if (app.storage.hasLevel4) setUpdateOrder(member, replicas ?? 1);
+  if (app.storage.hasLevel4) {
+    setUpdateOrder(member, replicas ?? 1);
+    setFailureAction(member);
+  }
   if (app.storage.services.length > 0)
     draft.label(composeDefaultsLabel, restartPolicyOf(service) === undefined ? 'restart' : '');
   setRestart(member, app, steps.has(title));
@@ -89,6 +92,17 @@ function setUpdateOrder({ service, draft, container }: Member, replicas: number)
       draft.say('It has no network of its own, so an update stops it first, despite start-first.');
   } else if (replicas <= 1) draft.set('rollout', { strategy: 'recreate' });
   else if (order === 'stop-first') draft.set('rollout', { surge: 0, unavailable: 1 });
+}
+
+function setFailureAction({ service, draft }: Member): void {
+  const action = service.get('deploy')?.get('update_config')?.get('failure_action')?.text();
+  if (action === 'rollback') {
+    draft.set('rollout', { ...(draft.get('rollout') as object | undefined), onFailure: 'revert' });
+    draft.say(
+      'With failure_action: rollback, a failed rollout returns to the earlier image, even if the new one has migrated the data.',
+      'rollout',
+    );
+  } else if (action !== undefined) draft.note(`Left out: deploy.update_config.failure_action: ${action}`);
 }
 
 function restartPolicyOf(service: Field): string | undefined {
