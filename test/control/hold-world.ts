@@ -28,7 +28,6 @@ export const shop = (web: object = {}): Members => ({
 /** It runs on n1, and n2 holds the copy of its volume. */
 export async function runningShop(services: Members = shop()): Promise<UpdateWorld> {
   const world = await UpdateWorld.copied(services, { name: 'data' });
-  if (world.lab.state.level < 5) raiseLevel(world);
   const onReport = world.states.onReport.bind(world.states);
   world.states.onReport = (node, state) => onReport(node, withOperations(world, node, state));
   return world;

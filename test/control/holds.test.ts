@@ -35,12 +35,6 @@ describe('a crossing', () => {
 
 const cordon: CommandBody = { kind: 'node.schedule', name: 'n1', schedulable: false };
 
-async function running(services: Members, options = {}): Promise<UpdateWorld> {
-  const world = await UpdateWorld.running(services, options);
-  if (world.lab.state.level < 5) raiseLevel(world);
-  return world;
-}
-
 function objectsOf({ lab: { state, time } }: UpdateWorld): Parameters<typeof diagnoseJob>[1] {
   return {
     services: [...state.services.values()],
@@ -64,7 +58,7 @@ describe('on a cordoned node', () => {
   ])(
     'an app with %s is updated where it runs, and the cordon then holds again',
     async (_case, services, options) => {
-      const world = await running(services, options);
+      const world = await UpdateWorld.running(services, options);
       const before = world.where();
       for (const name of ['n1', 'n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: false });
       world.start(2, { skipsTrial: true });
@@ -92,7 +86,10 @@ describe('on a cordoned node', () => {
 });
 
 test('an update does not stop an app that could not start again', async () => {
-  const world = await running({ ...shop({ dependsOn: ['db', 'cache'] }), cache: { image: 'db:1' } });
+  const world = await UpdateWorld.running({
+    ...shop({ dependsOn: ['db', 'cache'] }),
+    cache: { image: 'db:1' },
+  });
   world.run({ kind: 'service.stop', name: 'cache' });
   await world.pass(3);
   const before = world.running('web');
@@ -105,7 +102,7 @@ test.each([true, false])(
   'no other service takes the capacity of a suspended app (together: %s)',
   async (together) => {
     const large = { resources: { cpu: 3 }, placement: { labels: { size: 'large' } } };
-    const world = await running({ web: { image: 'web:1', ...large } }, { together });
+    const world = await UpdateWorld.running({ web: { image: 'web:1', ...large } }, { together });
     world.connect('n1', { labels: { size: 'large' } });
     await world.pass(5);
     world.run(applyingApp({ greedy: { image: 'db:1', ...large } }, { name: 'second' }));
@@ -171,7 +168,7 @@ test('a failed rollout does not revert by itself while its update is judged', as
 test.each(['stopping', 'keeping', 'starting'] as const)(
   'an update that began at level 4 goes on from the step %s, and keeps the stop of a user',
   async (step) => {
-    const world = await UpdateWorld.running({ ...shop(), other: { image: 'db:1' } });
+    const world = await UpdateWorld.running({ ...shop(), other: { image: 'db:1' } }, {}, 4);
     expect(world.lab.state.level).toBe(4);
     world.start();
     await untilStep(world, 'update', step);
@@ -186,7 +183,7 @@ describe('the jobs of a stopped app', () => {
   const jobs = { cron: { image: 'db:1', schedule: '* * * * *', retries: 1 }, manual: { image: 'db:1' } };
 
   async function stopped(): Promise<UpdateWorld> {
-    const world = await running(shop(), { jobs });
+    const world = await UpdateWorld.running(shop(), { jobs });
     await until(world, 'the schedule should start a run', () => world.running('job/cron').length > 0);
     world.run({ kind: 'app.stop', name: 'shop' });
     await world.pass(3);

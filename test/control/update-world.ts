@@ -93,8 +93,8 @@ export class UpdateWorld extends OperationWorld {
     },
   };
 
-  static #started(): UpdateWorld {
-    const world = new UpdateWorld(4);
+  static #started(level: number): UpdateWorld {
+    const world = new UpdateWorld(level);
     const validate = world.onChanges;
     world.onChanges = (changes) => {
       validate(changes);
@@ -109,8 +109,8 @@ export class UpdateWorld extends OperationWorld {
   }
 
   /** The app `shop` runs on n1. */
-  static async running(services: Members, options = {}): Promise<UpdateWorld> {
-    const world = UpdateWorld.#started();
+  static async running(services: Members, options = {}, level = 5): Promise<UpdateWorld> {
+    const world = UpdateWorld.#started(level);
     expect(world.run(applyingApp(services, options)).kind).toBe('applied');
     await world.pass(10);
     return world;
@@ -118,7 +118,7 @@ export class UpdateWorld extends OperationWorld {
 
   /** As `running`, and n2 holds a copy or the mirror of the volume, which has these settings. */
   static async copied(services: Members, volume: object): Promise<UpdateWorld> {
-    const world = UpdateWorld.#started();
+    const world = UpdateWorld.#started(5);
     addMirrors(world);
     world.#volumes = new VolumeController({
       ...world.#parts,

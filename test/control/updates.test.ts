@@ -42,20 +42,23 @@ const noticesOf = (world: UpdateWorld): string[] =>
     ({ alert }) => alert,
   );
 
-test('an update fetches and tries the images, stops the app, keeps its data, and can be undone with it', async () => {
-  const world = await UpdateWorld.running(shop());
-  expect(world.start().kind).toBe('done');
-  expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
-  expect(await world.finish()).toBe('updated');
-  expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.keep']);
-  expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
-  expect(world.running('web')[0]?.spec.keep).toBeUndefined();
-  expect(noticesOf(world)).toEqual(['update-done']);
-  expect(undo(world).kind).toBe('done');
-  expect(await world.finish()).toBe('undone');
-  expect([world.versions(), world.schema]).toEqual([[1], 1]);
-  expect(world.events()).toEqual(expect.arrayContaining(['Updated', 'UpdateUndone']));
-});
+test.each([4, 5])(
+  'at level %i, an update fetches and tries the images, stops the app, keeps its data, and can be undone with it',
+  async (level) => {
+    const world = await UpdateWorld.running(shop(), {}, level);
+    expect(world.start().kind).toBe('done');
+    expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
+    expect(await world.finish()).toBe('updated');
+    expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.keep']);
+    expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
+    expect(world.running('web')[0]?.spec.keep).toBeUndefined();
+    expect(noticesOf(world)).toEqual(['update-done']);
+    expect(undo(world).kind).toBe('done');
+    expect(await world.finish()).toBe('undone');
+    expect([world.versions(), world.schema]).toEqual([[1], 1]);
+    expect(world.events()).toEqual(expect.arrayContaining(['Updated', 'UpdateUndone']));
+  },
+);
 
 test.each([
   ['updates.try', { failure: 'no such table' }, 'rejected', /failed the trial.*no such table/],
@@ -81,81 +84,109 @@ test('data that cannot be kept ends the update, and the app runs again as it was
   expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
 });
 
-test('a version that fails before it serves is replaced by the earlier images and data', async () => {
-  const world = await UpdateWorld.running(shop());
-  crashes(world);
-  world.start(2, { skipsTrial: true });
-  expect(await world.finish()).toBe('reverted');
-  expect(world.calls).not.toContain('updates.try');
-  expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[1], 1, 2]);
-});
-
-test.each<[string, object, RegExp]>([
-  ['other apps can reach its database', { ports: [{ name: 'sql', target: 5432 }] }, /db has served again/],
-  ['it has data in a directory', { mounts: [mount, { volume: 'data', target: '/more' }] }, /not in a volume/],
-])('if %s, a failure neither restores the data nor reverts the image', async (_case, db, why) => {
-  const world = await UpdateWorld.running(shop({}, db));
-  crashes(world);
-  world.start();
-  expect(await world.finish()).toBe('failed');
-  expect(world.update().result?.message).toMatch(why);
-  await world.pass(400);
-  expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[], 2, 1]);
-  expect(undo(world).kind).toBe('done');
-  expect(await world.finish()).toBe('undone');
-  expect([world.versions(), world.schema]).toEqual([[1], 1]);
-});
-
-test.each<[string, object, CommandBody | undefined]>([
-  ['has no volume', { mounts: [mount] }, undefined],
-  ['is restarted', { ports: [{ name: 'sql', target: 5432 }] }, { kind: 'service.restart', name: 'web' }],
-])(
-  'an app that %s does not revert to the image from before its failed update',
-  async (_case, db, command) => {
-    const world = await UpdateWorld.running(shop({}, db));
+test.each([4, 5])(
+  'at level %i, a version that fails before it serves is replaced by the earlier images and data',
+  async (level) => {
+    const world = await UpdateWorld.running(shop(), {}, level);
     crashes(world);
-    world.start();
-    expect(await world.finish()).toBe('failed');
-    if (command !== undefined) expect(world.run(command).kind).toBe('object');
-    await world.pass(400);
-    expect([world.versions(), world.schema]).toEqual([[], 2]);
+    world.start(2, { skipsTrial: true });
+    expect(await world.finish()).toBe('reverted');
+    expect(world.calls).not.toContain('updates.try');
+    expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[1], 1, 2]);
   },
 );
 
-test('a replica that serves while a failed update stops the app keeps its data from being restored', async () => {
-  const db = { ports: [{ name: 'sql', target: 5432 }], health: { ready: { http: '/' } } };
-  const world = await UpdateWorld.running(shop({}, db));
-  world.start();
-  while (world.update().run?.step !== 'keeping') await world.pass(1);
-  world.readiness = () => false;
-  await world.pass(5);
-  const [{ id = '' } = {}, [replica]] = [world.update().run, world.running('db')];
-  world.run({ kind: 'update.fail', fence: { term: world.lab.term }, id, step: 'starting', message: 'late' });
-  expect(world.update().run).toMatchObject({ step: 'stopping', isUndo: true });
-  world.run(world.lab.reporting(replica?.metadata.name ?? '', 'running', { ready: true }));
-  expect([await world.finish(), world.volume().epoch]).toEqual(['failed', 1]);
-  expect(world.update().result?.message).toMatch(/stays because db has served again/);
-});
+describe.each([4, 5])('after a failure at level %i', (level) => {
+  const running = (services: Members): Promise<UpdateWorld> => UpdateWorld.running(services, {}, level);
+  /** At level 4, every declared port may have had a client. update-reverts.test.ts has the rules of level 5. */
+  const reachable = (name: string, target: number): object => ({
+    name,
+    target,
+    ...(level >= 5 && { publish: target }),
+  });
 
-test('the data from before a failed update outlasts the next one', async () => {
-  const world = await UpdateWorld.running(shop({ ports: [{ name: 'http', target: 80 }] }));
-  const before = world.lab.state.revisionsOf('web').at(-1)?.time;
-  world.nodeFault = ({ spec }) =>
-    spec.service === 'other' && world.schema === 2 ? { reason: 'CRASH_LOOP', message: 'too new' } : undefined;
-  world.run(
-    applyingApp({
-      ...shop({ ports: [{ name: 'http', target: 80 }] }),
-      other: { image: 'db:1', dependsOn: ['web'] },
-    }),
+  test.each<[string, object, RegExp]>([
+    ['other apps can reach its database', { ports: [reachable('sql', 5432)] }, /db has served again/],
+    [
+      'it has data in a directory',
+      { mounts: [mount, { volume: 'data', target: '/more' }] },
+      /not in a volume/,
+    ],
+  ])('if %s, a failure neither restores the data nor reverts the image', async (_case, db, why) => {
+    const world = await running(shop({}, db));
+    crashes(world);
+    world.start();
+    expect(await world.finish()).toBe('failed');
+    expect(world.update().result?.message).toMatch(why);
+    await world.pass(400);
+    expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[], 2, 1]);
+    expect(undo(world).kind).toBe('done');
+    expect(await world.finish()).toBe('undone');
+    expect([world.versions(), world.schema]).toEqual([[1], 1]);
+  });
+
+  test.each<[string, object, CommandBody | undefined]>([
+    ['has no volume', { mounts: [mount] }, undefined],
+    ['is restarted', { ports: [reachable('sql', 5432)] }, { kind: 'service.restart', name: 'web' }],
+  ])(
+    'an app that %s does not revert to the image from before its failed update',
+    async (_case, db, command) => {
+      const world = await running(shop({}, db));
+      crashes(world);
+      world.start();
+      expect(await world.finish()).toBe('failed');
+      if (command !== undefined) expect(world.run(command).kind).toBe('object');
+      await world.pass(400);
+      expect([world.versions(), world.schema]).toEqual([[], 2]);
+    },
   );
-  await world.pass(10);
-  world.start();
-  expect([await world.finish(), world.versions()]).toEqual(['failed', [2]]);
-  const keeps: unknown[] = [];
-  world.responders['updates.keep'] = ({ keep }: { keep: unknown }) => (keeps.push(keep), { error: 'enough' });
-  world.start(3);
-  await world.finish();
-  expect(keeps).toMatchObject([{ since: before }]);
+
+  test('a replica that serves while a failed update stops the app keeps its data from being restored', async () => {
+    const db = { ports: [reachable('sql', 5432)], health: { ready: { http: '/' } } };
+    const world = await running(shop({}, db));
+    world.start();
+    while (world.update().run?.step !== 'keeping') await world.pass(1);
+    world.readiness = () => false;
+    await world.pass(5);
+    const [{ id = '' } = {}, [replica]] = [world.update().run, world.running('db')];
+    world.run({
+      kind: 'update.fail',
+      fence: { term: world.lab.term },
+      id,
+      step: 'starting',
+      message: 'late',
+    });
+    expect(world.update().run).toMatchObject({ step: 'stopping', isUndo: true });
+    world.run(world.lab.reporting(replica?.metadata.name ?? '', 'running', { ready: true }));
+    expect([await world.finish(), world.volume().epoch]).toEqual(['failed', 1]);
+    expect(world.update().result?.message).toMatch(/stays because db has served again/);
+  });
+
+  test('the data from before a failed update outlasts the next one', async () => {
+    const world = await running(shop({ ports: [reachable('http', 8080)] }));
+    const before = world.lab.state.revisionsOf('web').at(-1)?.time;
+    world.nodeFault = ({ spec }) =>
+      spec.service === 'other' && world.schema === 2
+        ? { reason: 'CRASH_LOOP', message: 'too new' }
+        : undefined;
+    world.run(
+      applyingApp({
+        ...shop({ ports: [reachable('http', 8080)] }),
+        other: { image: 'db:1', dependsOn: ['web'] },
+      }),
+    );
+    await world.pass(10);
+    world.start();
+    expect([await world.finish(), world.versions()]).toEqual(['failed', [2]]);
+    const keeps: unknown[] = [];
+    world.responders['updates.keep'] = ({ keep }: { keep: unknown }) => (
+      keeps.push(keep),
+      { error: 'enough' }
+    );
+    world.start(3);
+    await world.finish();
+    expect(keeps).toMatchObject([{ since: before }]);
+  });
 });
 
 test('an update ends when one of its services is deleted', async () => {
@@ -290,28 +321,41 @@ test('an app with a synchronous volume is updated and undone, and keeps a curren
   expect([await world.finish(), ...facts()]).toEqual(['undone', [1], 1, 'current']);
 });
 
-test('a change of the app ends its update, and a stopped service starts only with it', async () => {
-  const world = await UpdateWorld.running(shop());
-  world.start();
-  await world.pass(1);
-  expect(world.update().run?.step).toBe('stopping');
-  expect(world.run({ kind: 'app.start', name: 'shop' })).toMatchObject({ code: 'CONFLICT' });
-  world.run(applyingApp(shop({ env: { A: '1' } })));
-  expect(await world.finish()).toBe('unchanged');
-  expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
+test.each([
+  { level: 4, started: { code: 'CONFLICT' } },
+  { level: 5, started: { changes: [{ action: 'unchanged' }, { action: 'unchanged' }] } },
+])(
+  'at level $level, a change of the app ends its update, and a stopped service starts only with it',
+  async ({ level, started }) => {
+    const world = await UpdateWorld.running(shop(), {}, level);
+    world.start();
+    await world.pass(1);
+    expect(world.update().run?.step).toBe('stopping');
+    expect(world.run({ kind: 'app.start', name: 'shop' })).toMatchObject(started);
+    world.run(applyingApp(shop({ env: { A: '1' } })));
+    expect(await world.finish()).toBe('unchanged');
+    expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
 
-  world.start();
-  await world.pass(1);
-  world.run({ kind: 'app.stop', name: 'shop' });
-  await world.finish();
-  expect(world.where()).toEqual([]);
-});
+    world.start();
+    await world.pass(1);
+    world.run({ kind: 'app.stop', name: 'shop' });
+    await world.finish();
+    expect(world.where()).toEqual([]);
+  },
+);
 
-test.each(['1', '2'])(
-  'after an update to the tag %s, the earlier file neither undoes it nor starts the earlier image',
-  async (tag) => {
+/** Level 4 keeps only the image of an update, by rules of its own. */
+const tagsAndLevels: [string, number][] = [
+  ['1', 5],
+  ['2', 5],
+  ['1', 4],
+];
+
+test.each(tagsAndLevels)(
+  'after an update to the tag %s at level %i, the earlier file neither undoes it nor starts the earlier image',
+  async (tag, level) => {
     const jobs = { cron: { image: 'web:1' } };
-    const world = await UpdateWorld.running(shop(), { jobs });
+    const world = await UpdateWorld.running(shop(), { jobs }, level);
     world.start(2, { tag });
     await world.pass(1);
     world.run({ kind: 'job.run', name: 'cron' });
@@ -345,12 +389,12 @@ test.each(['1', '2'])(
   },
 );
 
-describe.each(['1', '2'])('after an update to the tag %s and a deletion', (tag) => {
+describe.each(tagsAndLevels)('after an update to the tag %s at level %i and a deletion', (tag, level) => {
   const deleteApp: CommandBody = { kind: 'app.delete', name: 'shop' };
   const oneByOne = ['db', 'web'].map((name): CommandBody => ({ kind: 'service.delete', name }));
 
   async function updated(services: Members): Promise<UpdateWorld> {
-    const world = await UpdateWorld.running(services);
+    const world = await UpdateWorld.running(services, {}, level);
     world.start(2, { tag, skipsTrial: true });
     expect(await world.finish()).toBe('updated');
     return world;
