@@ -47,7 +47,7 @@ import { fallbackSchema } from './services/fallback-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
 import {
-  imageIdSchema,
+  fallbackImageSchema,
   leftUpdatesSchema,
   replicaImageSchema,
   replicaPinSchema,
@@ -605,7 +605,7 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Its image, if the cluster stores it. It overrides `pin`.'),
       pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
-      fallbackImage: imageIdSchema
+      fallbackImage: fallbackImageSchema
         .optional()
         .describe('The image that it runs if its node cannot pull the tag.'),
       knownTag: taggedSchema

@@ -40,6 +40,27 @@ test('the fallback runs only if the tag cannot be pulled, and then also in place
   expect(await start()).toBe('new'); // It is a local build.
 });
 
+test('a service with data waits for the registry if the node has only another image under the tag', async () => {
+  const stored = new Map([['dns:1', 'stale']]);
+  const images = new Images({ isPodman: async () => false } as never, {} as never, {} as never, {} as never);
+  vi.spyOn(images, 'locate').mockImplementation(async (reference) =>
+    stored.has(reference) ? { reference, facts: { Id: stored.get(reference) } as ImageFacts } : undefined,
+  );
+  const pull = vi.spyOn(images, 'pull').mockResolvedValue({ message: 'no such host' });
+  async function start(id: string, fields: { readonly isRequired?: true }): Promise<string> {
+    const replica = { ...assigned(id, workload), fallbackImage: { id: 'last', digests: [], ...fields } };
+    const waiting = { assigned: replica, isWanted: () => true, note: () => {}, onProgress: () => {} };
+    return (await images.obtain(waiting, undefined)) ?? (await images.resolve(replica, undefined)).Id;
+  }
+  expect(await start('a', {})).toBe('stale');
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    expect(await start('b', { isRequired: true })).toMatch(/^no such host; it waits/);
+  stored.set('last', 'last');
+  expect(await start('c', { isRequired: true })).toBe('last');
+  pull.mockImplementation(async () => void stored.set('dns:1', 'new'));
+  expect(await start('b', { isRequired: true })).toBe('new');
+});
+
 test('a prefetch without an engine is inconclusive', async () => {
   const handlers = new Map<unknown, (body: object, signal: AbortSignal) => Promise<unknown>>();
   const make = (options: RuntimeRig['options']): ContainerRuntime => new ContainerRuntime(options, () => []);

@@ -17,7 +17,6 @@ const shop = (db: object = {}, web: object = {}): Members => ({
 
 /** Version 2 of `web` crashes. */
 async function prepared(world: UpdateWorld, ...commands: readonly CommandBody[]): Promise<UpdateWorld> {
-  world.lab.raiseLevel(5);
   for (const command of commands) expect(world.run(command)).not.toHaveProperty('code');
   await world.pass(5);
   world.nodeFault = ({ spec }) =>
@@ -118,3 +117,15 @@ test.for(['stopping', 'keeping', 'starting', 'restoring'])(
     expect([world.where(), world.versions(), world.schema]).toEqual([['db@n1', 'web@n1'], [1], 1]);
   },
 );
+
+test('an edit keeps an updated image that was created again under an agent which reports no tags', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.start();
+  expect(await world.finish()).toBe('updated');
+  const edited = applyingApp(shop({}, { env: { LEVEL: 'debug' } }));
+  for (const command of [{ kind: 'app.delete', name: 'shop' } as const, applyingApp(shop()), edited]) {
+    expect(world.run(command)).not.toHaveProperty('code');
+    await world.pass(15);
+  }
+  expect(world.running('web').map(({ spec }) => [versionOf(spec), spec.knownTag])).toEqual([[2, undefined]]);
+});

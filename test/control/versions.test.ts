@@ -81,6 +81,17 @@ describe('an edit keeps the version', () => {
     expect(world.versions()).toEqual(['1']);
   });
 
+  test.for(['0', '3'])('after another image has failed, on a node whose tag is %s', async (tag) => {
+    const world = await installed();
+    world.tagOn('n2', tag);
+    await world.moveTo('n2');
+    world.broken.add('next');
+    await edit(world, 'debug', { image: 'app:next' });
+    expect(world.starts).toContain('web:next');
+    await edit(world, 'debug');
+    expect([world.starts.at(-1), world.versions()]).toEqual(['web:1', ['1']]);
+  });
+
   test('after the undo of a tag that a user has moved', async () => {
     const world = await installed();
     world.tagOn('n1', '2');
@@ -171,6 +182,19 @@ describe('the version changes', () => {
   });
 });
 
+test.for<[string, Members, true | undefined]>([
+  ['no data', latest(), undefined],
+  ['a directory', latest({ mounts: [mount] }), true],
+  ['a database', { db: { image: 'db:db', mounts: [mount] }, ...latest() }, true],
+])(
+  'a pull for a service with %s tells the agent whether only the last image may replace it',
+  async ([, file, isRequired]) => {
+    const world = await installed(file);
+    await world.submit(pull);
+    expect(world.running('web')[0]?.spec.fallbackImage).toEqual({ id: '1', digests: ['app@1'], isRequired });
+  },
+);
+
 describe('an app that is deleted and started again with its data', () => {
   const file = latest({ mounts: [mount] });
 
@@ -241,9 +265,11 @@ describe('after a later image has failed', () => {
     'a volume': (web) => ({ web: { ...checked, ...mounting('data'), ...web } }),
     'a directory': (web) => ({ web: { ...checked, mounts: [mount], ...web } }),
     'its database': (web) => ({ db, web: { ...checked, dependsOn: ['db'], ...web } }),
-    nowhere: (web) => ({ db, web: { ...checked, ...web } }),
+    'a database that it does not name': (web) => ({ db, web: { ...checked, ...web } }),
+    nowhere: (web) => ({ cache: { image: 'db:db' }, web: { ...checked, ...web } }),
+    'a client': (web) => ({ db: { ...db, dependsOn: ['web'] }, web: { ...checked, ...web } }),
   };
-  const withData = ['a volume', 'a directory', 'its database'];
+  const withData = ['a volume', 'a directory', 'its database', 'a database that it does not name'];
   const fileOf = (layout: string, web: object): Members => present(layouts[layout], 'it is a layout')(web);
 
   async function failed(layout: string, web: object = {}, level = 5): Promise<VersionWorld> {
@@ -291,6 +317,7 @@ describe('after a later image has failed', () => {
 
   test.for<[string, string, object, number?]>([
     ['the service has no data', 'nowhere', {}],
+    ['only a member that depends on it has data', 'a client', {}],
     ['the user has asked for that', 'a volume', { rollout: { onFailure: 'revert' } }],
     ['it has never started', 'a volume', { image: 'app:missing' }],
     ['the level is 4', 'a volume', {}, 4],
@@ -333,6 +360,19 @@ describe('after a later image has failed', () => {
       expect.stringMatching(/^False DeadlineExceeded/),
       false,
     ]);
+  });
+
+  test('so does one that may have started a moved tag before its node was lost', async () => {
+    const world = await installed(fileOf('a volume', { image: 'app:latest' }));
+    world.tagOn('n1', '2');
+    const agent = world.agent.bind(world);
+    world.agent = (node) =>
+      !world.rows('web').some(({ spec }) => spec.revision === 2 && spec.held !== true) && agent(node);
+    await world.deployApp(fileOf('a volume', { image: 'app:latest', env: { LEVEL: 'debug' } }));
+    const hasLaterImage = (): true | undefined => world.lab.state.revisionsOf('web')[0]?.hasLaterImage;
+    expect(hasLaterImage()).toBeUndefined();
+    await world.pullPlug('n1');
+    expect([hasLaterImage(), isReverted(world)]).toEqual([true, false]);
   });
 
   test('an earlier replica serves on, but is barred from a restart until a user aborts the rollout', async () => {

@@ -130,7 +130,7 @@ export class Images {
         : (await this.pull(replica, workload.image ?? storedImage.config.digest))?.message;
     }
     const pin = await this.#pinOf(replica.assigned, last);
-    return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin, last);
+    return pin === undefined ? this.#obtainTag(replica, last) : this.#obtainPinned(replica, pin, last);
   }
 
   /** The id of the image that has the name `image` on this node, or an empty string. */
@@ -228,7 +228,7 @@ export class Images {
     }
     const { image } = assigned.workload;
     replica.note(`no registry has the pinned image ${imageText(pin)}: it runs ${image} of this node`);
-    return this.#obtainTag(replica);
+    return this.#obtainTag(replica, last);
   }
 
   /**
@@ -243,7 +243,7 @@ export class Images {
     return digest === undefined || (await this.pull(replica, digest))?.isNotServed === true;
   }
 
-  async #obtainTag(replica: Waiting): Promise<string | undefined> {
+  async #obtainTag(replica: Waiting, last: ImageId | undefined): Promise<string | undefined> {
     const { assignmentId, workload, pullsImage } = replica.assigned;
     const { image = '', container } = workload;
     const found = await this.locate(image);
@@ -256,13 +256,24 @@ export class Images {
     for (const [id, { atMs }] of this.#lastPulls)
       if (performance.now() - atMs >= agentLimits.imageRepullMs) this.#lastPulls.delete(id);
     if (isHere && this.#lastPulls.has(assignmentId)) return undefined;
-    const { message: failure, isNotServed } = (await this.pull(replica, image)) ?? {};
+    return this.#pullTag(replica, last, isHere);
+  }
+
+  /** If the pull fails, the replica starts with its fallback, or else with the tag that the node has (`isHere`). */
+  async #pullTag(replica: Waiting, last: ImageId | undefined, isHere: boolean): Promise<string | undefined> {
+    const { assigned } = replica;
+    const { assignmentId, workload, fallbackImage } = assigned;
+    const { message: failure, isNotServed } = (await this.pull(replica, workload.image ?? '')) ?? {};
+    if (!replica.isWanted()) return failure;
     // An image that the registry does not serve is a local build, which the user may have replaced.
     const isUnanswered = failure !== undefined && isNotServed !== true;
-    if (replica.isWanted()) this.#lastPulls.set(assignmentId, { atMs: performance.now(), isUnanswered });
-    if (failure === undefined || !replica.isWanted()) return failure;
-    if (!isHere && (await this.#findFallback(replica.assigned)) === undefined) return failure;
-    replica.note(`${failure}; it starts with the one that this node has`);
+    if (failure !== undefined && (await this.#findFallback(assigned, last)) === undefined) {
+      if (!isHere) return failure;
+      if (isUnanswered && fallbackImage?.isRequired === true)
+        return `${failure}; it waits, because this node lacks ${imageText(fallbackImage)}, which ran last, and its own tag may be older than the data`;
+    }
+    this.#lastPulls.set(assignmentId, { atMs: performance.now(), isUnanswered });
+    if (failure !== undefined) replica.note(`${failure}; it starts with the one that this node has`);
     return undefined;
   }
 

@@ -29,6 +29,14 @@ export const replicaPinSchema = z.strictObject({
     ),
 });
 
+export const fallbackImageSchema = z.strictObject({
+  ...imageIdSchema.shape,
+  isRequired: z
+    .literal(true)
+    .optional()
+    .describe('The service has data. If the node lacks this image, it waits instead of running its own tag.'),
+});
+
 /** The id of the image that has a tag on a node. Empty if none has. */
 export const taggedSchema = z.string().max(160);
 

@@ -44,7 +44,8 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const unrecorded = revisions.filter(
     (one) => one.revision > row.revision && (one.level ?? 0) < 4 && !repeats(one, row),
   );
-  const hasNewerDependency = row.hasLaterImage === true && dataDependenciesOf(row.spec, rows).length > 0;
+  const hasNewerDependency =
+    row.hasLaterImage === true && dataDependenciesOf(row.service, row.spec, rows).length > 0;
   return {
     service: earlier,
     isRepeated: repeats(current, row),

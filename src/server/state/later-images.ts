@@ -1,6 +1,7 @@
 // Finds out whether a later image has run on the data of a service, and may have migrated it. Apply and the controllers share it.
 //
-// The data of a service is what it mounts. In an app, it is also that of the members that it depends on, such as its database.
+// The data of a service is what it mounts. In an app, it is also that of the other members, such as its database.
+// Many Compose files have no `depends_on`, and the address may be in a secret or a default of the image.
 
 import { appNameOf } from '../../model/apps.ts';
 import type { Assignment, Service, ServiceSpec, Workload } from '../../model/objects.ts';
@@ -45,31 +46,30 @@ export const writesOwnData = (row: RevisionRow, replica: Assignment): boolean =>
   writesDataOf(row, replica) ||
   (replica.status.data !== undefined && keptVolumesOf(row.spec, replica.status.data).length > 0);
 
-/** The names of the members with data that `spec` depends on, directly or through steps. */
+/** The names of the other members whose data the service or job `name` may change: all but steps, and those that depend on it. */
 export function dataDependenciesOf(
-  { app, dependsOn }: Pick<ServiceSpec, 'app' | 'dependsOn'>,
+  name: string,
+  { app }: Pick<ServiceSpec, 'app'>,
   rows: Rows,
 ): readonly string[] {
-  const names = new Set(app === undefined ? [] : dependsOn);
-  const found: string[] = [];
-  for (const name of names) {
-    const member = rows.get('service', name);
-    if (member === undefined || member.spec.app !== app) continue;
-    if (isStep(member.spec)) for (const next of member.spec.dependsOn ?? []) names.add(next);
-    else if (hasData(member)) found.push(name);
-  }
-  return found;
+  return (app === undefined ? [] : rows.membersOf(app))
+    .filter((one) => hasData(one) && !isStep(one.spec) && one.spec.dependsOn?.includes(name) !== true)
+    .map(({ metadata }) => metadata.name)
+    .filter((other) => other !== name);
 }
 
-const hasData = ({ spec, status }: Service): boolean =>
+export const hasData = ({ spec, status }: Service): boolean =>
   volumeNamesOf(spec).some((name) => writesVolume(spec, name)) ||
   dataMountsOf(spec).length + sharedMountsOf(spec).length > 0 ||
   status.bindings?.some((one) => usesData(spec, one)) === true;
 
 /** Whether `replica` runs another image than the revision `row`, or may. A process has no image. */
-export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment): boolean {
+export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment, rows: Rows): boolean {
   const { workload, storedImage } = spec;
   if (workload.image === undefined) return false;
+  // It may have started a tag that a user has moved, and its node cannot report that.
+  const mayFollowTag = status.image === undefined && spec.knownTag !== undefined;
+  if (mayFollowTag && rows.get('node', spec.node)?.status.state !== 'ready') return true;
   const image = status.image ?? spec.pin;
   if (image !== undefined && row.image !== undefined) return !isSameImage(row.image, image);
   if (workload.image !== (builtImageName(row.spec) ?? row.spec.image)) return true;
@@ -85,8 +85,9 @@ export function migratesOwnData(good: RevisionRow, replica: Assignment, rows: Ro
   const { service, serviceUid, revision } = replica.spec;
   const own = rows.revisionsOf(service).find((row) => row.revision === revision);
   if (serviceUid !== good.serviceUid || revision <= good.revision) return false;
-  if ((own !== undefined && originOf(own) < originOf(good)) || !runsOtherImage(good, replica)) return false;
-  return writesOwnData(good, replica) || dataDependenciesOf(good.spec, rows).length > 0;
+  if ((own !== undefined && originOf(own) < originOf(good)) || !runsOtherImage(good, replica, rows))
+    return false;
+  return writesOwnData(good, replica) || dataDependenciesOf(service, good.spec, rows).length > 0;
 }
 
 /**

@@ -11,7 +11,9 @@ import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
 import { hasImageOn, prefetchedLevel } from '../../../model/services/prefetched.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
+import { isGood } from '../../../model/services/revert.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
+import { dataDependenciesOf, hasData } from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
 import { pinOrTag } from './moved-tags.ts';
 
@@ -79,7 +81,8 @@ export function pinForNew(
   if (row === undefined) return {};
   const plain = pinFor(row, node);
   if (plain.pin !== undefined) return pinOrTag(overlay, row, { node, pin: plain.pin });
-  if (row.image === undefined) return { ...plain, ...imageBeforePull(overlay, row) };
+  if (row.image === undefined)
+    return { ...plain, ...fallbackTo(overlay, service, imageBeforePull(overlay, row)) };
   if (!hasFallback(overlay, row)) return plain;
   const { id, digests, nodes } = row.image;
   const isAway = (name: string): boolean => {
@@ -91,15 +94,35 @@ export function pinForNew(
   const isFailover = followsVolumes || Object.keys(nodes).some(isAway);
   return isFailover && hasImageOn(service, node, row.image)
     ? { pin: { id, digests } }
-    : { fallbackImage: { id, digests } };
+    : fallbackTo(overlay, service, row.image);
+}
+
+/** The tag on a node may be older than the data, so a service with data waits for `image` or for its registry. */
+function fallbackTo(
+  overlay: Overlay,
+  service: Service,
+  image: ImageId | undefined,
+): Pick<Assignment['spec'], 'fallbackImage'> {
+  if (image === undefined) return {};
+  const isRequired =
+    hasData(service) || dataDependenciesOf(service.metadata.name, service.spec, overlay).length > 0;
+  return { fallbackImage: { id: image.id, digests: image.digests, ...(isRequired && { isRequired }) } };
 }
 
 /** If the pull of `row` fails, the service keeps its image. The tag on its node may be an earlier one. */
-function imageBeforePull(overlay: Overlay, row: RevisionRow): Pick<Assignment['spec'], 'fallbackImage'> {
-  if (overlay.level < versionLevel || (row.pullsImage !== true && !pullsAlways(row))) return {};
-  const { spec, image } = overlay.revisionsOf(row.service).findLast((one) => one.image !== undefined) ?? {};
-  const isUsable = image !== undefined && image.digests.length > 0 && spec?.image === row.spec.image;
-  return isUsable ? { fallbackImage: { id: image.id, digests: image.digests } } : {};
+function imageBeforePull(overlay: Overlay, row: RevisionRow): ImageId | undefined {
+  if (overlay.level < versionLevel || (row.pullsImage !== true && !pullsAlways(row))) return undefined;
+  const { image } =
+    sinceLastGood(overlay.revisionsOf(row.service)).findLast(
+      (one) => one.image !== undefined && one.spec.image === row.spec.image,
+    ) ?? {};
+  return image?.digests.length === 0 ? undefined : image;
+}
+
+/** The last good revision with an image, and all later ones. A user who gives up a failed image returns to the name in one of them. */
+export function sinceLastGood(rows: readonly RevisionRow[]): readonly RevisionRow[] {
+  const position = rows.findLastIndex((row) => isGood(row) && row.image !== undefined);
+  return rows.slice(Math.max(position, 0));
 }
 
 /** I3. Its replicas may start again while the next revision has moved the tag. */

@@ -9,7 +9,7 @@ import { fullImageName } from '../../../model/services/image-name.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
-import { provenImageOf, pullsAlways } from './image-pin.ts';
+import { provenImageOf, pullsAlways, sinceLastGood } from './image-pin.ts';
 import { withKnownTags } from './moved-tags.ts';
 import { findPushed } from './stored-images.ts';
 
@@ -25,16 +25,16 @@ export interface InheritedImage {
 export function imageForEdit(overlay: Overlay, name: string, spec: ServiceSpec): InheritedImage {
   const rows = overlay.revisionsOf(name);
   if (overlay.level < versionLevel) return imageForEditAtLevel4(rows.at(-1), spec);
-  if (spec.image === undefined || pullsAlways({ spec }) || findPushed(overlay, spec.image) !== undefined)
-    return {};
+  const { image } = spec;
+  if (image === undefined || pullsAlways({ spec }) || findPushed(overlay, image) !== undefined) return {};
+  const recent = sinceLastGood(rows);
   // A revision without an image has not run, such as one with a mistyped tag.
-  const known = rows.findLast(({ image }) => image !== undefined);
-  const awaitsPull = rows.some(
-    (row) =>
-      row.revision > (known?.revision ?? 0) && row.pullsImage === true && row.spec.image === spec.image,
+  const known = recent.findLast((row) => row.image !== undefined && namesImageOf(row, image));
+  const awaitsPull = recent.some(
+    (row) => row.revision > (known?.revision ?? 0) && row.pullsImage === true && row.spec.image === image,
   );
   if (awaitsPull) return { pullsImage: true };
-  if (known === undefined || known.pushed !== undefined || !namesImageOf(known, spec.image)) return {};
+  if (known === undefined || known.pushed !== undefined) return {};
   return { image: withKnownTags(known), followsTag: true };
 }
 

@@ -2,7 +2,6 @@
 // of the service, or a member of its app that is part of the same update and writes to the same data. From level 5 on, it
 // also records whether that version had another image (../later-images.ts).
 
-import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
@@ -80,16 +79,17 @@ function isPartOfChange(overlay: Overlay, good: RevisionRow, replica: Assignment
   const changes = overlay
     .revisionsOf(good.service)
     .filter((row) => originOf(row) > good.revision && changesImage(good, row));
-  if (changes.some(({ spec }) => spec.image === workload.image) && runsOtherImage(good, replica)) return true;
+  if (changes.some(({ spec }) => spec.image === workload.image) && runsOtherImage(good, replica, overlay))
+    return true;
   return isStep(workload) && changes.some(({ index }) => firstIndexOf(overlay, replica) >= index);
 }
 
 function sharesDataWith(overlay: Overlay, good: RevisionRow, replica: Assignment): boolean {
-  const { service: name } = replica.spec;
-  const { spec = {} } = overlay.get('service', name) ?? overlay.get('job', jobNameOf(name) ?? '') ?? {};
-  const reached = new Set([name, ...dataDependenciesOf(spec, overlay)]);
+  const { service: name, workload } = replica.spec;
+  const reached = new Set([name, ...dataDependenciesOf(name, workload, overlay)]);
   return (
-    writesDataOf(good, replica) || dataDependenciesOf(good.spec, overlay).some((one) => reached.has(one))
+    writesDataOf(good, replica) ||
+    dataDependenciesOf(good.service, good.spec, overlay).some((one) => reached.has(one))
   );
 }
 

@@ -17,8 +17,9 @@ import { same } from '../same.ts';
 
 /** The pin of `row`. Earlier releases recorded no tags, but a revision that has run on only one node has resolved the tag there. */
 export function withKnownTags({ image, updatedFrom }: RevisionRow): RevisionPin | undefined {
-  if (image === undefined || image.tags !== undefined || updatedFrom !== undefined) return image;
-  return Object.keys(image.nodes).length === 1 ? { ...image, tags: image.nodes } : image;
+  if (image === undefined || image.tags !== undefined) return image;
+  const hasResolvedTag = updatedFrom === undefined && Object.keys(image.nodes).length === 1;
+  return { ...image, tags: hasResolvedTag ? image.nodes : {} };
 }
 
 /** The pin of `row` for an undo, which overrides what users have done to the tag until now. */
@@ -54,9 +55,12 @@ export function recordTag(overlay: Overlay, replica: Assignment, { image, tagged
     : found.image;
   // A restart keeps the earlier record, so that the next edit still finds that the tag has moved.
   const known = mayFollow ? undefined : knownTagOn(spec.node, pin);
+  // An earlier agent reports no tag. If it was given the image, `withKnownTags` must not take that for its tag.
+  const wasGiven = spec.pin !== undefined && spec.pin.hasRunHere !== true;
+  const unreported = pin.tags ?? (wasGiven ? {} : undefined);
   const tags =
     tagged === undefined
-      ? undefined
+      ? unreported
       : { ...tagsOfOthers(overlay, replica, pin), [spec.node]: known ?? tagged };
   const recorded = { ...row, image: { ...pin, ...(tags !== undefined && { tags }) } };
   if (!same(found, recorded)) overlay.putRevision(recorded);

@@ -122,5 +122,5 @@ function imageOfRecord(
   if (overlay.level < versionLevel) return { name, image, updatedFrom: spec.image };
   const updatedFrom = from === name ? undefined : spec.image;
   const isPinned = image !== undefined && sharesImage(overlay, spec);
-  return { name, updatedFrom, ...(isPinned && { image, followsTag: true }) };
+  return { name, updatedFrom, ...(isPinned && { image: { tags: {}, ...image }, followsTag: true }) };
 }
