@@ -71,6 +71,24 @@ describe('on a cordoned node', () => {
     },
   );
 
+  test('a service with a directory is updated while its node is drained', async () => {
+    const world = await running({ web: { image: 'web:1', mounts: [mount] } }, { together: false });
+    world.readiness = ({ metadata }) => world.lab.time - Date.parse(metadata.createdAt) > 20_000;
+    await world.pass(30);
+    world.run({ kind: 'node.drain', name: 'n1' });
+    world.start(2, { skipsTrial: true });
+    expect([await world.finish(), world.where()]).toEqual(['updated', ['web@n1']]);
+  });
+
+  test('an update that has failed does not exempt its app from a later cordon', async () => {
+    const world = await running({ web: { image: 'web:1', mounts: [mount] } });
+    crashVersion2(world);
+    world.start(2, { skipsTrial: true });
+    expect(await world.finish()).toBe('failed');
+    world.run(cordon);
+    expect(world.lab.service('web').status.resumesOn).toBeUndefined();
+  });
+
   test('a drain that begins in an update says that it waits, and then moves the app', async () => {
     const world = await runningShop();
     world.start();
@@ -125,6 +143,29 @@ describe('an apply during an undo', () => {
     expect(world.run(applyingApp(shop(change)))).not.toMatchObject({
       changes: expect.arrayContaining([expect.objectContaining({ action: 'updated' })]),
     });
+  });
+
+  test('does not keep the settings that the undo takes back', async () => {
+    const world = await runningShop();
+    const revision = world.lab.state.revisionsOf('web').at(-1)?.index ?? 0;
+    world.start();
+    await world.finish();
+    world.run(applyingApp(shop({ env: { BAD: '1' } })));
+    await world.pass(10);
+    expect(world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision }).kind).toBe('done');
+    world.run(applyingApp(shop({ env: { BAD: '1', A: '1' } })));
+    expect([await world.finish(), world.lab.service('web').spec.env]).toEqual(['undone', { A: '1' }]);
+  });
+
+  test('that names the earlier tag gets the digest that goes with the data', async () => {
+    const world = await runningShop();
+    const { index: revision = 0, image } = world.lab.state.revisionsOf('web').at(-1) ?? {};
+    world.start(2, { tag: '2' });
+    await world.finish();
+    expect(world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision }).kind).toBe('done');
+    for (const tag of ['web:3', 'web:1']) world.run(applyingApp(shop({ image: tag })));
+    await untilStep(world, 'undo', 'starting');
+    expect(world.lab.state.revisionsOf('web').at(-1)?.image?.id).toBe(present(image, 'it was pinned').id);
   });
 
   test('starts a new service only afterwards, and with the earlier image', async () => {
@@ -206,6 +247,13 @@ describe('the jobs of a stopped app', () => {
     });
   });
 
+  test('include one that is added later', async () => {
+    const world = await stopped();
+    world.run(applyingApp(shop(), { jobs: { ...jobs, added: jobs.cron } }));
+    await world.pass(200, 20_000);
+    expect(world.lab.state.runsOf('added')).toEqual([]);
+  });
+
   test('still run on request', async () => {
     const world = await stopped();
     world.run({ kind: 'job.run', name: 'manual' });
@@ -215,6 +263,13 @@ describe('the jobs of a stopped app', () => {
 
   test.each<[string, CommandBody[]]>([
     ['the app', [{ kind: 'app.start', name: 'shop' }]],
+    [
+      'the deletion of its last stopped service',
+      [
+        { kind: 'service.start', name: 'db' },
+        { kind: 'service.delete', name: 'web' },
+      ],
+    ],
     ['its last service', ['db', 'web'].map((name) => ({ kind: 'service.start', name }))],
   ])('start with %s, and have missed no ticks', async (_case, commands) => {
     const world = await stopped();
