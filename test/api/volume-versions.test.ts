@@ -108,8 +108,7 @@ test.each([
     propose: async (_term, body) => ({ result: world.run(body) }),
     onError: (error) => world.errors.push(error),
   });
-  const awaiting = (): readonly string[] | undefined =>
-    ordersByNode(world.facts).get('n1')?.groups[0]?.awaitingVersion;
+  const awaiting = (): readonly string[] | undefined => ordersByNode(world.facts).get('n3')?.awaitingVersion;
   restoreState();
   await world.pass(3);
   expect(awaiting()).toEqual(['db']);

@@ -2,7 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
-import { describeGroup, membersOfVersion } from '../../src/features/volumes/versions/describe.ts';
+import { membersOfVersion } from '../../src/features/volumes/control/version-members.ts';
+import { describeGroup } from '../../src/features/volumes/versions/describe.ts';
 import { versionComparer } from '../../src/features/volumes/versions/differences.ts';
 import { planVersion } from '../../src/features/volumes/versions/restore-plan.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -183,7 +184,7 @@ test('only an admin restores a version that was privileged', async () => {
 });
 
 test.each([
-  ['has no privileges', { container: { privileged: true } }],
+  ['has no such revision', { container: { privileged: true } }],
   ['uses the secret "other"', { secrets: { env: { KEY: '${secrets.other}' } } }],
   ['holds NUL', {}, { mode: '\0' }],
 ])(
@@ -200,6 +201,20 @@ test.each([
     expect(world.run(command)).toMatchObject({ kind: 'refused', message: expect.stringContaining(message) });
   },
 );
+
+test('a version that a developer may have chosen does not get the directories of the current one', async () => {
+  const { world, record } = await updated();
+  const mounts = [
+    { volume: 'data', target: '/data' },
+    { source: '/etc', target: '/host' },
+  ];
+  await world.deployApp(shop(2, { mounts }));
+  const privileged = recordOf(world);
+  expect(world.run(restoring(world, forged(record, { image: 'db:3' })))).toMatchObject({ kind: 'refused' });
+  const escalated = forged(privileged, { container: { privileged: true } });
+  expect(world.run(restoring(world, escalated))).toMatchObject({ kind: 'refused' });
+  expect(world.run(restoring(world, forged(privileged, { image: 'db:3' })))).toEqual({ kind: 'done' });
+});
 
 test('a record gives no other mounts, and one that no manifest could have is refused', async () => {
   const { world, record } = await updated();

@@ -12,9 +12,9 @@ interface Needs {
 }
 
 export const versionModule: AgentModule<Needs, VersionRecorder> = (host, { reconciler }) => {
-  const { on, serve, nodeId, records, log } = host;
+  const { on, serve, records, log } = host;
   const { versions } = reconciler.layout;
-  const recorder = new VersionRecorder({ host: reconciler, nodeId, records, log });
+  const recorder = new VersionRecorder({ host: reconciler, records, log });
   reconciler.extend(recorder);
   on('versions.current', (message) => recorder.onDescription(message));
   const summaryOfId = (id: string): (readonly [string, MemberSummary[]])[] => {

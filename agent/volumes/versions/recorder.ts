@@ -25,7 +25,6 @@ const pruneMs = 3_600_000;
 
 interface Options {
   readonly host: Pick<VolumeHost, 'layout' | 'orders'> & { readonly directories: VolumeDirectories };
-  readonly nodeId: string;
   readonly records: Pick<Records, 'hasStarted'>;
   readonly log: Log;
 }
@@ -82,10 +81,7 @@ export class VersionRecorder implements VolumeExtension {
   }
 
   #awaitsCheck({ service }: Assigned): boolean {
-    const { host, nodeId } = this.#options;
-    return host
-      .orders()
-      .groups.some(({ owner, awaitingVersion }) => owner === nodeId && awaitingVersion?.includes(service));
+    return this.#options.host.orders().awaitingVersion?.includes(service) === true;
   }
 
   async #startAfterCheck({ replica: { assigned }, isWanted }: Launch): Promise<void> {

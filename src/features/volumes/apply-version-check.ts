@@ -1,10 +1,12 @@
 // Applies what the leader has found about the version of data that has survived a restore of the cluster (versions/survivors.ts).
 
+import { appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
-import { isAttempt } from '../../model/jobs/jobs.ts';
+import { isAttempt, jobNameOf } from '../../model/jobs/jobs.ts';
 import { awaitsVersionCheck } from '../../model/volumes/inheritance.ts';
 import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
+import { stopJobs } from '../../server/state/apply/job-stop.ts';
 import { stopService } from '../../server/state/apply/stopping.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -28,10 +30,12 @@ export function checkVersion(overlay: Overlay, command: CommandOf<'volume.checkV
     return stale('the volumes or their services have changed');
   for (const volume of volumes)
     overlay.put('volume', { ...volume, status: { ...volume.status, versionCheckedIn: overlay.clusterId } });
-  const problem = command.problem ?? problemWithVersion(overlay, changes);
+  const problem = command.problem ?? problemWithVersion(overlay, changes, 'leader');
   if (problem !== undefined) {
     for (const name of waiting)
       if (overlay.get('service', name) !== undefined) stopService(overlay, { kind: 'service.stop', name });
+    for (const job of waiting.flatMap((name) => overlay.get('job', jobNameOf(name) ?? '') ?? []))
+      stopJobs(overlay, appNameOf(job));
     stopReplicas(overlay, waiting);
     const outcome =
       waiting.length === 0

@@ -95,25 +95,38 @@ export function isOutdated(change: VersionChange, rows: Rows): boolean {
 export function obstacleToVersion(overlay: Overlay, changes: readonly VersionChange[]): string | undefined {
   const outdated = changes.find((one) => isOutdated(one, overlay));
   if (outdated !== undefined) return `${outdated.name} was changed meanwhile`;
-  const problem = problemWithVersion(overlay, changes);
+  const problem = problemWithVersion(overlay, changes, 'user');
   const member = changes[0] && memberOf(changes[0], overlay);
   return problem && member && `${problem}: ${restoreWithoutVersion(appNameOf(member))}`;
 }
 
+/** A user has asked for a restore, and seen its differences. The leader acts on its own after a restore of the cluster. */
+type Initiator = 'user' | 'leader';
+
 /** Why the version cannot run. It changes nothing. */
-export function problemWithVersion(overlay: Overlay, changes: readonly VersionChange[]): string | undefined {
+export function problemWithVersion(
+  overlay: Overlay,
+  changes: readonly VersionChange[],
+  initiator: Initiator,
+): string | undefined {
   for (const change of changes) {
     const member = memberOf(change, overlay);
     const cause =
       member &&
-      (obstacleInTrust(member, change, new Privileges(overlay)) ?? obstacleToRun(overlay, member, change));
+      (obstacleInTrust(member, change, new Privileges(overlay), initiator) ??
+        obstacleToRun(overlay, member, change));
     if (cause !== undefined) return cannotRun(change.name, cause);
   }
   return undefined;
 }
 
 /** A node or a repository may have forged the record. So for no role does it grant what the cluster has not granted the app before. */
-function obstacleInTrust(member: Owner, change: VersionChange, privileges: Privileges): string | undefined {
+function obstacleInTrust(
+  member: Owner,
+  change: VersionChange,
+  privileges: Privileges,
+  initiator: Initiator,
+): string | undefined {
   const { rows } = privileges;
   const revisionsOf = ({ kind, metadata }: Owner): readonly RevisionRow[] =>
     kind === 'Service' ? rows.revisionsOf(metadata.name) : [];
@@ -133,11 +146,23 @@ function obstacleInTrust(member: Owner, change: VersionChange, privileges: Privi
   if (privilege === undefined) return undefined;
   if (change.pushed?.some(({ byDeveloper }) => byDeveloper === true) === true)
     return 'it is privileged, and a developer has pushed its image';
-  const wasAccepted = revisionsOf(member).some(({ spec }) => same(programOf(spec), programOf(after.spec)));
-  return wasAccepted || privileges.of(member) !== undefined
-    ? undefined
-    : `it ${renderReason(privilege)}, and the current one has no privileges`;
+  if (revisionsOf(member).some((row) => isVersionOf(row, change, rows))) return undefined;
+  // Directories and devices come from the state, so the record's program would get them even if a developer had chosen it.
+  const keepsPrivileges =
+    initiator === 'user' &&
+    change.wasPrivileged === true &&
+    privileges.of(member) !== undefined &&
+    same(member.spec.container, after.spec.container);
+  return keepsPrivileges ? undefined : `it ${renderReason(privilege)}, and the cluster has no such revision`;
 }
+
+/** Whether the revision `row` has exactly the program, the image and the settings of `change`. */
+const isVersionOf = (row: RevisionRow, { program, image, kept }: VersionChange, rows: Rows): boolean =>
+  same(programOf(row.spec), program) &&
+  same([row.image?.id, row.image?.digests], [image?.id, image?.digests]) &&
+  Object.entries(kept?.settings ?? {}).every(
+    ([name, text]) => text === (keptSetting(row.kept, name) ?? rows.get('setting', name)?.spec.data),
+  );
 
 function obstacleToRun(overlay: Overlay, member: Owner, change: VersionChange): string | undefined {
   if (member.kind === 'Job')

@@ -1,10 +1,9 @@
 // What a restore changes besides the data, to give an app the version that has run on it. Loads without zod.
 
 import type { Commit } from '../commit.ts';
-import type { ServiceSpec, Volume } from '../objects.ts';
-import type { KeptValues } from '../records.ts';
 import type { ImageId } from '../services/image-pin.ts';
 import type { ImageVariant } from '../services/stored-image.ts';
+import type { VolumeOperation } from './status-schema.ts';
 
 /** The leader has validated it like a manifest. */
 export type VersionChange = {
@@ -13,16 +12,24 @@ export type VersionChange = {
   /** The revision of the service, or the generation of the job, that it replaces. */
   readonly replaces: number;
   /** Takes the place of all `programFields` of the spec (versions.ts). */
-  readonly program: Partial<ServiceSpec>;
+  readonly program: Readonly<Record<string, unknown>>;
   readonly image?: ImageId;
   readonly pushed?: readonly ImageVariant[];
-  readonly kept?: KeptValues;
+  /** As in the row of a revision. */
+  readonly kept?: {
+    readonly settings?: Readonly<Record<string, string>>;
+    readonly secrets?: Readonly<Record<string, { readonly version: string; readonly bytes: number }>>;
+  };
   readonly updatedFrom?: string;
   readonly commit?: Commit;
+  /** As in its record. */
+  readonly wasPrivileged?: true;
 };
 
 /** Those of the operation of `volumes`. Only one of its volumes has them. */
-export const versionChangesOf = (volumes: readonly Volume[]): readonly VersionChange[] =>
+export const versionChangesOf = (
+  volumes: readonly { readonly status: { readonly operation?: VolumeOperation | undefined } }[],
+): readonly VersionChange[] =>
   // The schema of a volume leaves these fields open, because that of a service would make a cycle of imports.
   volumes.flatMap(({ status }) => (status.operation?.version?.changes ?? []) as readonly VersionChange[]);
 

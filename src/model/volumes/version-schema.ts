@@ -36,6 +36,8 @@ export const recordedMemberSchema = z.object({
   /** The image that its manifest names, if an update has chosen another. */
   updatedFrom: z.string().max(512).optional(),
   commit: commitSchema.optional(),
+  /** It was privileged, so only an admin can have chosen this version. */
+  wasPrivileged: z.literal(true).optional(),
   /** The texts of the settings that it uses. */
   settings: z.record(z.string(), z.string()).optional(),
   /** The ids of the versions of its secrets. */

@@ -64,8 +64,6 @@ const groupOrderSchema = z.strictObject({
   verifyTasks: z.array(z.string()).optional(),
   /** The holders that can keep a generation before a rollout. Always present at level 4, which permits its formats on the disk. */
   keepers: z.array(z.string()).optional(),
-  /** Level 5. After a restore of the cluster, the owner starts none of these services and jobs until the leader has checked their version. */
-  awaitingVersion: z.array(z.string()).optional(),
 });
 
 /** A copy that the owner's data may not descend from (src/model/volumes/lineage.ts). */
@@ -117,6 +115,8 @@ export const volumeOrdersShape = {
   endangered: z.array(z.string()).optional(),
   /** Level 5. The kept data that another node must have, too. Not saved with the orders. Absent: none. */
   keptTransfers: z.array(keptTransferSchema).optional(),
+  /** Level 5. After a restore of the cluster, no node starts these services and jobs until the leader has checked their version. */
+  awaitingVersion: z.array(z.string()).optional(),
   /** Absent: none. */
   restic: backupOrdersSchema.optional(),
 };

@@ -41,14 +41,20 @@ export class VolumeRecoverCommand extends ClientCommand {
         .filter((one) => one.status.lost !== true && !isExpendable(one))
         .map(({ metadata }) => metadata.name),
     );
+    const failed = new Set<string>();
     for (const { volume, backup } of await this.#newestFirst(volumes)) {
       const name = objectName('volume', volume.metadata.name);
       const isFirstOfGroup = volume.status.groupedWith?.some((one) => present.has(one)) !== true;
+      const blocker = volume.status.groupedWith?.find((one) => failed.has(one));
       try {
+        // Its earlier version would start on the data of the other one, once that is restored.
+        if (blocker !== undefined && isFirstOfGroup)
+          throw new OrionError('CONFLICT', `${blocker} of its group has to be restored first`);
         const { status } = await this.#restore(volume, isFirstOfGroup && backup?.version !== undefined);
         present.add(volume.metadata.name);
         this.print(`${name} restored on ${status.node}\n`);
       } catch (error) {
+        if (volume.spec.backup !== undefined) failed.add(volume.metadata.name);
         this.exitCode = exitFailed;
         this.say(`${name} was not restored: ${messageOf(error)}`);
       }

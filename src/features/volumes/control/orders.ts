@@ -17,7 +17,6 @@ import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { withField } from '../../../server/state/with-field.ts';
-import { membersOfVersion } from '../versions/describe.ts';
 import {
   volumeEpoch,
   hasCurrentCopy,
@@ -34,10 +33,11 @@ import { keepersOf } from './keepers.ts';
 import { keptTransfersOf } from './kept-transfers.ts';
 import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
+import { membersOfVersion } from './version-members.ts';
 
 export type CopyOrders = Pick<
   VolumeOrders,
-  'groups' | 'discard' | 'endangered' | 'disks' | 'devices' | 'keptTransfers'
+  'groups' | 'discard' | 'endangered' | 'disks' | 'devices' | 'awaitingVersion' | 'keptTransfers'
 >;
 
 /** By node. Nodes without orders are absent. */
@@ -53,7 +53,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   for (const { metadata, spec } of facts.view.nodes.values())
     if (spec.disks !== undefined && hasLevel4(metadata.name)) of(metadata.name).disks = [...spec.disks];
   for (const group of [...groupsIn(facts.view), ...beingFilled(facts)]) {
-    const order = { ...orderOf(group, facts), ...awaitingVersionOf(group, facts) };
+    const order = orderOf(group, facts);
     const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
     for (const node of concerned)
@@ -93,14 +93,17 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   }
   for (const transfer of keptTransfersOf(facts))
     for (const node of [transfer.from, transfer.to]) (of(node).keptTransfers ??= []).push(transfer);
+  const awaiting = awaitingVersion(facts);
+  for (const node of awaiting.length === 0 ? [] : facts.view.nodes.values())
+    if (agentSupports(node, 'level5')) of(node.metadata.name).awaitingVersion = awaiting;
   return orders;
 }
 
-function awaitingVersionOf(group: VolumeGroup, { view }: VolumeFacts): Pick<GroupOrder, 'awaitingVersion'> {
-  if (!group.volumes.some((one) => awaitsVersionCheck(one, view))) return {};
-  if (!agentSupports(view.nodes.get(group.node), 'level5')) return {};
-  return { awaitingVersion: membersOfVersion(group, rowsOf(view)).map(serviceNameOfMember) };
-}
+/** A member that mounts nothing may run on any node. */
+const awaitingVersion = ({ view }: VolumeFacts): string[] =>
+  groupsIn(view)
+    .filter(({ volumes }) => volumes.some((one) => awaitsVersionCheck(one, view)))
+    .flatMap((group) => membersOfVersion(group, rowsOf(view)).map(serviceNameOfMember));
 
 function isEndangered(name: string, { view, states }: VolumeFacts): boolean {
   const volume = view.table('volume').get(name);

@@ -1,6 +1,6 @@
 // Describes what runs on a group of volumes now, in the form of a record (src/model/volumes/version-schema.ts). Pure.
 
-import { type AppMember, appNameOf, serviceNameOfMember } from '../../../model/apps.ts';
+import { type AppMember, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Assignment, Job, Service } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { keptSecret, keptSetting } from '../../../model/services/kept-values.ts';
@@ -9,20 +9,10 @@ import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { RecordedMember } from '../../../model/volumes/version-schema.ts';
 import { programOf, recordTextOf } from '../../../model/volumes/versions.ts';
 import type { GroupVersion } from '../../../protocol/agent/versions.ts';
+import { Privileges } from '../../../server/state/privileged.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 import { withField } from '../../../server/state/with-field.ts';
-
-/**
- * The services and jobs that make up the version of a group: its users, and the members of their apps that mount no volume. Those may
- * reach the data over the network, as a server migrates its database.
- */
-export function membersOfVersion({ users }: Pick<VolumeGroup, 'users'>, rows: Rows): readonly AppMember[] {
-  const names = new Set(users.map(({ metadata }) => metadata.name));
-  const all = [...rows.all('service'), ...rows.all('job')];
-  const isUser = (one: AppMember): boolean => names.has(serviceNameOfMember(one));
-  const apps = new Set(all.filter(isUser).map(appNameOf));
-  return all.filter((one) => isUser(one) || (one.spec.volumes === undefined && apps.has(appNameOf(one))));
-}
+import { membersOfVersion } from '../control/version-members.ts';
 
 export function describeMember(member: AppMember, rows: Rows): RecordedMember {
   const { spec } = member;
@@ -71,13 +61,18 @@ export function describeGroup(group: VolumeGroup, rows: Rows): GroupVersion {
   const services = all.filter((one) => one.kind === 'Service');
   const started = services.filter((one) => hasStarted(one, rows));
   const isRolledOut = started.length > 0 && services.every((one) => started.includes(one) || isIdle(one));
+  const privileges = Privileges.ifSecure(rows);
+  const describe = (member: AppMember): RecordedMember => ({
+    ...describeMember(member, rows),
+    ...(privileges.of(member) !== undefined && { wasPrivileged: true }),
+  });
   const ofService = (service: Service): GroupVersion['members'][number] => ({
-    member: withSettledImage(describeMember(service, rows), rows),
+    member: withSettledImage(describe(service), rows),
     revision: service.status.revision,
     hasStarted: started.includes(service),
   });
   const ofJob = (job: Job): GroupVersion['members'][number] => ({
-    member: describeMember(job, rows),
+    member: describe(job),
     hasStarted: isRolledOut,
   });
   const members = all.map((one) => (one.kind === 'Service' ? ofService(one) : ofJob(one)));

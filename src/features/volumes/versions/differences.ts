@@ -6,7 +6,8 @@ import type { EntryVersion } from '../../../model/volumes/history-schema.ts';
 import type { MemberSummary } from '../../../model/volumes/version-schema.ts';
 import { summaryOf } from '../../../model/volumes/versions.ts';
 import type { Rows } from '../../../server/state/rows.ts';
-import { describeMember, isIdle, membersOfVersion } from './describe.ts';
+import { membersOfVersion } from '../control/version-members.ts';
+import { describeMember, isIdle } from './describe.ts';
 
 const hasOtherImage = (recorded: MemberSummary, current: MemberSummary): boolean =>
   recorded.image !== current.image || (recorded.digest ?? current.digest) !== current.digest;

@@ -10,7 +10,7 @@ import {
   serviceNameOfMember,
   volumesOfApp,
 } from '../../../model/apps.ts';
-import type { Volume } from '../../../model/objects.ts';
+import type { ServiceSpec, Volume } from '../../../model/objects.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
 import { usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
 import { isExpendable } from '../../../model/volumes/policy.ts';
@@ -31,8 +31,8 @@ import type { View } from '../../../server/state/view.ts';
 import type { BackupLists } from '../../volume-backups/lists.ts';
 import { isLost } from '../control/failover-plan.ts';
 import type { VolumeStates } from '../control/states.ts';
+import { membersOfVersion } from '../control/version-members.ts';
 import type { Restorable } from '../history.ts';
-import { membersOfVersion } from './describe.ts';
 import { versionComparer } from './differences.ts';
 import { planVersion } from './restore-plan.ts';
 
@@ -123,8 +123,10 @@ export async function ensureFiles(
   archives: Pick<Archives, 'ensure'>,
   changes: readonly VersionChange[],
 ): Promise<void> {
-  for (const { name, program } of changes.filter((one) => archivesOf(one.program).length > 0)) {
-    await archives.ensure(archivesOf(program), limits.requestMs).catch((error: unknown) => {
+  for (const { name, program } of changes) {
+    const needed = archivesOf(program as Partial<ServiceSpec>);
+    if (needed.length === 0) continue;
+    await archives.ensure(needed, limits.requestMs).catch((error: unknown) => {
       if (!isOrionError(error, 'MISSING_ARCHIVE')) throw error;
       throw new OrionError('CONFLICT', cannotRun(name, 'the cluster no longer has its files'));
     });

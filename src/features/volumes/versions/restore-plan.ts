@@ -54,9 +54,14 @@ const unusableVersion = (member: AppMember, cause: string): OrionError =>
   new OrionError('CONFLICT', cannotRun(serviceNameOfMember(member), cause));
 
 function changeOf(member: AppMember, recorded: RecordedMember, rows: Rows): VersionChange {
-  const { name, image, updatedFrom, commit } = recorded;
+  const { name, image, updatedFrom, commit, wasPrivileged } = recorded;
   const spec = validSpecOf(member, recorded);
-  const common = { name, program: programOf(spec), ...(commit !== undefined && { commit }) };
+  const common = {
+    name,
+    program: programOf(spec),
+    ...(commit !== undefined && { commit }),
+    ...(wasPrivileged && { wasPrivileged }),
+  };
   if (member.kind === 'Job') return { ...common, replaces: member.metadata.generation };
   const revisions = rows.revisionsOf(name);
   const pushed = recorded.pushed?.map((id) => {

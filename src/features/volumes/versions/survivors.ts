@@ -1,5 +1,5 @@
 // After a restore of the cluster, gives each app the version of the data that has survived on its node. The state may be older than
-// that data. Until this has been checked, the node starts none of the app's services and jobs (agent/volumes/versions/recorder.ts).
+// that data. Until this has been checked, the nodes start none of the app's services and jobs (agent/volumes/versions/recorder.ts).
 
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { serviceNameOfMember } from '../../../model/apps.ts';
@@ -16,7 +16,8 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import { volumeEpoch, type VolumeFacts } from '../control/copies.ts';
 import { groupsIn } from '../control/groups.ts';
 import { directoryIn } from '../control/states.ts';
-import { describeMember, membersOfVersion } from './describe.ts';
+import { membersOfVersion } from '../control/version-members.ts';
+import { describeMember } from './describe.ts';
 import { hasOtherProgram } from './differences.ts';
 import { ensureFiles } from './entries.ts';
 import { planVersion } from './restore-plan.ts';
