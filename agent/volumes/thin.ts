@@ -14,6 +14,7 @@ import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { randomHex } from '../../src/lib/hash.ts';
+import { syncDirectory } from '../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { entriesIn, unlessUnreadable } from './directories.ts';
 import { type KeptEntry, keptIn, moveDurably } from './layout.ts';
@@ -28,14 +29,33 @@ export const isDetached = (entry: string): boolean => fs.existsSync(detachedFile
 /** Its saved blocks must be durable. */
 export const markDetached = (entry: string): void => writeWhole(detachedFileOf(entry), {});
 
+/** Services may have changed its base, on whichever node that is now. Release 0.4.0 has written this file, too. */
+const exposedFileOf = (entry: string): string => join(entry, 'exposed');
+/** Release 0.4.0 has not written this one, so an upgrade copies and moves nothing. */
+const unsettledFileOf = (entry: string): string => join(entry, 'unsettled');
+
+/** Precedes the promotion of its base. */
+export function markShared(entry: string): void {
+  for (const file of [exposedFileOf(entry), unsettledFileOf(entry)]) fs.writeFileSync(file, '');
+  syncDirectory(entry);
+}
+
+/** Whether it may have lost files to a live volume. */
+export const isShared = ({ isThin, path }: KeptEntry): boolean =>
+  isThin && fs.existsSync(exposedFileOf(dirname(path))) && !isDetached(dirname(path));
+
+/** Whether the volume's node should detach it, or move it to a holder. */
+export const isUnsettled = (entry: KeptEntry): boolean =>
+  isShared(entry) && fs.existsSync(unsettledFileOf(dirname(entry.path)));
+
 /** N1. Whether it needs this node's copy or volume. */
 export const isDependent = ({ isThin, path }: KeptEntry): boolean =>
   isThin && !isDetached(dirname(path)) && inheritedBaseOf(dirname(path)) === undefined;
 
-/** For a dependent entry on the volume's node. */
+/** For a shared entry. */
 export const sharingWarning = ({ name, uid, id }: KeptEntry): { uid: string; message: string } => ({
   uid,
-  message: `the kept data ${id} has no space of its own yet, and loses the files that the app changes: add a holder or free some space, or run \`orion volume forget ${name} ${id}\``,
+  message: `the kept data ${id} has had no space of its own, and may lack files that the app has changed: add a holder or free some space, or run \`orion volume forget ${name} ${id}\``,
 });
 
 const basesIn = (entry: string): string[] =>

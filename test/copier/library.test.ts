@@ -9,7 +9,8 @@ import { copierLimits } from '../../agent/volumes/copier/limits.ts';
 import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
 import { SharedEntries } from '../../agent/volumes/copier/shared-entries.ts';
 import { singleShelf } from '../../agent/volumes/copier/shelves.ts';
-import { keptIn, writeKeptRecord } from '../../agent/volumes/layout.ts';
+import { givenUpWarnings } from '../../agent/volumes/given-up.ts';
+import { keptIn, markExpiring, writeKeptRecord } from '../../agent/volumes/layout.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
 import {
@@ -226,6 +227,44 @@ test('after a move, kept data that does not fit goes to a holder, where it costs
   await rig.push([next], [other]);
   expect([holder.kept(), other.kept().length, usedMiB(other)]).toEqual([[], 1, 20]);
   await expectKept(other);
+});
+
+test('shared kept data has a spare on the holders, and an intact version replaces it and takes over its term', async () => {
+  const { rig, volume, holder, push, expectKept } = await library();
+  const other = await rig.holder();
+  await rig.push([volume], [holder, other], keeping(1));
+  keptIn(`${other.directory}.kept`).forEach(markExpiring);
+  await holder.sendKept(other);
+  expect(other.kept()).toEqual([expect.not.objectContaining({ isExpiring: true })]);
+  const live = rig.place();
+  await holder.copies.take(volume.uid, ({ data, isShared }) => {
+    expect(isShared).toBe(true);
+    fs.renameSync(data, live);
+  });
+  fs.rmSync(live, { recursive: true });
+  fs.rmSync(join(volume.data, 'upload/1.jpg'));
+  await rig.push([volume], [holder, other]);
+  await other.sendKept(holder);
+  await push();
+  expect(holder.kept()).toHaveLength(1);
+  await expectKept();
+});
+
+test('a full holder gives up expiring data for its copy, warns, and does not take it again', async () => {
+  const { rig, volume, holder, push, at } = await library();
+  const other = await rig.holder();
+  await rig.push([volume], [other], keeping(1));
+  await push();
+  await other.sendKept(holder);
+  keptIn(`${holder.directory}.kept`).forEach(markExpiring);
+  fs.rmSync(at('upload/1.jpg'));
+  await push();
+  await holder.restart(Number.MAX_SAFE_INTEGER);
+  overwrite(at('db/hot'), 0, 'row');
+  await expect(push()).rejects.toThrow('not enough space');
+  await holder.restart();
+  expect([holder.kept(), givenUpWarnings(`${holder.directory}.kept`).length]).toEqual([[], 1]);
+  await expect(other.sendKept(holder)).rejects.toThrow('given that data up');
 });
 
 test('a new holder gets kept data once it has its copy, and a broken transfer leaves nothing', async () => {

@@ -12,9 +12,11 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
 import { link, rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
-import { keptIn, keptRecordOf } from '../layout.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { wasGivenUp } from '../given-up.ts';
+import { keptIn, keptRecordOf, keptRecordSchema, writeKeptRecord } from '../layout.ts';
 import { dataName } from '../paths.ts';
-import { dependentsOf, isDependent, isDetached } from '../thin.ts';
+import { dependentsOf, isDetached, isShared, markShared } from '../thin.ts';
 import { labelVersion, versionLabelIn } from '../versions/store.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
@@ -206,7 +208,13 @@ export class Copies {
     const { uid } = offer.record;
     const shelf = this.#store.shelves.of(uid);
     const replaced = keptIn(shelf.kept).filter((one) => isOffered(one, offer));
-    if (replaced.some((one) => live === undefined || !isDependent(one))) return true;
+    const intact = replaced.find((one) => !isShared(one));
+    // The sender removes an entry that it hands over, so this one must stay as long as that would have.
+    if (intact?.isExpiring === true && offer.record.isExpiring !== true)
+      writeKeptRecord(dirname(intact.path), { ...keptRecordSchema.parse(intact), isExpiring: undefined });
+    if (intact !== undefined) return true;
+    if (wasGivenUp(shelf.kept, { uid, id: offer.id }))
+      throw new OrionError('DISK_FULL', 'it has given that data up for space');
     const work = new Work(shelf.directory, { reserveBytes: this.#options.reserveBytes, signal });
     const storeNextTo = async (data: string, index?: string): Promise<boolean> => {
       await storeEntry(offer, { channel, shelf, base: { data, index }, replaced, work });
@@ -301,20 +309,24 @@ export class Copies {
       const index = await withThin(entry, [copy], work, (reader) => revert(uid, reader, this.#store));
       await this.#unshare(uid);
       await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+      this.#markShared(uid);
       await use({ data: copy.data, index });
       await this.#store.remove(uid);
     });
   }
 
   /** Waits for the pins, lets `use` move `data` or its parent away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
-  take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
+  take(
+    uid: string,
+    use: (copy: OpenCopy & { readonly isShared: boolean }) => Promise<void> | void,
+  ): Promise<void> {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       labelVersion(dirname(copy.data), copy.version);
       await this.#unshare(uid);
       await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
-      await use(copy);
+      await use({ ...copy, isShared: this.#markShared(uid) });
       await this.#store.remove(uid);
     });
   }
@@ -416,6 +428,16 @@ export class Copies {
     await this.#store.keeper.forget(uid);
     for (const entry of keptIn(this.#store.keptOf(uid)).filter((one) => one.isThin && one.uid === uid))
       await removeStaleLinks(dirname(entry.path), data, new Work(data, {}));
+  }
+
+  /** Marks the entries that still need a copy which becomes the volume. Returns whether the holders must keep a spare for them. */
+  #markShared(uid: string): boolean {
+    const kept = this.#store.keptOf(uid);
+    const entries = dependentsOf(kept, uid);
+    // A disk without inodes must keep no service down.
+    for (const entry of entries) unlessUnreadable(() => markShared(entry));
+    // A spare has saved what was lost so far, and needs no further one.
+    return keptIn(kept).some(({ id, cause }) => cause !== 'spare' && entries.includes(join(kept, id)));
   }
 
   /** Once for each entry. A failure keeps no service down, but returns false. */

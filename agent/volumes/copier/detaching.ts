@@ -2,6 +2,7 @@
 //
 // A promotion detaches the entries that are quick to copy. Of the others, it saves only the busy directories, whose files the services
 // will overwrite at once. Such an entry then moves to a holder, or is detached while the services run (shared-entries.ts).
+// In case both fail, the holders keep the promoted generation as a spare, which has all the shared files (findings.ts).
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

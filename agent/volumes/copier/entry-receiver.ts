@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
-import { type KeptEntry, moveDurably, writeKeptRecord } from '../layout.ts';
+import { type KeptEntry, keptIdOf, moveDurably, writeKeptRecord } from '../layout.ts';
 import { markDetached } from '../thin.ts';
 import { hashAt, Hasher } from './blocks.ts';
 import { Catalog } from './catalog.ts';
@@ -59,9 +59,12 @@ export async function storeEntry(offer: EntryOffer, reception: EntryReception): 
     await syncFileSystem(entry, work.signal);
     if (base.index === undefined) markDetached(entry);
     writeKeptRecord(entry, offer.record);
-    for (const { path } of replaced) await removeEntry(dirname(path), shelf);
     work.throwIfEnded();
-    moveDurably(entry, join(shelf.kept, offer.id));
+    // The incomplete version may have the same id, and must not go first.
+    const place = join(shelf.kept, replaced.length === 0 ? offer.id : keptIdOf(offer.record));
+    moveDurably(entry, place);
+    for (const { path } of replaced) await removeEntry(dirname(path), shelf);
+    if (replaced.length > 0) moveDurably(place, join(shelf.kept, offer.id));
   } finally {
     await removeAll(entry);
   }

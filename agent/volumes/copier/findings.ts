@@ -30,6 +30,8 @@ const recordSchema = z.object({
   branches: z.array(z.string()).optional(),
   /** The data came from a copy that was not read. */
   isUnverified: z.literal(true).optional(),
+  /** The doubt outlasts the verification (detaching.ts). */
+  isShared: z.literal(true).optional(),
 });
 
 type FindingsRecord = z.infer<typeof recordSchema>;
@@ -44,6 +46,8 @@ export interface DamagedFile {
 export interface Heritage {
   /** It was read for the move that ends now. */
   readonly isVerified: boolean;
+  /** Kept data on this node needs some of its files. */
+  readonly isShared?: boolean;
 }
 
 const none: FindingsRecord = { epoch: 0, files: [] };
@@ -85,9 +89,16 @@ export class Findings {
   }
 
   /** The volume continues from a copy of `generation`. */
-  inherit({ epoch, number }: Numbered, { isVerified }: Heritage): void {
-    if (isVerified) return this.#save(none);
-    this.#save({ ...none, epoch, doubt: { epoch, number, cause: 'spare' }, isUnverified: true });
+  inherit({ epoch, number }: Numbered, { isVerified, isShared = false }: Heritage): void {
+    if (isVerified && !isShared) return this.#save(none);
+    const doubt = { epoch, number, cause: 'spare' } as const;
+    this.#save({
+      ...none,
+      epoch,
+      doubt,
+      ...(!isVerified && { isUnverified: true }),
+      ...(isShared && { isShared }),
+    });
   }
 
   /** The volume has got other data in `epoch`. */
@@ -131,7 +142,7 @@ export class Findings {
   /** `isComplete`: all of the inherited data was compared, so the other copies of it are not needed. */
   endVerification({ isComplete }: { readonly isComplete: boolean }): void {
     const { isUnverified: _isUnverified, doubt, ...rest } = this.#record;
-    const stays = doubt !== undefined && (doubt.cause === 'damage' || !isComplete);
+    const stays = doubt !== undefined && (doubt.cause === 'damage' || rest.isShared === true || !isComplete);
     this.#save({ ...rest, ...(stays && { doubt }) });
   }
 

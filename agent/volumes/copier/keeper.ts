@@ -85,6 +85,11 @@ export class Keeper {
     if (!this.#refused.has(uid)) await peaks.retain(peaks.list().filter((peak) => !hasExpired(peak)));
   }
 
+  /** Whether its last transfer had to keep a generation, and has not succeeded. */
+  isRefused(uid: string): boolean {
+    return this.#refused.has(uid);
+  }
+
   /** Gives up all peaks of a copy. */
   forget(uid: string): Promise<void> {
     for (const memory of [this.#refused, this.#lastKept, this.#extents]) memory.delete(uid);

@@ -6,13 +6,16 @@
 // R4. The holder measures the age of a copy by its uptime. Only the date outlasts a restart, so it takes the earlier of both clocks.
 
 import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
 import { syncDirectory } from '../../file-systems/operations.ts';
 import { clockReading } from '../clocks.ts';
-import { isDirectory } from '../directories.ts';
-import { keptRecordOf } from '../layout.ts';
+import { entriesIn, isDirectory } from '../directories.ts';
+import { noteGivenUp } from '../given-up.ts';
+import { firstToGiveUp } from '../history/retention.ts';
+import { type KeptEntry, keptIn, keptRecordOf } from '../layout.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Access } from './access.ts';
 import { Backlog } from './backlog.ts';
@@ -32,6 +35,7 @@ import { reuseKept } from './reuse.ts';
 import { addRolloutEntry } from './rollout-entries.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { causeToKeep } from './succession.ts';
+import { removeEntry } from './thin-data.ts';
 import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
@@ -90,7 +94,10 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
     }
   } catch (error) {
     if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
-    if (isOrionError(error, 'DISK_FULL')) await giveUpReuse(volumes, reception);
+    if (isOrionError(error, 'DISK_FULL')) {
+      await giveUpReuse(volumes, reception);
+      await giveUpExpiring(volumes, reception).catch(() => {}); // The next attempt tries again.
+    }
     throw error;
   } finally {
     if (!store.owns(journal)) await journal.remove();
@@ -126,6 +133,29 @@ async function giveUpReuse(volumes: readonly Incoming[], { store, access, work }
       continue;
     if (spaceBytes > (await summarize(before.file, work)).sizeBytes / 2) await store.remove(uid);
   }
+}
+
+/**
+ * A current copy comes before an expiring entry, which grows with each transfer. One goes for each failure, and only if it is as large
+ * as the changes that did not fit. None goes for a collapse, after which it may be the last good data.
+ */
+async function giveUpExpiring(volumes: readonly Incoming[], { store }: Reception): Promise<void> {
+  if (volumes.some(({ offer }) => store.keeper.isRefused(offer.uid))) return;
+  const changedBytes = volumes.reduce((sum, { spaceBytes }) => sum + spaceBytes, 0);
+  const savedBytesOf = ({ path }: KeptEntry): number => {
+    const saved = join(dirname(path), 'saved');
+    return entriesIn(saved).reduce((sum, name) => sum + fs.statSync(join(saved, name)).blocks * 512, 0);
+  };
+  const entry = firstToGiveUp(
+    volumes.flatMap(({ offer: { uid } }) =>
+      keptIn(store.keptOf(uid)).filter(
+        (one) => one.uid === uid && savedBytesOf(one) >= Math.max(1, changedBytes),
+      ),
+    ),
+  );
+  if (entry === undefined) return;
+  noteGivenUp(store.keptOf(entry.uid), entry);
+  await removeEntry(dirname(entry.path), store.shelves.of(entry.uid));
 }
 
 /** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { type KeptEntry, keptIn } from '../layout.ts';
-import { isDependent } from '../thin.ts';
+import { isUnsettled } from '../thin.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Copies } from './copies.ts';
 import { detach } from './detaching.ts';
@@ -55,7 +55,7 @@ export class SharedEntries {
   /** `uids`: the volumes that are live on this node. Resolves when their entries are detached, as far as they can be. */
   configure(uids: readonly string[]): Promise<void> {
     const areas = new Set(uids.map((uid) => this.#options.shelves.of(uid).kept));
-    const entries = [...areas].flatMap(keptIn).filter((one) => uids.includes(one.uid) && isDependent(one));
+    const entries = [...areas].flatMap(keptIn).filter((one) => uids.includes(one.uid) && isUnsettled(one));
     for (const [id, { detaching }] of this.#shared) {
       if (entries.some((one) => one.id === id)) continue;
       detaching.abort();
@@ -101,7 +101,7 @@ export class SharedEntries {
     if (!isTaken) return false;
     this.#shared.delete(id);
     shared.detaching.abort();
-    if (keptIn(shelves.of(uid).kept).some((one) => one.id === id && isDependent(one))) {
+    if (keptIn(shelves.of(uid).kept).some((one) => one.id === id && isUnsettled(one))) {
       await removeEntry(dirname(path), shelves.of(uid));
       log({ id, to: holder.node }, 'kept data moved to a holder');
     }
@@ -119,7 +119,7 @@ export class SharedEntries {
       requireSpaceForFullCopy((await summarize(join(directory, 'index'), work)).sizeBytes, directory);
       const { data, sent } = liveOf(entry);
       await detach(directory, { data, index: sent?.file }, work);
-      if (isDependent(entry)) return;
+      if (isUnsettled(entry)) return;
       this.#shared.delete(entry.id);
       onChange();
     } catch (error) {

@@ -13,15 +13,14 @@ import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { copierLimits } from '../copier/limits.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { givenUpWarnings, noteGivenUp, pruneGivenUp } from '../given-up.ts';
 import type { KeptEntry, VolumeLayout } from '../layout.ts';
-import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
+import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { pendingRevertOf } from '../orders/moved-original.ts';
 import { passOn } from '../thin.ts';
 import { expiredOf, firstToGiveUp, isAging } from './retention.ts';
 
 const hourMs = 3_600_000;
-/** How long a volume has the warning that its kept data was given up. */
-const warningMs = 24 * hourMs;
 
 const ageSchema = z.object({ hours: z.int() });
 /** Hours, by the id of the entry. */
@@ -63,16 +62,10 @@ export class KeptRemoval implements VolumeExtension {
   readonly #host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>;
   readonly #log: Log;
   readonly #timer = setInterval(() => void this.#onHour(), hourMs).unref();
-  /** By uid: the last entry that was given up for space. */
-  readonly #givenUp = new Map<string, { readonly message: string; readonly atMs: number }>();
 
   constructor(host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>, log: Log) {
     this.#host = host;
     this.#log = log;
-  }
-
-  state(): ExtensionState {
-    return { warnings: [...this.#givenUp].map(([uid, { message }]) => ({ uid, message })) };
   }
 
   onForget({ name, id }: Pick<KeptEntry, 'name' | 'id'>): void {
@@ -108,9 +101,10 @@ export class KeptRemoval implements VolumeExtension {
   }
 
   async #onHour(): Promise<void> {
-    for (const [uid, { atMs }] of this.#givenUp) {
-      if (performance.now() - atMs < warningMs) continue;
-      this.#givenUp.delete(uid);
+    const areas = unlessUnreadable(() => this.#host.layout.areasOf('kept')) ?? [];
+    const warnings = (): number => unlessUnreadable(() => areas.flatMap(givenUpWarnings).length) ?? 0;
+    if (warnings() > 0) {
+      areas.forEach(pruneGivenUp);
       this.#host.onChange();
     }
     await this.remove((kept) => this.#expired(kept));
@@ -130,8 +124,7 @@ export class KeptRemoval implements VolumeExtension {
     const entry = firstToGiveUp(inTheWay, this.#host.orders().endangered);
     if (entry === undefined) return [];
     tried.add(entry.id);
-    const message = `the data from before a change of images (${entry.id}) was removed from a node whose disk is nearly full: free some space`;
-    this.#givenUp.set(entry.uid, { message, atMs: performance.now() });
+    noteGivenUp(this.#host.layout.keptNextTo(entry.path), entry);
     return [entry];
   }
 

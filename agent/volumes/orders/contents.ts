@@ -3,9 +3,10 @@
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { Place as PlaceReport } from '../../../src/model/volumes/place-schema.ts';
 import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { givenUpWarnings } from '../given-up.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { Site } from '../places/sites.ts';
-import { isDependent, sharingWarning } from '../thin.ts';
+import { isShared, sharingWarning } from '../thin.ts';
 import type { VolumeParts } from './parts.ts';
 
 export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 'warnings'> {
@@ -50,7 +51,8 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
       ...warnings,
       ...hung,
       ...readPlaceWarnings(parts, nodeId),
-      ...kept.filter(({ isShared }) => isShared).map(sharingWarning),
+      ...kept.filter((one) => one.isShared).map(sharingWarning),
+      ...layout.areasOf('kept').flatMap(givenUpWarnings),
     ],
     diskPaths: readDiskPaths(parts),
     steady: new Set(
@@ -86,16 +88,13 @@ const readDirectories = ({ layout, directories, ownership, faults }: VolumeParts
     lineage: ownership.groupOf(uid) && faults.inspector.lineageOf({ name, uid, epoch }),
   }));
 
-const readKept = ({ layout, disks, ownership }: VolumeParts): Contents['kept'] =>
+const readKept = ({ layout, disks }: VolumeParts): Contents['kept'] =>
   layout.kept().map((entry) => {
     const { uid, path, isReusable } = entry;
     const { disk } = layout.sites.around(path);
     return Object.assign(entry, {
       disk,
-      isShared:
-        entry.isThin &&
-        ownership.groupOf(uid)?.volumes.some((one) => one.uid === uid && ownership.has(one)) === true &&
-        isDependent(entry),
+      isShared: isShared(entry),
       isReusable: isReusable && (disks.ordered(uid) === undefined || disk === layout.sites.ofCopy(uid).disk),
     });
   });

@@ -2,6 +2,7 @@
 // Arguments: the agent's directory, the node's name, the stamp of the place, and the named disks. orders/copier-process.ts runs it.
 
 import { setFlagsFromString } from 'node:v8';
+import { isOrionError } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -73,7 +74,10 @@ const transport = new NodeTransport({
   log,
 });
 let diskErrors = 0;
-const onError = (error: unknown): void => void (diskErrors += Number(isDiskError(error)));
+const onError = (error: unknown): void => {
+  diskErrors += Number(isDiskError(error));
+  if (isOrionError(error, 'DISK_FULL')) onKeptChange(); // A holder may have given up an entry.
+};
 const descents = new Descents({ layout, directories, memory: memoryDirectoryOf(directory), onChange });
 const holding = new Holding({ nodeId, copies, versions: layout.versions, place, onError, onChange, log });
 const liveOf = ({ name, uid }: VolumeId): Live => ({

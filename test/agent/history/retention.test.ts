@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
+import { givenUpWarnings } from '../../../agent/volumes/given-up.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { expiredOf, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
@@ -78,11 +79,11 @@ test('a disk that is nearly full gives up only expiring data, with a warning', a
     Object.assign(copierLimits, limits);
   });
   await vi.advanceTimersByTimeAsync(3_600_000);
-  expect([layout.kept().length, removal.state().warnings]).toEqual([2, []]);
+  expect([layout.kept().length, givenUpWarnings(layout.pathOf('kept'))]).toEqual([2, []]);
   Object.assign(copierLimits, { reserveBytes: Infinity, reserveShare: 4 });
   await vi.advanceTimersByTimeAsync(3_600_000);
   await until('the files are gone', () => layout.kept().length + layout.entriesOf('scratch').length === 1);
-  expect([layout.kept()[0]?.isExpiring, removal.state().warnings]).toEqual([
+  expect([layout.kept()[0]?.isExpiring, givenUpWarnings(layout.pathOf('kept'))]).toEqual([
     undefined,
     [{ uid: 'uid', message: expect.stringContaining('nearly full') }],
   ]);
