@@ -51,8 +51,10 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   const { diary, setup } = user;
   const { tag, edit } = diary.file;
   const isAskingForTag = setup.tags === 'numbered' && diary.updatedTo === undefined;
+  // A value that the app already has is no change, so an undo that runs meanwhile may take it back.
+  const isBinding = user.isUndisturbed || !diary.edit.has(edit);
   const reply = await user.start(flags);
-  diary.edit.asked(reply.ok, edit);
+  diary.edit.asked(reply.ok && isBinding, edit);
   if (isAskingForTag) {
     const version = Number.parseInt(tag, 10);
     // The user may have missed that a later one has started.
