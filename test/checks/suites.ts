@@ -63,7 +63,7 @@ export const landingTier: readonly Suite[] = [
     simLeases(6),
     simMirrors(6),
     simWhole(6),
-
+    simLife('--seeds 10'),
     sim(150),
     crash('--scripts 1 --cuts 20'),
   ].map(brief),
