@@ -72,7 +72,10 @@ describe('on a cordoned node', () => {
   );
 
   test('a service with a directory is updated while its node is drained', async () => {
-    const world = await running({ web: { image: 'web:1', mounts: [mount] } }, { together: false });
+    const world = await UpdateWorld.running(
+      { web: { image: 'web:1', mounts: [mount] } },
+      { together: false },
+    );
     world.readiness = ({ metadata }) => world.lab.time - Date.parse(metadata.createdAt) > 20_000;
     await world.pass(30);
     world.run({ kind: 'node.drain', name: 'n1' });
@@ -81,7 +84,7 @@ describe('on a cordoned node', () => {
   });
 
   test('an update that has failed does not exempt its app from a later cordon', async () => {
-    const world = await running({ web: { image: 'web:1', mounts: [mount] } });
+    const world = await UpdateWorld.running({ web: { image: 'web:1', mounts: [mount] } });
     crashVersion2(world);
     world.start(2, { skipsTrial: true });
     expect(await world.finish()).toBe('failed');

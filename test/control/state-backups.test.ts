@@ -87,7 +87,12 @@ test('from level 5, the state follows a backup of a volume if users have changed
   const backUp = async (): Promise<string[]> => {
     world.lab.time += 60_000;
     const id = `backup-${world.facts.view.appliedIndex}`;
-    const backup = { time: new Date(world.lab.time).toISOString(), snapshot: id, sizeBytes: 1, target: 'nas' };
+    const backup = {
+      time: new Date(world.lab.time).toISOString(),
+      snapshot: id,
+      sizeBytes: 1,
+      target: 'nas',
+    };
     world.run({ kind: 'volume.startTask', name: 'data', id, task: 'backup' });
     world.run({ kind: 'volume.endTask', fence: world.lab.fence, id, backup });
     await pass(0);

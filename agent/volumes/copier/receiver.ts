@@ -142,10 +142,6 @@ async function giveUpReuse(volumes: readonly Incoming[], { store, access, work }
 async function giveUpExpiring(volumes: readonly Incoming[], { store }: Reception): Promise<void> {
   if (volumes.some(({ offer }) => store.keeper.isRefused(offer.uid))) return;
   const changedBytes = volumes.reduce((sum, { spaceBytes }) => sum + spaceBytes, 0);
-  const savedBytesOf = ({ path }: KeptEntry): number => {
-    const saved = join(dirname(path), 'saved');
-    return entriesIn(saved).reduce((sum, name) => sum + fs.statSync(join(saved, name)).blocks * 512, 0);
-  };
   const entry = firstToGiveUp(
     volumes.flatMap(({ offer: { uid } }) =>
       keptIn(store.keptOf(uid)).filter(
@@ -156,6 +152,11 @@ async function giveUpExpiring(volumes: readonly Incoming[], { store }: Reception
   if (entry === undefined) return;
   noteGivenUp(store.keptOf(entry.uid), entry);
   await removeEntry(dirname(entry.path), store.shelves.of(entry.uid));
+}
+
+function savedBytesOf({ path }: KeptEntry): number {
+  const saved = join(dirname(path), 'saved');
+  return entriesIn(saved).reduce((sum, name) => sum + fs.statSync(join(saved, name)).blocks * 512, 0);
 }
 
 /** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */

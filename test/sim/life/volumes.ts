@@ -102,7 +102,7 @@ export class AppVolumes implements AgentVolumes, Node {
     const changesImage =
       keep?.lastImage !== undefined && !isSameImage(keep.lastImage, this.box.nextImageOf(assigned));
     if (keep !== undefined && (keep.isExpiring !== true || changesImage)) keepForRollout(this, keep);
-    if (this.owned.some(({ awaitingVersion }) => awaitingVersion?.includes(assigned.service))) return false;
+    if (this.orders.awaitingVersion?.includes(assigned.service) === true) return false;
     this.#recorder.onFirstStart(assigned);
     return true;
   }

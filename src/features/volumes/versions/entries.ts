@@ -10,7 +10,7 @@ import {
   serviceNameOfMember,
   volumesOfApp,
 } from '../../../model/apps.ts';
-import type { ServiceSpec, Volume } from '../../../model/objects.ts';
+import type { Volume } from '../../../model/objects.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
 import { usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
 import { isExpendable } from '../../../model/volumes/policy.ts';
@@ -124,7 +124,7 @@ export async function ensureFiles(
   changes: readonly VersionChange[],
 ): Promise<void> {
   for (const { name, program } of changes) {
-    const needed = archivesOf(program as Partial<ServiceSpec>);
+    const needed = archivesOf(program);
     if (needed.length === 0) continue;
     await archives.ensure(needed, limits.requestMs).catch((error: unknown) => {
       if (!isOrionError(error, 'MISSING_ARCHIVE')) throw error;
