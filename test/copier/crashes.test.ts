@@ -109,8 +109,8 @@ class Group {
 async function crashAtSteps(type: FileSystem, attempt: (killAt?: number) => Promise<Ended>): Promise<void> {
   const { steps, error } = await attempt();
   expect(error).toBe('');
-  // A pool repeats each sync on its three branches.
-  const every = type === 'mergerfs' && stride > 1 ? 3 * stride : stride;
+  // A pool repeats each sync on its three branches. A short push still gets several crashes.
+  const every = Math.min(type === 'mergerfs' && stride > 1 ? 3 * stride : stride, Math.ceil(steps / 6));
   let kills = 0;
   for (let at = 0; at < steps; at++) {
     const isChosen = at === 0 || at === steps - 4 || (at + freshSeed) % every === 0;
