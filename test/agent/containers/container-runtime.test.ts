@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Answer } from '../../../agent/hooks/command.ts';
 import { AppNetworks } from '../../../agent/runtimes/containers/app-networks.ts';
 import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
@@ -29,6 +29,12 @@ import { agentFor, assigned as assignment, gateway, isPidAlive, script, temporar
 import { handleOf, RuntimeRig, runtimeSuite } from '../runtime-suite.ts';
 import { image, noContainers, TestEngine } from './engine.ts';
 import { Registry } from './registry.ts';
+
+// These tests run in the machine's own network namespace, whose firewall they must not change.
+vi.mock('../../../agent/runtimes/containers/bridge-firewall.ts', async (original) => ({
+  ...(await original<object>()),
+  forgetBridge: async () => {},
+}));
 
 const obstacle = noContainers();
 const engine = obstacle === undefined ? await TestEngine.start() : undefined;
@@ -338,7 +344,11 @@ describe.skipIf(obstacle !== undefined)(
       late.abort();
       await stubborn;
       expect(isPidAlive(pid)).toBe(false);
-      expect(readdirSync(join(rig.directory, 'replicas'))).toEqual([]);
+      // The replica must start with the image of its hooks, so that record lasts as long as it does.
+      const left = (): string[] => readdirSync(join(rig.directory, 'replicas'));
+      expect(left()).toEqual([expect.stringMatching(/\.run\.image$/)]);
+      make(rig.options).remove(rig.assigned);
+      expect(left()).toEqual([]);
     });
 
     test('a container joins and leaves a shared network without a warning', async () => {

@@ -190,7 +190,7 @@ test('a container that exits while Podman describes it has its exit code', async
   expect(answer.hasPassed).toBe(true);
 });
 
-test('of a hook whose container cannot be made nothing is left', async () => {
+test('a hook whose container cannot be made leaves only the record of its image, which goes with the replica', async () => {
   const { socket } = await play({
     '/containers/json': saying([]),
     '/images/': saying({}),
@@ -202,7 +202,10 @@ test('of a hook whose container cannot be made nothing is left', async () => {
   const hook = { assigned: rig.assigned, ports: {}, argv: ['true'], variables: {}, logFile: '/dev/null' };
   const { words } = await make(rig.options).runHook(hook, new AbortController().signal);
   expect(words).toBe('could not run: no such folder');
-  expect(readdirSync(join(rig.directory, 'replicas'))).toEqual([]);
+  const left = (): string[] => readdirSync(join(rig.directory, 'replicas'));
+  expect(left()).toEqual([expect.stringMatching(/\.run\.image$/)]);
+  make(rig.options).remove(rig.assigned);
+  expect(left()).toEqual([]);
 });
 
 test('a health check that was ended holds no connection, even if its program cannot be killed', async () => {
