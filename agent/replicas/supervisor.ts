@@ -854,8 +854,10 @@ export class Supervisor {
     unit.status = withCause(unit.status, unit.restarts.failure, () => this.#lastLines(unit));
     if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
     if (unit.output !== undefined) unit.status = { ...unit.status, ...unit.output };
-    const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
-    const tagged = image && this.#runtimeOf(unit).taggedIdOf?.(replica.assigned);
+    // A moved tag is reported before it starts, because a failover must run that image even if no later report arrives.
+    const moved = this.#runtimeOf(unit).movedTagOf?.(replica.assigned);
+    const image = this.#runtimeOf(unit).imageOf?.(replica.assigned) ?? moved;
+    const tagged = image && (this.#runtimeOf(unit).taggedIdOf?.(replica.assigned) ?? moved?.id);
     if (image !== undefined) unit.status = { ...unit.status, image, ...(tagged !== undefined && { tagged }) };
     const { exposed = [] } = this.#runtimeOf(unit).endpointOf?.(replica.assigned) ?? {};
     if (exposed.length > 0) unit.status = { ...unit.status, exposed: [...exposed] };

@@ -228,6 +228,8 @@ export interface Runtime {
   newImagePathsOf?(assigned: Assigned): Promise<readonly string[]>;
   /** The image of a replica that was started or found. */
   imageOf?(assigned: Assigned): ReplicaImage | undefined;
+  /** The image that a replica is about to start in place of its pin, because a user has moved the tag. Known after `obtain`. */
+  movedTagOf?(assigned: Assigned): ReplicaImage | undefined;
   /** The id of the image that had its tag on this node at its first start. Empty if none had. */
   taggedIdOf?(assigned: Assigned): string | undefined;
   /** The image with which a replica would start now. Called after `obtain`. Undefined if that start would fail. */

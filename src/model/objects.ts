@@ -47,7 +47,7 @@ import { fallbackSchema } from './services/fallback-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
 import {
-  fallbackImageSchema,
+  imageIdSchema,
   leftUpdatesSchema,
   replicaImageSchema,
   replicaPinSchema,
@@ -605,9 +605,15 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Its image, if the cluster stores it. It overrides `pin`.'),
       pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
-      fallbackImage: fallbackImageSchema
+      fallbackImage: imageIdSchema
         .optional()
         .describe('The image that it runs if its node cannot pull the tag.'),
+      needsExactImage: z
+        .literal(true)
+        .optional()
+        .describe(
+          'It has data. If its node lacks `pin` or `fallbackImage`, it waits instead of running the tag there.',
+        ),
       knownTag: taggedSchema
         .optional()
         .describe(

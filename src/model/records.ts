@@ -113,6 +113,8 @@ export interface RevisionRow {
   readonly hasLaterImage?: true;
   /** A replica with `restart: on-failure` has run to its end. From level 4 on. */
   readonly hasEnded?: true;
+  /** The images of the updates between `updatedFrom` and its own. From level 5 on. */
+  readonly updatedVia?: readonly string[];
   /** An update has chosen its image, in place of this one of its manifest. From level 4 on, as the next three. */
   readonly updatedFrom?: string;
   /** An update has begun it, and had kept the data of the app under this time. */

@@ -3,8 +3,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { imageModule } from '../../agent/images/module.ts';
 import { ContainerRuntime } from '../../agent/runtimes/containers/container-runtime.ts';
-import type { ImageFacts } from '../../agent/runtimes/containers/image-defaults.ts';
 import { Images } from '../../agent/runtimes/containers/images.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { prefetchImage } from '../../src/protocol/agent/images.ts';
 import { assigned, script } from './rig.ts';
 import { RuntimeRig } from './runtime-suite.ts';
@@ -16,49 +16,89 @@ const workload = script('', {
   container: { pull: 'always' },
 });
 
-test('the fallback runs only if the tag cannot be pulled, and then also in place of a tag that the node has', async () => {
-  const stored = new Map<string, string>();
-  const images = new Images({ isPodman: async () => false } as never, {} as never, {} as never, {} as never);
-  vi.spyOn(images, 'locate').mockImplementation(async (reference) =>
-    stored.has(reference) ? { reference, facts: { Id: stored.get(reference) } as ImageFacts } : undefined,
-  );
-  const pull = vi.spyOn(images, 'pull').mockResolvedValue({ message: 'no such host' });
-  const replica = { ...assigned('a', workload), fallbackImage: { id: 'old', digests: [] } };
-  const waiting = { assigned: replica, isWanted: () => true, note: () => {}, onProgress: () => {} };
-  const start = async (): Promise<string> =>
-    (await images.obtain(waiting, undefined)) ?? (await images.resolve(replica, undefined)).Id;
-  expect(await start()).toBe('no such host');
-  stored.set('old', 'old');
-  expect(await start()).toBe('old');
-  pull.mockImplementation(async () => void stored.set('dns:1', 'new'));
-  expect(await start()).toBe('new');
-  replica.assignmentId = 'b';
-  pull.mockResolvedValue({ message: 'no such host' });
-  expect(await start()).toBe('old');
-  replica.assignmentId = 'c';
-  pull.mockResolvedValue({ message: 'there is no such image', isNotServed: true });
-  expect(await start()).toBe('new'); // It is a local build.
-});
+const unanswered = { message: 'no such host' };
+const notServed = { message: 'there is no such image', isNotServed: true };
 
-test('a service with data waits for the registry if the node has only another image under the tag', async () => {
-  const stored = new Map([['dns:1', 'stale']]);
-  const images = new Images({ isPodman: async () => false } as never, {} as never, {} as never, {} as never);
-  vi.spyOn(images, 'locate').mockImplementation(async (reference) =>
-    stored.has(reference) ? { reference, facts: { Id: stored.get(reference) } as ImageFacts } : undefined,
+/** A node whose images are named by the year in which they were built. */
+function nodeWith(stored: Map<string, string>, digests: readonly string[] = []) {
+  const pulled = { hasTagged: () => false };
+  const images = new Images(
+    { isPodman: async () => false } as never,
+    {} as never,
+    pulled as never,
+    {} as never,
   );
-  const pull = vi.spyOn(images, 'pull').mockResolvedValue({ message: 'no such host' });
-  async function start(id: string, fields: { readonly isRequired?: true }): Promise<string> {
-    const replica = { ...assigned(id, workload), fallbackImage: { id: 'last', digests: [], ...fields } };
+  vi.spyOn(images, 'locate').mockImplementation(async (reference) => {
+    const Id = stored.get(reference);
+    return Id === undefined ? undefined : { reference, facts: { Id, Created: Id, RepoDigests: digests } };
+  });
+  const pull = vi.spyOn(images, 'pull').mockResolvedValue(unanswered);
+  /** Returns the id of the image, or the failure. */
+  async function start(id: string, fields: Partial<Assigned>): Promise<string> {
+    const replica = { ...assigned(id, workload), ...fields };
     const waiting = { assigned: replica, isWanted: () => true, note: () => {}, onProgress: () => {} };
     return (await images.obtain(waiting, undefined)) ?? (await images.resolve(replica, undefined)).Id;
   }
-  expect(await start('a', {})).toBe('stale');
+  return { pull, start };
+}
+
+const fallbackImage = { id: '2020', digests: [] };
+
+test('the fallback runs only if the tag cannot be pulled, and then in place of any tag but a newer local build', async () => {
+  const stored = new Map<string, string>();
+  const { pull, start } = nodeWith(stored);
+  expect(await start('a', { fallbackImage })).toBe('no such host');
+  stored.set('2020', '2020');
+  expect(await start('a', { fallbackImage })).toBe('2020');
+  pull.mockImplementation(async () => void stored.set('dns:1', '2021'));
+  expect(await start('a', { fallbackImage })).toBe('2021');
+  pull.mockResolvedValue(unanswered);
+  expect(await start('b', { fallbackImage })).toBe('2020');
+  pull.mockResolvedValue(notServed);
+  expect(await start('c', { fallbackImage })).toBe('2021');
+  stored.set('dns:1', '2019');
+  expect(await start('d', { fallbackImage })).toBe('2020');
+});
+
+test('a service with data waits for the registry if the node has only another image under the tag', async () => {
+  const stored = new Map([['dns:1', '2019']]);
+  const { pull, start } = nodeWith(stored);
+  const withData = { fallbackImage, needsExactImage: true } as const;
+  expect(await start('a', { fallbackImage })).toBe('2019');
   for (let attempt = 0; attempt < 2; attempt += 1)
-    expect(await start('b', { isRequired: true })).toMatch(/^no such host; it waits/);
-  stored.set('last', 'last');
-  expect(await start('c', { isRequired: true })).toBe('last');
-  pull.mockImplementation(async () => void stored.set('dns:1', 'new'));
-  expect(await start('b', { isRequired: true })).toBe('new');
+    expect(await start('b', withData)).toMatch(/^no such host; it waits/);
+  pull.mockResolvedValue(notServed);
+  expect(await start('b', withData)).toMatch(/it waits.*`orion restart \S+ --pull`/);
+  expect(await start('asked', { ...withData, pullsImage: true })).toBe('2019');
+  stored.set('2020', '2020');
+  expect(await start('c', withData)).toBe('2020');
+  pull.mockImplementation(async () => void stored.set('dns:1', '2021'));
+  expect(await start('b', withData)).toBe('2021');
+});
+
+test('with data, only a build of its own replaces a pinned image that no registry serves', async () => {
+  const digestOf = (hash: string): string => `docker.io/library/dns@sha256:${hash.repeat(64)}`;
+  const stored = new Map([['dns:1', '2019']]);
+  const { pull, start } = nodeWith(stored, [digestOf('1')]);
+  const [removed, built] = [{ id: '2020', digests: [digestOf('2')] }, fallbackImage];
+  const withData = { needsExactImage: true, workload: { ...workload, container: {} } } as const;
+  const waits = expect.stringContaining('this node does not have');
+  pull.mockResolvedValue(notServed);
+  expect(await start('a', { workload: withData.workload, pin: removed })).toBe('2019');
+  expect(await start('b', { ...withData, pin: removed })).toEqual(waits);
+  const neverPulls = { ...workload, container: { pull: 'never' } } as const;
+  expect(await start('c', { ...withData, pin: removed, workload: neverPulls })).toBe('2019');
+  expect(await start('d', { ...withData, pin: built })).toBe('2019');
+
+  // A user has built an image under the name of one that the registry serves.
+  pull.mockImplementation(async () => void stored.set('dns:1', '2019'));
+  expect(await start('e', { ...withData, pin: built })).toEqual(waits);
+  stored.clear();
+  expect(await start('f', { ...withData, pin: built })).toEqual(waits);
+  // The registry has the image that was loaded from a file.
+  stored.clear();
+  pull.mockImplementation(async () => void stored.set('2020', '2020'));
+  expect(await start('g', { ...withData, pin: built })).toBe('2020');
 });
 
 test('a prefetch without an engine is inconclusive', async () => {

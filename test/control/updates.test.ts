@@ -389,6 +389,45 @@ test.each(tagsAndLevels)(
   },
 );
 
+describe('after several updates', () => {
+  const naming = (tag: string): CommandBody => applyingApp(shop({ image: `web:${tag}`, env: { A: tag } }));
+  const deleteApp: CommandBody = { kind: 'app.delete', name: 'shop' };
+
+  /** Returns the image of `web` after the commands. Its file has named version 1, and the updates have led to 2 and 3. */
+  async function imageAfter(...commands: readonly CommandBody[]): Promise<string | undefined> {
+    const world = await UpdateWorld.running(shop());
+    for (const version of [2, 3]) {
+      world.start(version, { tag: String(version), skipsTrial: true });
+      expect(await world.finish()).toBe('updated');
+    }
+    for (const command of commands) {
+      world.schema = 1; // This world's nodes find version 1 under every tag.
+      expect(world.run(command)).not.toHaveProperty('code');
+      await world.pass(15);
+    }
+    const { image = '' } = world.lab.service('web').spec;
+    expect(world.versions()).toEqual([image === 'web:3' ? 3 : expect.any(Number)]);
+    return image;
+  }
+
+  test.for<[string, CommandBody[]]>([
+    ['a tag from the middle', [naming('2')]],
+    ['that tag after a deletion', [deleteApp, naming('1'), deleteApp, naming('2')]],
+    ['its first tag after another one', [naming('4'), naming('1')]],
+    ['its first tag after another one and a deletion', [naming('4'), deleteApp, naming('1')]],
+  ])('a file with %s keeps the updated image', async ([, commands]) => {
+    expect(await imageAfter(...commands)).toBe('web:3');
+  });
+
+  test.for<[string, CommandBody[]]>([
+    ['it has named the updated image', [naming('3')]],
+    ['it has named a digest', [naming(`1@${digestOf(1)}`)]],
+    ['an undo of all updates', [{ kind: 'service.undo', name: 'web', revision: 1 }]],
+  ])('the file decides again after %s', async ([, commands]) => {
+    expect(await imageAfter(...commands, naming('2'))).toBe('web:2');
+  });
+});
+
 describe.each(tagsAndLevels)('after an update to the tag %s at level %i and a deletion', (tag, level) => {
   const deleteApp: CommandBody = { kind: 'app.delete', name: 'shop' };
   const oneByOne = ['db', 'web'].map((name): CommandBody => ({ kind: 'service.delete', name }));

@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import { appNamed } from '../../src/model/apps.ts';
 import { listNames } from '../../src/model/capabilities.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { pinFor } from '../../src/server/state/apply/image-pin.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { unusedImages } from '../../src/server/state/used-images.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
@@ -145,6 +146,18 @@ describe('the version changes', () => {
     expect(world.versions()).toEqual(['3']);
   });
 
+  test('on every node, once a held replica has reported the moved tag', async () => {
+    const world = await installed(latest({ mounts: [mount] }));
+    world.agent = () => false;
+    await edit(world, 'debug', { mounts: [mount] });
+    const held = present(world.rows('web').at(-1), 'the edit has a replica');
+    expect(held.spec.held).toBe(true);
+    const image = { id: '3', digests: ['app@3'] };
+    world.run(world.lab.reporting(held.metadata.name, 'starting', { image, tagged: '3' }));
+    const [good, edited] = world.lab.state.revisionsOf('web');
+    expect([pinFor(edited, 'n2').pin, good?.hasLaterImage]).toEqual([image, undefined]);
+  });
+
   test('with a pull that an edit overtakes', async () => {
     const world = await installed();
     world.run(pull);
@@ -187,11 +200,14 @@ test.for<[string, Members, true | undefined]>([
   ['a directory', latest({ mounts: [mount] }), true],
   ['a database', { db: { image: 'db:db', mounts: [mount] }, ...latest() }, true],
 ])(
-  'a pull for a service with %s tells the agent whether only the last image may replace it',
-  async ([, file, isRequired]) => {
+  'the agent of a service with %s is told whether the tag may replace its image',
+  async ([, file, needsExactImage]) => {
     const world = await installed(file);
     await world.submit(pull);
-    expect(world.running('web')[0]?.spec.fallbackImage).toEqual({ id: '1', digests: ['app@1'], isRequired });
+    const { spec } = present(world.running('web')[0], 'it runs');
+    expect([spec.fallbackImage?.id, spec.needsExactImage]).toEqual(['1', needsExactImage]);
+    await world.submit({ kind: 'service.restart', name: 'web' });
+    expect(world.running('web').map(({ spec }) => spec.needsExactImage)).toEqual([needsExactImage]);
   },
 );
 

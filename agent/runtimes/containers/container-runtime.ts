@@ -17,7 +17,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
-import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
+import type { ImageId, ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import { describeOomKill } from '../../../src/model/services/oom.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -79,6 +79,8 @@ export class ContainerRuntime implements Runtime {
   readonly #containers: Containers;
   /** By assignment: the last start that this agent knows of. */
   readonly #live = new Map<string, LiveContainer>();
+  /** By assignment: see `movedTagOf`. */
+  readonly #movedTags = new Map<string, ImageId | undefined>();
   #problem: string | undefined;
 
   /** `sockets`: paths at which an engine may listen, in order of preference. */
@@ -149,7 +151,11 @@ export class ContainerRuntime implements Runtime {
     const note = (text: string): void =>
       fs.appendFileSync(this.#options.logFileOf(assigned.assignmentId), `[orion] ${text}\n`, { mode: 0o600 });
     try {
-      return await this.#images.obtain({ assigned, isWanted, note, onProgress }, this.imageOf(assigned));
+      const last = this.imageOf(assigned);
+      const failure = await this.#images.obtain({ assigned, isWanted, note, onProgress }, last);
+      if (assigned.knownTag !== undefined)
+        this.#movedTags.set(assigned.assignmentId, await this.#images.movedTagOf(assigned, last));
+      return failure;
     } catch (error) {
       return messageOf(error);
     }
@@ -194,6 +200,10 @@ export class ContainerRuntime implements Runtime {
   imageOf({ assignmentId }: Assigned): ReplicaImage | undefined {
     const use = this.#containers.useOf(assignmentId);
     return use?.healthcheck === undefined ? use?.image : { ...use.image, hasCheck: true };
+  }
+
+  movedTagOf({ assignmentId }: Assigned): ImageId | undefined {
+    return this.#movedTags.get(assignmentId);
   }
 
   taggedIdOf({ assignmentId }: Assigned): string | undefined {
@@ -434,6 +444,7 @@ export class ContainerRuntime implements Runtime {
     this.networks.forget(assignmentId);
     this.#live.get(assignmentId)?.drop();
     this.#live.delete(assignmentId);
+    this.#movedTags.delete(assignmentId);
     this.#options.secrets.remove(assigned);
     this.#containers.removeFiles(assignmentId);
     fs.rmSync(this.#options.runFileOf(assignmentId), { force: true });

@@ -11,6 +11,8 @@ export interface ImageFacts {
   readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;
   readonly Architecture?: string;
+  /** When it was built, in RFC 3339. */
+  readonly Created?: string;
   readonly Config?: {
     readonly WorkingDir?: string;
     readonly Env?: readonly string[] | null;

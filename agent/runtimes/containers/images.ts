@@ -70,8 +70,11 @@ export class Images {
   readonly #pulled: PulledImages;
   readonly #archives: FetchOptions['archives'];
   readonly #pulls = new Map<string, Pull>();
-  /** By assignment: the last pull of its tag, and whether the registry failed. Entries expire after `imageRepullMs`. */
-  readonly #lastPulls = new Map<string, { readonly atMs: number; readonly isUnanswered: boolean }>();
+  /** By assignment: the last pull of its tag. Entries expire after `imageRepullMs`. */
+  readonly #lastPulls = new Map<
+    string,
+    { readonly atMs: number; readonly failure: PullFailure | undefined }
+  >();
 
   constructor(
     engine: Engine,
@@ -140,23 +143,34 @@ export class Images {
     return found?.facts.Id ?? '';
   }
 
-  /** As `pinOf`, but a tag that a user has moved overrides the pin. A pull for another service is no such request. */
-  async #pinOf(assigned: Assigned, last: ImageId | undefined): Promise<ReplicaPin | undefined> {
+  /** The image to which a user has moved the tag of a replica that has not started. A pull for another service is no such request. */
+  async movedTagOf(assigned: Assigned, last: ImageId | undefined): Promise<ImageId | undefined> {
     const { knownTag, workload } = assigned;
-    const found =
-      knownTag === undefined || last !== undefined ? undefined : await this.locate(workload.image ?? '');
+    const { image = '' } = workload;
+    const found = knownTag === undefined || last !== undefined ? undefined : await this.locate(image);
     const isMoved =
       found !== undefined &&
       found.facts.Id !== knownTag &&
       !this.#pulled.hasTagged(found.facts.Id, found.reference);
-    return isMoved ? undefined : pinOf(assigned, last);
+    return isMoved ? idOf(found.facts, image) : undefined;
   }
 
-  /** After a pull that has failed, the tag may be older than the image that the service has run, so that one comes first. */
+  /** As `pinOf`, but a tag that a user has moved overrides the pin. */
+  async #pinOf(assigned: Assigned, last: ImageId | undefined): Promise<ReplicaPin | undefined> {
+    return (await this.movedTagOf(assigned, last)) === undefined ? pinOf(assigned, last) : undefined;
+  }
+
+  /**
+   * After a pull that has failed, the tag may be older than the image that the service has run, so that one comes first. The exception
+   * is a local build that a user has replaced: no registry serves the tag, and its image is newer.
+   */
   async #findTag(assigned: Assigned, last: ImageId | undefined): Promise<ImageFacts | undefined> {
     const tag = await this.find(assigned.workload.image ?? '');
-    if (tag !== undefined && this.#lastPulls.get(assigned.assignmentId)?.isUnanswered !== true) return tag;
-    return (await this.#findFallback(assigned, last)) ?? tag;
+    const { failure } = this.#lastPulls.get(assigned.assignmentId) ?? {};
+    if (tag !== undefined && failure === undefined) return tag;
+    const fallback = await this.#findFallback(assigned, last);
+    const isRebuilt = failure?.isNotServed === true && createdMsOf(tag) > createdMsOf(fallback);
+    return isRebuilt ? tag : (fallback ?? tag);
   }
 
   /** I1. `last` has been accepted before. */
@@ -217,18 +231,43 @@ export class Images {
     const { assigned } = replica;
     if ((await this.#findPinned(assigned, pin, last)) !== undefined) return undefined;
     const failures: PullFailure[] = [];
-    for (const digest of assigned.workload.container?.pull === 'never' ? [] : pin.digests) {
-      const failure = await this.pull(replica, digest);
+    for (const source of await this.#sourcesOf(assigned, pin)) {
+      const failure = await this.pull(replica, source);
       if (!replica.isWanted()) return failure?.message;
       if ((await this.#findPinned(assigned, pin, last)) !== undefined) return undefined;
-      failures.push(failure ?? { message: `the image ${digest} is for another architecture` });
+      const problem = pin.digests.length === 0 ? 'is another version' : 'is for another architecture';
+      failures.push(failure ?? { message: `the image ${source} ${problem}` });
     }
-    if (pin.hasRunHere === true || (failures.length > 0 && !(await this.#isLocalBuild(replica, failures)))) {
+    if (!(await this.#mayRunOwnImage(replica, pin, failures)))
       return pinnedIsGone(assigned, pin, failures[0]?.message);
-    }
     const { image } = assigned.workload;
     replica.note(`no registry has the pinned image ${imageText(pin)}: it runs ${image} of this node`);
     return this.#obtainTag(replica, last);
+  }
+
+  /** The references under which a registry may have the pinned image. One that was loaded from a file has no digests. */
+  async #sourcesOf({ workload, needsExactImage }: Assigned, pin: ReplicaPin): Promise<readonly string[]> {
+    const { image = '', container } = workload;
+    if (container?.pull === 'never') return [];
+    if (pin.digests.length > 0 || needsExactImage !== true || pin.hasRunHere === true) return pin.digests;
+    return (await this.find(image)) === undefined ? [image] : [];
+  }
+
+  /**
+   * Whether the tag may run in place of the pinned image, because each node has its own build. With data, an image that has digests is never
+   * taken for such a build: its registry may have removed it.
+   */
+  async #mayRunOwnImage(
+    replica: Waiting,
+    pin: ReplicaPin,
+    failures: readonly PullFailure[],
+  ): Promise<boolean> {
+    const { workload, needsExactImage } = replica.assigned;
+    if (pin.hasRunHere === true) return false;
+    if (workload.container?.pull === 'never') return true;
+    return needsExactImage === true
+      ? failures.length === 0 && this.#isLocalBuild(replica, failures)
+      : failures.length === 0 || this.#isLocalBuild(replica, failures);
   }
 
   /**
@@ -262,18 +301,18 @@ export class Images {
   /** If the pull fails, the replica starts with its fallback, or else with the tag that the node has (`isHere`). */
   async #pullTag(replica: Waiting, last: ImageId | undefined, isHere: boolean): Promise<string | undefined> {
     const { assigned } = replica;
-    const { assignmentId, workload, fallbackImage } = assigned;
-    const { message: failure, isNotServed } = (await this.pull(replica, workload.image ?? '')) ?? {};
-    if (!replica.isWanted()) return failure;
-    // An image that the registry does not serve is a local build, which the user may have replaced.
-    const isUnanswered = failure !== undefined && isNotServed !== true;
+    const { assignmentId, workload, fallbackImage, needsExactImage, pullsImage } = assigned;
+    const failure = await this.pull(replica, workload.image ?? '');
+    if (!replica.isWanted()) return failure?.message;
     if (failure !== undefined && (await this.#findFallback(assigned, last)) === undefined) {
-      if (!isHere) return failure;
-      if (isUnanswered && fallbackImage?.isRequired === true)
-        return `${failure}; it waits, because this node lacks ${imageText(fallbackImage)}, which ran last, and its own tag may be older than the data`;
+      if (!isHere) return failure.message;
+      // No registry has either image, so `--pull` can only mean that of the node.
+      const isAskedFor = failure.isNotServed === true && pullsImage === true;
+      if (fallbackImage !== undefined && needsExactImage === true && !isAskedFor)
+        return fallbackIsGone(assigned, fallbackImage, failure);
     }
-    this.#lastPulls.set(assignmentId, { atMs: performance.now(), isUnanswered });
-    if (failure !== undefined) replica.note(`${failure}; it starts with the one that this node has`);
+    this.#lastPulls.set(assignmentId, { atMs: performance.now(), failure });
+    if (failure !== undefined) replica.note(`${failure.message}; it starts with the one that this node has`);
     return undefined;
   }
 
@@ -407,10 +446,29 @@ const isIn = (repositories: readonly string[], name: string): boolean =>
 const isOtherVariant = (facts: ImageFacts, reference: string): boolean =>
   reference.includes('@') && !isNative(facts) && !isIn(facts.RepoDigests ?? [], reference);
 
-function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: string): string {
+/** NaN if it is unknown. */
+const createdMsOf = (facts: ImageFacts | undefined): number => Date.parse(facts?.Created ?? '');
+
+function fallbackIsGone(
+  { service }: Assigned,
+  fallback: ImageId,
+  { message, isNotServed }: PullFailure,
+): string {
+  const problem = `this node lacks ${imageText(fallback)}, which ran last, and its own tag may be older than the data`;
+  const hint =
+    isNotServed === true ? `: restore it, or run that tag with \`orion restart ${service} --pull\`` : '';
+  return `${message}; it waits, because ${problem}${hint}`;
+}
+
+function pinnedIsGone(
+  { service, workload, needsExactImage }: Assigned,
+  pin: ImageId,
+  failure?: string,
+): string {
   const problem = `this node does not have ${imageText(pin)}, the version of ${workload.image} that this revision runs`;
   const renewal =
     workload.run === undefined ? `\`orion restart ${service} --pull\`` : '`container.pull: always`';
-  const hint = `restore it, or run the tag's current version with ${renewal}`;
+  const risk = needsExactImage === true ? ', which may be older than the data,' : '';
+  const hint = `restore it, or run the tag's current version${risk} with ${renewal}`;
   return `${problem}: ${hint}${failure === undefined ? '' : ` (${failure})`}`;
 }

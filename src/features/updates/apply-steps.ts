@@ -5,6 +5,7 @@ import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
+import { afterUpdate } from '../../model/services/replaced-images.ts';
 import { versionLevel } from '../../model/services/same-image.ts';
 import type { UpdateResult, UpdateRun } from '../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
@@ -108,13 +109,15 @@ function switchImage(overlay: Overlay, app: AppMembers, service: Service): void 
   if (exact === undefined || spec.image === undefined) return;
   const { name, tag } = partsOfImage(exact);
   const image = tag === parseImageName(spec.image).version ? spec.image : `${name}:${tag}`;
-  const { kept, updatedFrom = spec.image } = currentOf(overlay, service) ?? {};
+  const current = currentOf(overlay, service);
+  const names = afterUpdate(current, spec.image);
+  const replaced = overlay.level < versionLevel ? { updatedFrom: names.updatedFrom } : names;
   const revision = status.revision + 1;
   const pin = { ...pinOfUpdate(exact), nodes: {} };
   beginRevision(
     overlay,
     { ...service, spec: { ...spec, image } },
-    { revision, commit: status.commit, kept, image: pin, updatedFrom },
+    { revision, commit: status.commit, kept: current?.kept, image: pin, replaced },
   );
   const row = overlay.revisionsOf(metadata.name).at(-1);
   const keptOn = [...new Set(volumesIn(overlay, app).flatMap((one) => one.status.node ?? []))];

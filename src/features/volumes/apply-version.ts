@@ -212,7 +212,7 @@ function changeJob(overlay: Overlay, job: Job, { program, commit }: VersionChang
 function changeService(overlay: Overlay, service: Service, change: VersionChange, node: string): void {
   const spec = specOf(overlay, service, change);
   if ('kind' in spec) return;
-  const { image, pushed, kept, updatedFrom, commit } = change;
+  const { image, pushed, kept, commit } = change;
   const earlier = overlay.revisionsOf(service.metadata.name);
   const known = image && earlier.findLast((row) => row.image?.id === image.id)?.image;
   // Without a digest, the node would run whatever it has under that name.
@@ -220,7 +220,11 @@ function changeService(overlay: Overlay, service: Service, change: VersionChange
   const pin = image && { ...image, nodes: { ...nodes, ...known?.nodes }, tags: {} }; // As an undo, it overrides moved tags.
   for (const row of earlier) overlay.putRevision({ ...row, hasOtherData: true });
   const revision = service.status.revision + 1;
-  beginRevision(overlay, { ...service, spec }, { revision, commit, image: pin, pushed, kept, updatedFrom });
+  beginRevision(
+    overlay,
+    { ...service, spec },
+    { revision, commit, image: pin, pushed, kept, replaced: change },
+  );
   const row = currentOf(overlay, { ...service, status: { ...service.status, revision } });
   // The restore has kept the data that it replaces.
   if (row !== undefined) overlay.putRevision({ ...row, keptOn: [node] });

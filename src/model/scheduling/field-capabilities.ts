@@ -23,6 +23,7 @@ const fieldCapabilities = {
   pin: 'level3',
   pullsImage: 'level3',
   fallbackImage: 'level5',
+  needsExactImage: 'level5',
   knownTag: 'level5',
   mustNotRestart: 'level5',
 } as const satisfies Record<string, Capability>;

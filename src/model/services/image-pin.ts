@@ -29,14 +29,6 @@ export const replicaPinSchema = z.strictObject({
     ),
 });
 
-export const fallbackImageSchema = z.strictObject({
-  ...imageIdSchema.shape,
-  isRequired: z
-    .literal(true)
-    .optional()
-    .describe('The service has data. If the node lacks this image, it waits instead of running its own tag.'),
-});
-
 /** The id of the image that has a tag on a node. Empty if none has. */
 export const taggedSchema = z.string().max(160);
 
@@ -56,6 +48,7 @@ const leftUpdateSchema = z.strictObject({
   app: z.string().describe('Name of the app.'),
   service: z.string().describe('Name of the service.'),
   from: z.string().describe('The image that its file names.'),
+  via: z.array(z.string()).optional().describe('The images of the updates between `from` and `image`.'),
   image: z.string().describe('The image that it ran, which an update may have chosen.'),
   pin: imageIdSchema.optional().describe('The exact image.'),
   tags: z

@@ -21,6 +21,7 @@ export type VersionChange = {
     readonly secrets?: Readonly<Record<string, { readonly version: string; readonly bytes: number }>>;
   };
   readonly updatedFrom?: string;
+  readonly updatedVia?: readonly string[];
   readonly commit?: Commit;
   /** As in its record. */
   readonly wasPrivileged?: true;

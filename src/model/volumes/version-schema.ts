@@ -9,6 +9,7 @@ import { KiB } from '../../lib/limits.ts';
 import { commitSchema } from '../commit.ts';
 import { modelLimits } from '../limits.ts';
 import { imageIdSchema } from '../services/image-pin.ts';
+import { updatedViaMax } from '../services/replaced-images.ts';
 
 export const versionLimits = {
   /** One record, as JSON. The version of data with a larger one is unknown. */
@@ -35,6 +36,8 @@ export const recordedMemberSchema = z.object({
   pushed: z.array(z.string().max(160)).max(16).optional(),
   /** The image that its manifest names, if an update has chosen another. */
   updatedFrom: z.string().max(512).optional(),
+  /** The images of the updates in between. */
+  updatedVia: z.array(z.string().max(512)).max(updatedViaMax).readonly().optional(),
   commit: commitSchema.optional(),
   /** It was privileged, so only an admin can have chosen this version. */
   wasPrivileged: z.literal(true).optional(),

@@ -6,7 +6,7 @@ import { mountRulesSchema } from '../../model/services/container-schema.ts';
 import { replicaDataSchema } from '../../model/services/data-schema.ts';
 import { healthSchema } from '../../model/services/health.ts';
 import { hooksSchema } from '../../model/services/hooks.ts';
-import { fallbackImageSchema, replicaPinSchema, taggedSchema } from '../../model/services/image-pin.ts';
+import { imageIdSchema, replicaPinSchema, taggedSchema } from '../../model/services/image-pin.ts';
 import { imageVariantSchema } from '../../model/services/stored-image.ts';
 import { volumeClaimsSchema } from '../../model/services/volume-schema.ts';
 import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
@@ -71,7 +71,9 @@ export const assignedSchema = z.strictObject({
   pin: replicaPinSchema.optional(),
   pullsImage: z.literal(true).optional(),
   /** Only to agents with `level5`: it runs if the node cannot pull the tag. */
-  fallbackImage: fallbackImageSchema.optional(),
+  fallbackImage: imageIdSchema.optional(),
+  /** Only to agents with `level5`: it has data, which may be newer than the image that has its tag on the node. */
+  needsExactImage: z.literal(true).optional(),
   /** Only to agents with `level5`: if a user has given the tag another image than this one, that runs in place of `pin`. */
   knownTag: taggedSchema.optional(),
   /** Only to agents with `level5`: a later image has run on its data. It may be added and removed while the replica runs. */

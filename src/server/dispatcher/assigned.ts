@@ -85,6 +85,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(buildFailure !== undefined && { buildFailure }),
     ...(pullsImage !== undefined && { pullsImage }),
     ...(spec.fallbackImage !== undefined && { fallbackImage: spec.fallbackImage }),
+    ...(spec.needsExactImage !== undefined && { needsExactImage: spec.needsExactImage }),
     ...(spec.knownTag !== undefined && { knownTag: spec.knownTag }),
     ...(spec.mustNotRestart !== undefined && { mustNotRestart: spec.mustNotRestart }),
     ...(held !== undefined && { held }),

@@ -4,7 +4,7 @@
 // Many Compose files have no `depends_on`, and the address may be in a secret or a default of the image.
 
 import { appNameOf } from '../../model/apps.ts';
-import type { Assignment, Service, ServiceSpec, Workload } from '../../model/objects.ts';
+import type { Assignment, Job, Service, ServiceSpec, Workload } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
 import {
   dataMountsOf,
@@ -62,6 +62,20 @@ export const hasData = ({ spec, status }: Service): boolean =>
   volumeNamesOf(spec).some((name) => writesVolume(spec, name)) ||
   dataMountsOf(spec).length + sharedMountsOf(spec).length > 0 ||
   status.bindings?.some((one) => usesData(spec, one)) === true;
+
+/** The tag on a node may be older than the data, so a replica or attempt of a member with data must not run it in place of its image. */
+export function exactImageFor(
+  member: Service | Job,
+  rows: Rows,
+): Pick<Assignment['spec'], 'needsExactImage'> {
+  if (rows.level < versionLevel) return {};
+  const { metadata, spec } = member;
+  const hasOwnData =
+    member.kind === 'Service' ? hasData(member) : (spec.volumes ?? spec.mounts) !== undefined;
+  return hasOwnData || dataDependenciesOf(metadata.name, spec, rows).length > 0
+    ? { needsExactImage: true }
+    : {};
+}
 
 /** Whether `replica` runs another image than the revision `row`, or may. A process has no image. */
 export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment, rows: Rows): boolean {

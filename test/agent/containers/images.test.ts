@@ -271,6 +271,10 @@ describe.skipIf(obstacle !== undefined)(
       expect(await runAs('arrived', { pin })).toBe('pinned');
       const other = tagged();
       expect(await runAs('edited', { knownTag: other })).toBe('pinned');
+      const runtime = make(rig.options);
+      const held = { ...rig.assigned, assignmentId: `${assignmentId}-held`, knownTag: pin.id };
+      await runtime.obtain(held, () => true);
+      expect([runtime.imageOf(held), runtime.movedTagOf(held)?.id]).toEqual([undefined, other]);
       expect(await runAs('moved', { knownTag: pin.id })).toBe('other');
 
       const pulling = { ...workload, container: { pull: 'always' } } as const;

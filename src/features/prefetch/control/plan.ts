@@ -20,6 +20,8 @@ import { holdersOf } from '../../../model/volumes/groups.ts';
 import type { Assigned } from '../../../protocol/agent/agent.ts';
 import { builtImageName } from '../../../server/state/apply/built-images.ts';
 import { pinFor } from '../../../server/state/apply/image-pin.ts';
+import { exactImageFor } from '../../../server/state/later-images.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import { fitsOn, openNodes } from '../../apps/control/misfits.ts';
 import { nodesOf, type Unit, unitOf } from '../../apps/control/units.ts';
@@ -121,21 +123,20 @@ function revisionsInUse(view: View, { metadata: { name, uid }, status }: Service
   return view.revisionsOf(name).filter((row) => row.serviceUid === uid && used.has(row.revision));
 }
 
-function prefetchOf(
-  view: View,
-  row: RevisionRow,
-  { metadata: { name: node }, status }: Node,
-): Prefetch | undefined {
-  const { image } = row;
+function prefetchOf(view: View, row: RevisionRow, standby: Node): Prefetch | undefined {
+  const [node, { status }, { image }] = [standby.metadata.name, standby, row];
   if (image === undefined) return undefined; // F1
   const storedImage = variantsOf(view, row)?.find(({ arch }) => arch === status.arch);
   const isPulled = isFromRegistry(view, row);
   if (storedImage === undefined && !isPulled) return undefined;
   if (isPulled ? lacksTrust(view, row, node) : !mayEntrust(view, node)) return undefined; // F2
   const { pin = { id: image.id, digests: image.digests } } = pinFor(row, node); // F3
+  const service = agentSupports(standby, 'level5') ? view.services.get(row.service) : undefined;
   const replica: Assigned = {
     ...imageReplicaOf(view, row, image.id, isPulled),
-    ...(storedImage === undefined ? { pin } : { storedImage }),
+    ...(storedImage === undefined
+      ? { pin, ...(service && exactImageFor(service, rowsOf(view))) }
+      : { storedImage }),
   };
   const key = JSON.stringify([
     node,
@@ -143,6 +144,7 @@ function prefetchOf(
     row.service,
     row.revision,
     image.id,
+    replica.needsExactImage,
     replica.workload.usedSecrets?.versions,
   ]);
   return { key, node, image: image.id, replica };

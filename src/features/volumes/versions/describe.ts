@@ -5,6 +5,7 @@ import type { Assignment, Job, Service } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { keptSecret, keptSetting } from '../../../model/services/kept-values.ts';
 import { settingsOf } from '../../../model/services/references.ts';
+import { replacedImagesOf } from '../../../model/services/replaced-images.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { RecordedMember } from '../../../model/volumes/version-schema.ts';
 import { programOf, recordTextOf } from '../../../model/volumes/versions.ts';
@@ -17,7 +18,7 @@ import { membersOfVersion } from '../control/version-members.ts';
 export function describeMember(member: AppMember, rows: Rows): RecordedMember {
   const { spec } = member;
   const row = member.kind === 'Service' ? rows.revisionsOf(member.metadata.name).at(-1) : undefined;
-  const { kept, image, pushed, updatedFrom, commit = member.status.commit } = row ?? {};
+  const { kept, image, pushed, commit = member.status.commit } = row ?? {};
   const settings = [...settingsOf(spec)].map(
     (name) => [name, keptSetting(kept, name) ?? rows.get('setting', name)?.spec.data ?? ''] as const,
   );
@@ -29,7 +30,7 @@ export function describeMember(member: AppMember, rows: Rows): RecordedMember {
     program: programOf(spec),
     ...(image !== undefined && { image: { id: image.id, digests: image.digests } }),
     ...(pushed !== undefined && { pushed: pushed.map(({ config }) => config.digest) }),
-    ...(updatedFrom !== undefined && { updatedFrom }),
+    ...replacedImagesOf(row),
     ...(commit !== undefined && { commit }),
     ...(settings.length > 0 && { settings: Object.fromEntries(settings) }),
     ...(secrets.length > 0 && { secretVersions: Object.fromEntries(secrets) }),

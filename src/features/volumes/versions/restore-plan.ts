@@ -13,6 +13,7 @@ import type { KeptValues, RevisionRow } from '../../../model/records.ts';
 import { withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { keptSecret } from '../../../model/services/kept-values.ts';
 import { settingsOf } from '../../../model/services/references.ts';
+import { replacedImagesOf } from '../../../model/services/replaced-images.ts';
 import type { ImageVariant } from '../../../model/services/stored-image.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { cannotRun, type VersionChange } from '../../../model/volumes/version-changes.ts';
@@ -37,10 +38,10 @@ export function planVersion(
       (one) =>
         one.spec.image !== undefined && one.spec.image === member.spec.image && recordOf(one) !== undefined,
     );
-    const { program, image, pushed, updatedFrom } = (sibling && recordOf(sibling)) ?? {};
+    const { program, image, pushed, updatedFrom, updatedVia } = (sibling && recordOf(sibling)) ?? {};
     if (program?.['image'] === undefined) return undefined;
     const own = describeMember(member, rows);
-    const exact = member.kind === 'Service' && { image, pushed, updatedFrom };
+    const exact = member.kind === 'Service' && { image, pushed, updatedFrom, updatedVia };
     return { ...own, ...exact, program: { ...own.program, image: program['image'] } };
   };
   return members.flatMap((member) => {
@@ -54,7 +55,7 @@ const unusableVersion = (member: AppMember, cause: string): OrionError =>
   new OrionError('CONFLICT', cannotRun(serviceNameOfMember(member), cause));
 
 function changeOf(member: AppMember, recorded: RecordedMember, rows: Rows): VersionChange {
-  const { name, image, updatedFrom, commit, wasPrivileged } = recorded;
+  const { name, image, commit, wasPrivileged } = recorded;
   const spec = validSpecOf(member, recorded);
   const common = {
     name,
@@ -76,7 +77,7 @@ function changeOf(member: AppMember, recorded: RecordedMember, rows: Rows): Vers
     ...(image !== undefined && { image }),
     ...(pushed !== undefined && pushed.length > 0 && { pushed }),
     ...(kept !== undefined && { kept }),
-    ...(updatedFrom !== undefined && { updatedFrom }),
+    ...replacedImagesOf(recorded),
   };
 }
 

@@ -83,6 +83,7 @@ function revisionView(row: RevisionRow): RevisionView {
     hasEnded: _hasEnded,
     isUntried: _isUntried,
     updatedFrom: _updatedFrom,
+    updatedVia: _updatedVia,
     keptAt: _keptAt,
     keptOn: _keptOn,
     hasFailedUpdate: _hasFailedUpdate,

@@ -13,7 +13,7 @@ import { hasImageOn, prefetchedLevel } from '../../../model/services/prefetched.
 import { isActiveReplica } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
-import { dataDependenciesOf, hasData } from '../later-images.ts';
+import { exactImageFor } from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
 import { pinOrTag } from './moved-tags.ts';
 
@@ -71,18 +71,28 @@ export function pinFor(
   return { pin: own === undefined ? { id, digests } : { id: own, digests, hasRunHere: true } };
 }
 
+type ImageFields = Pick<
+  Assignment['spec'],
+  'pin' | 'pullsImage' | 'fallbackImage' | 'knownTag' | 'needsExactImage'
+>;
+
 /** As `pinFor`, for a new replica of the current revision `row` (I4). */
 export function pinForNew(
   overlay: Overlay,
   service: Service,
   row: RevisionRow | undefined,
   node: string,
-): Pick<Assignment['spec'], 'pin' | 'pullsImage' | 'fallbackImage' | 'knownTag'> {
-  if (row === undefined) return {};
+): ImageFields {
+  const fields = row === undefined ? {} : imageFieldsOf(overlay, service, row, node);
+  return (fields.pin ?? fields.fallbackImage) === undefined
+    ? fields
+    : { ...fields, ...exactImageFor(service, overlay) };
+}
+
+function imageFieldsOf(overlay: Overlay, service: Service, row: RevisionRow, node: string): ImageFields {
   const plain = pinFor(row, node);
   if (plain.pin !== undefined) return pinOrTag(overlay, row, { node, pin: plain.pin });
-  if (row.image === undefined)
-    return { ...plain, ...fallbackTo(overlay, service, imageBeforePull(overlay, row)) };
+  if (row.image === undefined) return { ...plain, ...fallbackTo(imageBeforePull(overlay, row)) };
   if (!hasFallback(overlay, row)) return plain;
   const { id, digests, nodes } = row.image;
   const isAway = (name: string): boolean => {
@@ -94,20 +104,11 @@ export function pinForNew(
   const isFailover = followsVolumes || Object.keys(nodes).some(isAway);
   return isFailover && hasImageOn(service, node, row.image)
     ? { pin: { id, digests } }
-    : fallbackTo(overlay, service, row.image);
+    : fallbackTo(row.image);
 }
 
-/** The tag on a node may be older than the data, so a service with data waits for `image` or for its registry. */
-function fallbackTo(
-  overlay: Overlay,
-  service: Service,
-  image: ImageId | undefined,
-): Pick<Assignment['spec'], 'fallbackImage'> {
-  if (image === undefined) return {};
-  const isRequired =
-    hasData(service) || dataDependenciesOf(service.metadata.name, service.spec, overlay).length > 0;
-  return { fallbackImage: { id: image.id, digests: image.digests, ...(isRequired && { isRequired }) } };
-}
+const fallbackTo = (image: ImageId | undefined): Pick<Assignment['spec'], 'fallbackImage'> =>
+  image === undefined ? {} : { fallbackImage: { id: image.id, digests: image.digests } };
 
 /** If the pull of `row` fails, the service keeps its image. The tag on its node may be an earlier one. */
 function imageBeforePull(overlay: Overlay, row: RevisionRow): ImageId | undefined {

@@ -7,6 +7,7 @@ import type { AssignmentReport } from '../../../model/command.ts';
 import type { Assignment, Job } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
+import { exactImageFor } from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { pinFor, pullsAlways } from './image-pin.ts';
@@ -15,6 +16,11 @@ import { isTiedToNode, siblingWithImage } from './updated-image.ts';
 
 /** `spec`: of an attempt of `job`. */
 export function withImageOfApp(overlay: Overlay, job: Job, spec: Assignment['spec']): Assignment['spec'] {
+  const pinned = withPin(overlay, job, spec);
+  return pinned.pin === undefined ? pinned : { ...pinned, ...exactImageFor(job, overlay) };
+}
+
+function withPin(overlay: Overlay, job: Job, spec: Assignment['spec']): Assignment['spec'] {
   const row = siblingWithImage(overlay, job.metadata.owner, job.spec);
   if (row !== undefined) {
     const pin = pinFor(overlay.level < versionLevel ? row : withRecordAsPin(row), spec.node);

@@ -3,8 +3,10 @@
 
 import { appNamed, appNameOf, membersOf, serviceNameOfMember, volumesOfApp } from '../../../model/apps.ts';
 import type { Job, Node, Service, Volume } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
 import { sharedMountsOf } from '../../../model/services/binding.ts';
 import type { LeftUpdate } from '../../../model/services/image-pin.ts';
+import { lastUpdatedRow } from '../../../model/services/replaced-images.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
@@ -21,10 +23,13 @@ export function leaveUpdates(overlay: Overlay, name: string): void {
       ? app.services.flatMap((one) => recordAtLevel4(overlay, one) ?? [])
       : [
           ...app.jobs.flatMap((one) => recordOfJob(one) ?? []),
-          ...app.services.flatMap((one) => recordOfService(overlay, one) ?? []),
+          ...app.services.flatMap((one) => recordsOfService(overlay, one)),
         ];
   // A service with the same image has run on since an earlier record, and may have been updated again, or have gone back.
-  const images = new Set([...app.services.map(({ spec }) => spec.image), ...updates.map(({ from }) => from)]);
+  const images = new Set([
+    ...app.services.map(({ spec }) => spec.image),
+    ...updates.flatMap(({ from, via = [] }) => [from, ...via]),
+  ]);
   const isCurrent = (one: LeftUpdate): boolean =>
     isDeleted(overlay, one) && !images.has(one.from) && !images.has(one.image);
   const revised = <Row extends Node | Volume>(row: Row, hasData: boolean): Row | undefined => {
@@ -57,17 +62,38 @@ export const leftUpdatesOf = (overlay: Overlay, app: string): readonly LeftUpdat
 const isDeleted = (overlay: Overlay, { app, service }: LeftUpdate): boolean =>
   overlay.get('service', service)?.metadata.owner !== app;
 
-function recordOfService(overlay: Overlay, service: Service): LeftUpdate | undefined {
-  const { name } = service.metadata;
-  const { image } = service.spec;
-  const rows = overlay.revisionsOf(name);
+/** The image that has last run, and that of the last update if it has another name. The next manifest may name either. */
+function recordsOfService(overlay: Overlay, service: Service): readonly LeftUpdate[] {
+  const rows = overlay.revisionsOf(service.metadata.name);
   const known = rows.findLast((row) => row.image !== undefined);
-  const pin =
-    known?.spec.image === image && known?.pushed === undefined ? known && withKnownTags(known) : undefined;
-  if (image === undefined || pin === undefined) return recordAtLevel4(overlay, service);
-  const { id, digests, tags } = pin;
-  const from = rows.at(-1)?.updatedFrom ?? image;
-  return { app: appNameOf(service), service: name, from, image, pin: { id, digests }, ...(tags && { tags }) };
+  const updated = lastUpdatedRow(rows);
+  const isKnown = updated !== undefined && updated.spec.image === known?.spec.image;
+  const records = isKnown
+    ? [recordOfRevision(service, known, updated)]
+    : [recordOfRevision(service, updated), recordOfRevision(service, known)];
+  return records.filter((one) => one !== undefined);
+}
+
+/** `updated` has the names that the image of `row` has replaced. */
+function recordOfRevision(
+  service: Service,
+  row: RevisionRow | undefined,
+  updated = row,
+): LeftUpdate | undefined {
+  const image = row?.spec.image;
+  if (row === undefined || image === undefined) return undefined;
+  const pin = row.pushed === undefined ? withKnownTags(row) : undefined;
+  const { updatedFrom, updatedVia } = updated ?? {};
+  if (pin === undefined && updatedFrom === undefined) return undefined;
+  return {
+    app: appNameOf(service),
+    service: service.metadata.name,
+    from: updatedFrom ?? image,
+    ...(updatedVia && { via: [...updatedVia] }),
+    image,
+    ...(pin && { pin: { id: pin.id, digests: pin.digests } }),
+    ...(pin?.tags && { tags: pin.tags }),
+  };
 }
 
 function recordOfJob(job: Job): LeftUpdate | undefined {

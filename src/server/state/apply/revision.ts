@@ -22,6 +22,7 @@ import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { withStopFirst } from '../../../model/services/compose-defaults.ts';
 import { rowsForWayBack } from '../../../model/services/image-changes.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
+import { type ReplacedImages, replacedImagesOf } from '../../../model/services/replaced-images.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
@@ -38,13 +39,13 @@ import { pinOutgoing } from './image-pin.ts';
 import { imageForRestart, type InheritedImage } from './inherited-image.ts';
 import { changedValues, keepSettings, keptFor, keptWithout } from './kept-values.ts';
 import { findPushed, withPushed } from './stored-images.ts';
-import { updatedFromOf, withoutFindings } from './updated-image.ts';
+import { inheritedReplacements, withoutFindings } from './updated-image.ts';
 import { workloadNow } from './uses.ts';
 
 /**
  * Writes `service` and begins its revision `revision`. `repeats`: the earlier revision whose workload it runs
  * again. `reverts`: the revision whose rollout failed. `level`: the feature level whose defaults apply.
- * `image`, `pushed` and `kept`: the pin, the pushed image and the values that it inherits.
+ * `image`, `pushed` and `kept`: the pin, the pushed image and the values that it inherits. `replaced`: if an update has chosen its image.
  */
 export function beginRevision(
   overlay: Overlay,
@@ -62,7 +63,7 @@ export function beginRevision(
     pullsImage,
     followsTag,
     kept: inherited,
-    updatedFrom,
+    replaced,
   }: InheritedImage & {
     readonly revision: number;
     readonly commit: Commit | undefined;
@@ -70,7 +71,7 @@ export function beginRevision(
     readonly reverts?: number;
     readonly level?: number;
     readonly kept?: KeptValues | undefined;
-    readonly updatedFrom?: string | undefined;
+    readonly replaced?: ReplacedImages | undefined;
   },
 ): void {
   const { metadata } = service;
@@ -100,7 +101,11 @@ export function beginRevision(
   const kept = keptFor(inherited, spec);
   const outgoing = overlay.revisionsOf(metadata.name).at(-1);
   const changed = changedValues(overlay, outgoing, { spec, ...(kept !== undefined && { kept }) });
-  const updated = updatedFromOf(overlay.revisionsOf(metadata.name), spec, repeats !== undefined);
+  const updated = replacedImagesOf(
+    replaced?.updatedFrom === undefined
+      ? inheritedReplacements(overlay, service, repeats !== undefined)
+      : replaced,
+  );
   if (outgoing !== undefined) pinOutgoing(overlay, outgoing);
   evictOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
@@ -128,7 +133,6 @@ export function beginRevision(
     ...(kept !== undefined && { kept }),
     ...(changed.length > 0 && { changedValues: changed }),
     ...updated,
-    ...(updatedFrom !== undefined && { updatedFrom }),
   });
 }
 

@@ -1,6 +1,7 @@
 // Keeps the image that an update has chosen. The nodes still have the earlier one under the tag, and the manifest may name an earlier
 // tag. Either would start on data that the later version has migrated.
-// U1. A manifest that still names the image from before the update stands for the updated one. Once it names another, it decides again.
+// U1. A manifest that names an image which updates have replaced stands for the updated one, until it has named that one itself.
+//     At level 4, only its own name counts, and only until it names any other.
 // U2. A new revision with the same image name inherits the pin (inherited-image.ts).
 // U3. A job or a new service of the app that names the same image runs the updated one, too.
 // U4. So does a service that is created again after its deletion, as long as the app has data (left-updates.ts).
@@ -10,6 +11,12 @@
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { LeftUpdate } from '../../../model/services/image-pin.ts';
+import {
+  hasReplaced,
+  lastUpdatedRow,
+  type ReplacedImages,
+  replacedImagesOf,
+} from '../../../model/services/replaced-images.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
@@ -18,26 +25,40 @@ import type { InheritedImage } from './inherited-image.ts';
 import { leftUpdatesOf } from './left-updates.ts';
 import { findPushed } from './stored-images.ts';
 
-/** U1. `row`: the current revision. An edit changes what runs, and says nothing about the manifest. */
+/** The revision of the service `name` whose updated image a manifest may stand for. */
+function updatedRowOf(overlay: Overlay, name: string): RevisionRow | undefined {
+  const rows = overlay.revisionsOf(name);
+  return lastUpdatedRow(overlay.level < versionLevel ? rows.slice(-1) : rows);
+}
+
+/** Whether the image `name` stands for the updated image of `row`. */
+const standsFor = (name: string, row: RevisionRow | undefined): boolean =>
+  row !== undefined && (name === row.spec.image || hasReplaced(row, name));
+
+/** U1. `current`: the current revision. An edit changes what runs, and says nothing about the manifest. */
 export function withUpdatedImage(
   overlay: Overlay,
-  row: RevisionRow | undefined,
+  current: RevisionRow | undefined,
   spec: ServiceSpec,
   isEdit: boolean,
 ): ServiceSpec {
-  if (row?.updatedFrom === undefined || spec.image === undefined || isEdit) return spec;
-  if (spec.image === row.spec.image) overlay.putRevision({ ...row, updatedFrom: spec.image });
-  return spec.image === row.updatedFrom ? { ...spec, image: row.spec.image } : spec;
+  const row = current && updatedRowOf(overlay, current.service);
+  if (row === undefined || spec.image === undefined || isEdit) return spec;
+  if (spec.image === row.spec.image) {
+    const { updatedVia: _updatedVia, ...rest } = row;
+    overlay.putRevision({ ...rest, updatedFrom: spec.image });
+  }
+  return hasReplaced(row, spec.image) ? { ...spec, image: row.spec.image } : spec;
 }
 
-/** `updatedFrom` of a new revision. `rows`: the earlier ones. `isRepeated`: it runs the workload of one of them again. */
-export function updatedFromOf(
-  rows: readonly RevisionRow[],
-  { image }: ServiceSpec,
+/** The replaced names that a new revision of `service` inherits. `isRepeated`: it runs the workload of an earlier one again. */
+export function inheritedReplacements(
+  overlay: Overlay,
+  { metadata: { name }, spec: { image } }: Service,
   isRepeated: boolean,
-): Pick<RevisionRow, 'updatedFrom'> {
-  const { updatedFrom } = rows.slice(isRepeated ? 0 : -1).findLast(({ spec }) => spec.image === image) ?? {};
-  return updatedFrom === undefined ? {} : { updatedFrom };
+): ReplacedImages | undefined {
+  const candidates = isRepeated ? overlay.revisionsOf(name) : [updatedRowOf(overlay, name) ?? []].flat();
+  return candidates.findLast(({ spec }) => spec.image === image);
 }
 
 /** `status` without what a check has found about the image that the service gives up. */
@@ -58,7 +79,7 @@ type Named = Pick<ServiceSpec, 'image' | 'container'>;
 const sharesImage = (overlay: Overlay, spec: Named): boolean =>
   overlay.level >= versionLevel && !pullsAlways({ spec }) && findPushed(overlay, spec.image) === undefined;
 
-/** U3. The current revision of a service of `owner` that runs the image of `spec`, or that an update has taken from it. */
+/** U3. A revision of a service of `owner` that runs the image of `spec`, or that an update has taken from it. */
 export function siblingWithImage(
   overlay: Overlay,
   owner: string | undefined,
@@ -66,22 +87,27 @@ export function siblingWithImage(
 ): RevisionRow | undefined {
   const { image } = spec;
   if (image === undefined || owner === undefined || overlay.level < 4) return undefined;
-  const rows = overlay
-    .services()
-    .filter(({ metadata }) => metadata.owner === owner)
-    .flatMap(({ metadata }) => overlay.revisionsOf(metadata.name).at(-1) ?? []);
-  const updated = rows.find(
-    (one) => one.updatedFrom !== undefined && [one.updatedFrom, one.spec.image].includes(image),
-  );
+  const names = overlay.services().flatMap(({ metadata }) => (metadata.owner === owner ? metadata.name : []));
+  const updated = names.map((name) => updatedRowOf(overlay, name)).find((row) => standsFor(image, row));
   if (updated !== undefined || !sharesImage(overlay, spec)) return updated;
-  return rows.find((one) => one.spec.image === image && one.image !== undefined && one.pushed === undefined);
+  return names
+    .flatMap((name) => overlay.revisionsOf(name).at(-1) ?? [])
+    .find((one) => one.spec.image === image && one.image !== undefined && one.pushed === undefined);
 }
 
 interface FirstImage extends InheritedImage {
   /** In place of the name in the manifest. */
   readonly name?: string | undefined;
-  readonly updatedFrom?: string | undefined;
+  readonly replaced?: ReplacedImages | undefined;
 }
+
+/** The replaced names of a new service that gets an updated image. `image`: the name in its manifest. */
+const replacedFor = (
+  image: string | undefined,
+  name: string | undefined,
+  known: ReplacedImages,
+): ReplacedImages =>
+  image === name || known.updatedVia === undefined ? { updatedFrom: image } : replacedImagesOf(known);
 
 /** U3, U4. What the new service `name` runs for the image in `spec`. What it ran before its deletion counts first. */
 export function imageOfNewService(
@@ -98,16 +124,19 @@ export function imageOfNewService(
       ({ metadata, spec }) =>
         metadata.owner === owner &&
         metadata.createdAt !== overlay.time &&
-        [spec.image, overlay.revisionsOf(metadata.name).at(-1)?.updatedFrom].includes(image),
+        (spec.image === image || standsFor(image, updatedRowOf(overlay, metadata.name))),
     );
   const left = isOutdated
     ? []
-    : leftUpdatesOf(overlay, owner).filter((one) => [one.from, one.image].includes(image));
+    : leftUpdatesOf(overlay, owner).filter((one) =>
+        [one.from, ...(one.via ?? []), one.image].includes(image),
+      );
   const own = left.findLast(({ service }) => service === name);
   const sibling = isTiedToNode(spec) ? siblingWithImage(overlay, owner, spec) : undefined;
   if (own === undefined && sibling !== undefined) {
-    const updatedFrom = sibling.updatedFrom === undefined ? undefined : image;
-    return { name: sibling.spec.image, image: sibling.image, followsTag: sibling.followsTag, updatedFrom };
+    const replaced =
+      sibling.updatedFrom === undefined ? undefined : replacedFor(image, sibling.spec.image, sibling);
+    return { name: sibling.spec.image, image: sibling.image, followsTag: sibling.followsTag, replaced };
   }
   const record = own ?? left.at(-1);
   return record === undefined ? {} : imageOfRecord(overlay, record, spec);
@@ -115,12 +144,15 @@ export function imageOfNewService(
 
 function imageOfRecord(
   overlay: Overlay,
-  { from, image: name, pin, tags }: LeftUpdate,
+  { from, via, image: name, pin, tags }: LeftUpdate,
   spec: Named,
 ): FirstImage {
   const image = pin && { ...pin, nodes: {}, ...(tags !== undefined && { tags }) };
-  if (overlay.level < versionLevel) return { name, image, updatedFrom: spec.image };
-  const updatedFrom = from === name ? undefined : spec.image;
+  if (overlay.level < versionLevel) return { name, image, replaced: { updatedFrom: spec.image } };
+  const isUpdated = from !== name || via !== undefined;
+  const replaced = isUpdated
+    ? replacedFor(spec.image, name, { updatedFrom: from, updatedVia: via })
+    : undefined;
   const isPinned = image !== undefined && sharesImage(overlay, spec);
-  return { name, updatedFrom, ...(isPinned && { image: { tags: {}, ...image }, followsTag: true }) };
+  return { name, replaced, ...(isPinned && { image: { tags: {}, ...image }, followsTag: true }) };
 }
