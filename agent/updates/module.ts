@@ -3,6 +3,7 @@
 import { messageOf } from '../../src/lib/errors.ts';
 import {
   checkRegistry,
+  draftForUpdate,
   keepForUpdate,
   tryUpdate,
   updateMessageCharsMax,
@@ -42,6 +43,15 @@ export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sou
       (error: unknown) => ({ obstacle: describeError(error) }),
     );
   });
+
+  serve(draftForUpdate, ({ volumes }, session) =>
+    within(session, draftForUpdate.timeoutMs, 'it took too long', (signal) =>
+      keeper.draft(volumes, signal),
+    ).then(
+      () => ({}),
+      (error: unknown) => ({ error: describeError(error) }),
+    ),
+  );
 
   serve(keepForUpdate, ({ keep }, session) =>
     within(session, keepForUpdate.timeoutMs, 'it took too long', (signal) =>

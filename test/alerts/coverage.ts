@@ -184,7 +184,7 @@ export const coverage: readonly Entry[] = [
      Service.fallback.revision Service.fallback.appRevision Repository.deployments.files Repository.deployments.accepted
      Event.count Event.firstSeen Event.lastSeen
      Job.runs Job.active Job.lastRun.name Job.lastRun.createdAt Job.lastSuccess Job.bindings Job.volumes Job.disks.name Job.disks.exceptOn Job.appNode
-     Job.appNode.reason Job.pushedImage Job.lastImage Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick
+     Job.appNode.reason Job.pushedImage Job.lastImage Job.ranImage Job.newImageAt Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick
      Job.missed.since Job.missedCount Job.settled Job.succeeded
      Run.exitCode Run.startedAt Run.finishedAt Run.attempts Run.durationSeconds Run.lastLines Run.output
      Address.holder Address.previous

@@ -78,6 +78,7 @@ export class UpdateWorld extends OperationWorld {
   readonly #defaults: Record<string, Responder> = {
     'images.prefetch': () => ({}),
     'updates.try': () => ({}),
+    'updates.draft': () => ({}),
     'updates.keep': ({ keep }: { keep: { rollout: string } }, node) => {
       expect(this.where()).toEqual([]);
       this.#kept.set(keep.rollout, { node, schema: this.schema });

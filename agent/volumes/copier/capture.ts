@@ -87,6 +87,8 @@ export interface CaptureOptions {
   readonly isAtRest?: boolean | undefined;
   /** No service waits for it, so it may take its time (G6). */
   readonly isPatient?: boolean;
+  /** It ends after the drafts, without a pause. The result is then no state of the volumes, but a later capture can continue it. */
+  readonly isDraft?: boolean;
 }
 
 export interface Captured {
@@ -191,6 +193,10 @@ class Capture {
     const { scanStart, changed } = await this.#check();
     if (changed.length === 0) return { timeMs: scanStart.timeMs, method: 'unchanged', pauseMs: 0 };
     const { pausing, pauseLengths = {}, isPatient = false } = this.#options;
+    if (this.#options.isDraft === true)
+      return (
+        (await this.#draftUntilQuiet(changed)) ?? { timeMs: scanStart.timeMs, method: 'quiet', pauseMs: 0 }
+      );
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
     const isRestless = isPatient && (await this.#awaitLargeFiles(scanStart));
     const { method, isShort, isSlight = false } = await this.#choose(scanStart);

@@ -1,5 +1,8 @@
 // Copies within one machine. Each `to` must not exist, and only the agent may enter its parent. It is durable when the copy
 // resolves, and removed if the copy fails.
+//
+// Only a *draft* may exist at `to`: a copy that was made without a pause, and whose seal has the stamps of its files. The next copy
+// to that place reads only what has changed since.
 
 import * as fs from 'node:fs';
 import { dirname, join, sep } from 'node:path';
@@ -15,11 +18,12 @@ import { capture, type Captured, type CaptureOptions, scanStartOf, type Source }
 import type { Change } from './changes.ts';
 import { type Entry, pathFrom } from './entry.ts';
 import { syncFile } from './frames.ts';
-import type { Summary } from './index-file.ts';
+import { summarize, type Summary } from './index-file.ts';
 import { type PassOptions, runPass } from './pass.ts';
+import type { Sealed } from './records.ts';
 import { removeAll } from './removal.ts';
 import { type ScanStart, scanEntries } from './scan.ts';
-import { writeSeal } from './seals.ts';
+import { readSeal, writeSeal } from './seals.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { handlePath, Tree } from './tree.ts';
 import { type CopyOptions, Work } from './work.ts';
@@ -37,10 +41,13 @@ export interface LocalCopy {
   readonly versionNow?: Source['versionNow'];
 }
 
-/** Copies a group of volumes as it was at one moment. */
+/** Copies a group of volumes as it was at one moment. With `isDraft`, it only drafts them, and each must be sealed. */
 export const copyGeneration = (
   volumes: readonly LocalCopy[],
-  options: CopyOptions & { readonly writers: Writers; readonly pauseMs: number },
+  options: CopyOptions & { readonly writers: Writers; readonly pauseMs: number } & Pick<
+      CaptureOptions,
+      'isDraft'
+    >,
 ): Promise<Captured> => copyLocally(volumes, options, options);
 
 /** Copies a directory whose writers cannot be paused. Throws BUSY if it keeps changing. */
@@ -52,7 +59,7 @@ export const copyTree = (
 
 async function copyLocally(
   volumes: readonly LocalCopy[],
-  options: CopyOptions,
+  options: CopyOptions & Pick<CaptureOptions, 'isDraft'>,
   pausing: CaptureOptions['pausing'],
 ): Promise<Captured> {
   for (const volume of volumes) validate(volume);
@@ -66,16 +73,14 @@ async function copyLocally(
   };
   try {
     const sources = await prepare(volumes, scratchOf, { pausing, work });
-    const { captured, indexes } = await capture(sources, { pausing, work });
+    const { isDraft = false } = options;
+    const { captured, indexes } = await capture(sources, { pausing, work, isDraft });
     for (const [position, { to, isSealed }] of volumes.entries()) {
       if (isSealed !== true) continue;
-      const { file, digest } = present(indexes[position], 'each volume has an index');
+      const { file, digest, scanStart } = present(indexes[position], 'each volume has an index');
       await syncFile(file);
-      writeSeal(dirname(to), {
-        file,
-        digest,
-        key: present(sources[position], 'each volume is a source').key,
-      });
+      const { key } = present(sources[position], 'each volume is a source');
+      writeSeal(dirname(to), { file, digest, key }, isDraft ? scanStart : undefined);
     }
     for (const [position, { to, versionNow }] of volumes.entries()) {
       if (versionNow !== undefined) labelVersion(dirname(to), captured.versions[position]);
@@ -104,6 +109,13 @@ async function prepare(
   const neededBytes = new Map<string, number>();
   for (const { volume, usedBytes } of sizes) {
     const scratch = scratchOf(volume);
+    const draft = draftAt(volume.to);
+    if (draft !== undefined) {
+      const { key, file, scanStart } = draft;
+      const index = { ...(await summarize(file, work)), file, scanStart };
+      sources.push(sourceOf(volume, { key, scratch, index }, work));
+      continue;
+    }
     const files = sizes
       .slice(sources.length)
       .reduce((sum, one) => sum + (one.volume.disk === volume.disk ? one.entries : 0), 0);
@@ -174,8 +186,14 @@ async function cloneTree(
   }
 }
 
-function validate({ data, to }: LocalCopy): void {
-  if (fs.existsSync(to)) throw new OrionError('CONFLICT', `${to} exists already`);
+function draftAt(to: string): (Sealed & { readonly scanStart: ScanStart }) | undefined {
+  const seal = fs.existsSync(to) ? readSeal(dirname(to)) : undefined;
+  return seal?.scanStart && { ...seal, scanStart: seal.scanStart };
+}
+
+function validate({ data, to, isSealed }: LocalCopy): void {
+  if (fs.existsSync(to) && (isSealed !== true || draftAt(to) === undefined))
+    throw new OrionError('CONFLICT', `${to} exists already`);
   if (join(fs.realpathSync(dirname(to)), sep).startsWith(join(fs.realpathSync(data), sep)))
     throw new OrionError(
       'INVALID',

@@ -10,14 +10,18 @@ import { copierLimits } from './limits.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
-/** See limits.ts. `awaited`: services may wait for a full copy of it. That is affordable data, and more on a small disk with space. */
-export type Size = 'small' | 'affordable' | 'awaited';
+/**
+ * See limits.ts. `awaited`: services may wait for a full copy of it. That is affordable data, and more on a small disk with space.
+ * `fitting`: a full copy leaves enough free space, however long it takes.
+ */
+export type Size = 'small' | 'affordable' | 'awaited' | 'fitting';
 
 /** Stands for the inode of an entry, and the time that it takes to create it. */
 const entryBytes = 4_096;
 
 function limitOf(size: Size, path: string): number {
   const { sizeBytes, freeBytes } = readDiskSpaceSync(path);
+  if (size === 'fitting') return freeBytes * copierLimits.freeShare;
   if (size !== 'awaited')
     return Math.min(copierLimits[`${size}Bytes`], sizeBytes * copierLimits[`${size}Share`]);
   const { affordableBytes, affordableShare, freeShare } = copierLimits;

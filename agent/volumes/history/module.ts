@@ -1,10 +1,12 @@
 // Adds kept data, imports, exports and access to single files to the volumes of this node.
 
+import { keepGroup } from '../../../src/protocol/agent/keeping.ts';
 import type { AgentModule } from '../../module.ts';
 import type { Tunnels } from '../../tunnels/tunnels.ts';
 import type { FileRequests } from '../files/requests.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { exportVolume } from './export.ts';
+import { OtherGroups } from './other-groups.ts';
 import { KeptRemoval } from './removal.ts';
 import { RolloutKeeper } from './rollouts.ts';
 import { localSources } from './sources.ts';
@@ -15,15 +17,24 @@ interface Needs {
 }
 
 export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { reconciler, tunnels }) => {
-  const { on, directory, runtimes, records, log } = host;
+  const { on, serve, send, directory, runtimes, records, log } = host;
   const removal = new KeptRemoval(reconciler, log);
-  const keeper = new RolloutKeeper(reconciler, { removal, records, images: runtimes.container, log });
+  const otherGroups = new OtherGroups((request) => void send({ type: 'keep.request', ...request }));
+  const keeper = new RolloutKeeper(reconciler, {
+    removal,
+    records,
+    images: runtimes.container,
+    otherGroups,
+    log,
+  });
   const imports = localSources({
     host: reconciler,
     engine: runtimes.container.engine,
     agentDirectory: directory,
   });
   for (const extension of [removal, keeper, imports]) reconciler.extend(extension);
+  on('keep.progress', (message) => otherGroups.onProgress(message));
+  serve(keepGroup, ({ keep, stage }, session) => keeper.keepForOther(keep, stage, session).then(() => ({})));
   on('volumes.forget', (message) => removal.onForget(message));
   on('volumes.export', ({ id, volume }) =>
     tunnels.onTransfer(id, (frames, signal) => exportVolume(reconciler, volume, frames, signal)),

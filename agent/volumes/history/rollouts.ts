@@ -5,9 +5,11 @@
 // R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds for later agents too.
 // R3. A held replica makes the generation while its predecessor still runs, so neither a failure nor a long copy causes downtime. If
 //     that was quick, or is long ago, the replica makes it again after the stop, and it then has the last write.
+//     A copy that takes minutes is only drafted at first (drafts.ts), and always completed after the stop.
 // R4. The holders keep a large group (../replication/rollout-data.ts). The owner notes those rollouts, for R2 and its own retention.
-// R5. A start that is no such rollout keeps the data only if its image differs from the last one: an undo, or a restart with `pull: always`.
-//     That entry is expiring, so it displaces no other, and its failure never fails the start.
+// R5. A start that is no such rollout keeps the data only if its image differs from the last one: an undo, a job, or a restart with
+//     `pull: always`. That entry is expiring, so it displaces no other, and its failure never fails the start.
+// R6. Before another image, the other groups of the app are kept, too (other-groups.ts).
 
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -18,6 +20,8 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { KeepStage } from '../../../src/protocol/agent/keeping.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { whileWanted } from '../../deadline.ts';
 import { readWhole, writeWhole } from '../../files.ts';
@@ -28,7 +32,9 @@ import { Turns } from '../../turns.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { localCopyIn, markExpiring } from '../layout.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
-import type { RolloutData } from '../replication/jobs.ts';
+import type { RolloutData, RolloutRequest } from '../replication/jobs.ts';
+import { Drafts } from './drafts.ts';
+import type { OtherGroups } from './other-groups.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
 
@@ -40,21 +46,33 @@ const staleFactor = 30;
 /** R4. */
 const notedMax = 100;
 
-type Stage = 'early' | 'final';
+/** The attempts that are remembered. */
+const attemptsMax = 1_000;
+
+type Stage = KeepStage;
+/** R4. `keepBeforeRollout` counts only the first list. */
+type Notes = 'rollouts' | 'expiring';
+/** The replica for which data is kept. It may be on another node. */
+type Waiter = Pick<Launch, 'isWanted' | 'onProgress'>;
 type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
 
 interface Options {
   readonly removal: Pick<KeptRemoval, 'remove'>;
   readonly records: Pick<Records, 'hasStarted'>;
   readonly images: Pick<Runtime, 'imageOf' | 'nextImageOf'>;
+  readonly otherGroups: Pick<OtherGroups, 'keep'>;
   readonly log: Log;
 }
 
 export class RolloutKeeper implements VolumeExtension {
   readonly #host: Host;
   readonly #options: Options;
-  /** By uid: the last attempt, and from when the final stage repeats it (R3). Infinity: never (R2). */
-  readonly #attempts = new Map<string, { readonly rollout: string; readonly againFromMs: number }>();
+  /**
+   * By uid and rollout: from when the final stage repeats the last attempt (R3). Infinity: never (R2). `isNewImage`: it has not
+   * spared itself a slow copy.
+   */
+  readonly #attempts = new Map<string, { readonly againFromMs: number; readonly isNewImage: boolean }>();
+  readonly #drafts: Drafts;
   /** By uid. */
   readonly #progress = new Map<string, Progress & Pick<VolumeId, 'uid'>>();
   /** R5, by service: the last change of its image for which the data was kept. */
@@ -72,6 +90,7 @@ export class RolloutKeeper implements VolumeExtension {
   constructor(host: Host, options: Options) {
     this.#host = host;
     this.#options = options;
+    this.#drafts = new Drafts(host.layout);
   }
 
   state(): ExtensionState {
@@ -83,73 +102,97 @@ export class RolloutKeeper implements VolumeExtension {
     };
   }
 
+  /** For an update, while its services run. Rejects unless {@link keepStopped} has the space for all volumes. */
+  async draft(volumes: RolloutKeep['volumes'], signal: AbortSignal): Promise<void> {
+    const now = new Date(this.#host.layout.clock.nowMs()).toISOString();
+    await this.#inTurn(volumes, () => this.#copyAll({ volumes, rollout: now, since: now }, 'draft', signal));
+  }
+
   /** For an update, which has stopped the services. Rejects unless all volumes are kept. */
   keepStopped(keep: RolloutKeep, signal: AbortSignal): Promise<void> {
-    return this.#turns.take(
-      keep.volumes.map(({ uid }) => uid),
-      async () => {
-        const skipped = await this.#copy(keep, signal, () => {});
-        if (skipped !== undefined)
-          throw new Error(`${skipped.volumes.map(({ name }) => name).join(', ')}: ${skipped.reason}`);
-        this.#removeSurplus(keep);
-      },
-    );
-  }
-
-  #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
-    const { keep, assignmentId } = launch.replica.assigned;
-    if (keep === undefined) return undefined;
-    const isRestart = this.#options.records.hasStarted(assignmentId);
-    if (isRestart || keep.isExpiring === true)
-      return stage === 'final' ? this.#keepIfImageChanges(launch, keep, isRestart) : undefined;
-    return this.#inTurn(launch, keep, () => this.#keep(launch, keep, stage));
-  }
-
-  #inTurn<Result>(launch: Launch, { volumes }: RolloutKeep, work: () => Promise<Result>): Promise<Result> {
-    const turn = this.#turns.take(
-      volumes.map(({ uid }) => uid),
-      work,
-    );
-    return launch.waitFor('a copy of its volumes from before the rollout', turn);
-  }
-
-  /** R5. */
-  async #keepIfImageChanges(launch: Launch, ordered: RolloutKeep, isRestart: boolean): Promise<undefined> {
-    const { images } = this.#options;
-    const { assigned } = launch.replica;
-    if (isRestart && (assigned.workload.container?.pull !== 'always' || ordered.edits === undefined)) return;
-    const last = images.imageOf?.(assigned) ?? ordered.lastImage;
-    const next = last && (await images.nextImageOf?.(assigned));
-    if (last === undefined || next === undefined || isSameImage(last, next)) return;
-    // A start that fails before it has a container is repeated with the same two images.
-    const change = JSON.stringify([ordered.rollout, last.id, next.id]);
-    if (this.#keptBefore.get(assigned.service) === change) return;
-    const rollout = isRestart ? new Date(this.#host.layout.clock.nowMs()).toISOString() : ordered.rollout;
-    // The group may have grown since the replica was assigned.
-    const group = this.#host
-      .orders()
-      .groups.find((one) =>
-        one.volumes.some(({ uid }) => ordered.volumes.some((named) => named.uid === uid)),
-      );
-    const all = (group?.volumes ?? []).map(({ name, uid }) => ({ name, uid }));
-    await this.#inTurn(launch, { ...ordered, volumes: all }, async () => {
-      const volumes = all.filter(({ uid }) => this.#isDue(uid, rollout, 'final'));
-      if (volumes.length > 0)
-        await this.#attempt(launch, { ...ordered, volumes, rollout, isExpiring: true }, 'final');
-      if (!launch.isWanted()) return;
-      this.#note(volumes, rollout, Infinity); // R2
-      this.#keptBefore.set(assigned.service, change);
+    return this.#inTurn(keep.volumes, async () => {
+      await this.#copyAll(keep, 'final', signal);
+      this.#removeSurplus(keep);
     });
   }
 
-  async #keep(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
-    const { rollout } = keep;
-    const due = keep.volumes.filter(({ uid }) => this.#isDue(uid, rollout, stage));
+  /** R6. For a replica outside of the group. If a manifest requires the data, only a replica of the group fails without it. */
+  async keepForOther(keep: RolloutKeep, stage: Stage, signal: AbortSignal): Promise<void> {
+    const waiter = { isWanted: () => !signal.aborted, onProgress: () => {} };
+    await this.#inTurn(keep.volumes, () => this.#keep(waiter, keep, stage));
+  }
+
+  #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
+    const { keep, assignmentId, workload } = launch.replica.assigned;
+    if (keep === undefined) return undefined;
+    const isRestart = this.#options.records.hasStarted(assignmentId);
+    const mayPull = workload.container?.pull === 'always' && keep.edits !== undefined;
+    if (isRestart && (stage === 'early' || !mayPull)) return undefined;
+    return this.#keepBeforeStart(launch, keep, { stage, isRestart });
+  }
+
+  async #keepBeforeStart(
+    launch: Launch,
+    ordered: RolloutKeep,
+    { stage, isRestart }: { readonly stage: Stage; readonly isRestart: boolean },
+  ): Promise<Failure | undefined> {
+    const { assigned } = launch.replica;
+    const change = await this.#changeOf(assigned, ordered, isRestart);
+    const isCounted = !isRestart && ordered.isExpiring !== true;
+    // R5. A start that fails before it has a container is repeated with the same two images.
+    if (!isCounted && (change === undefined || this.#keptBefore.get(assigned.service) === change))
+      return undefined;
+    const rollout = isRestart ? new Date(this.#host.layout.clock.nowMs()).toISOString() : ordered.rollout;
+    const keep: RolloutKeep = {
+      ...ordered,
+      ...(change !== undefined && { isNewImage: true }),
+      ...(!isCounted && { volumes: this.#groupOf(ordered), rollout, isExpiring: true }),
+    };
+    const own = this.#inTurn(keep.volumes, () => this.#keep(launch, keep, stage));
+    const failed = await launch.waitFor('a copy of its volumes from before the rollout', own);
+    if (failed !== undefined || change === undefined) return failed;
+    if (ordered.hasOtherGroups === true) {
+      const request = { assignmentId: assigned.assignmentId, rollout, stage };
+      const isKept = await this.#options.otherGroups.keep(launch, request, { isRestart }); // R6
+      if (!isKept && launch.isWanted())
+        this.#options.log(request, 'no leader has kept the other volumes of an app');
+    }
+    if (stage === 'final' && launch.isWanted()) this.#keptBefore.set(assigned.service, change);
+    return undefined;
+  }
+
+  /** Identifies the change of the image that this start brings, if any. */
+  async #changeOf(assigned: Assigned, keep: RolloutKeep, isRestart: boolean): Promise<string | undefined> {
+    if (!isRestart && keep.isNewImage === true) return keep.rollout;
+    const { images } = this.#options;
+    const last = images.imageOf?.(assigned) ?? keep.lastImage;
+    const next = last && (await images.nextImageOf?.(assigned));
+    if (last === undefined || next === undefined || isSameImage(last, next)) return undefined;
+    return JSON.stringify([keep.rollout, last.id, next.id]);
+  }
+
+  /** The group may have grown since the replica was assigned. */
+  #groupOf({ volumes }: RolloutKeep): RolloutKeep['volumes'] {
+    const group = this.#host
+      .orders()
+      .groups.find((one) => one.volumes.some(({ uid }) => volumes.some((named) => named.uid === uid)));
+    return (group?.volumes ?? []).map(({ name, uid }) => ({ name, uid }));
+  }
+
+  #inTurn<Result>(volumes: readonly VolumeId[], work: () => Promise<Result>): Promise<Result> {
+    return this.#turns.take(
+      volumes.map(({ uid }) => uid),
+      work,
+    );
+  }
+
+  async #keep(waiter: Waiter, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
+    const due = keep.volumes.filter(({ uid }) => this.#isDue(uid, keep, stage));
     const failed =
-      due.length === 0 ? undefined : await this.#attempt(launch, { ...keep, volumes: due }, stage);
-    if (failed !== undefined || stage === 'early' || !launch.isWanted()) return failed;
-    this.#note(keep.volumes, rollout, Infinity); // R2
-    this.#removeSurplus(keep);
+      due.length === 0 ? undefined : await this.#attempt(waiter, { ...keep, volumes: due }, stage);
+    if (failed !== undefined || stage === 'early' || !waiter.isWanted()) return failed;
+    this.#note(keep, Infinity); // R2
+    if (keep.isExpiring !== true) this.#removeSurplus(keep);
     return undefined;
   }
 
@@ -157,7 +200,7 @@ export class RolloutKeeper implements VolumeExtension {
     for (const { uid } of volumes) {
       const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since, edits };
       void this.#options.removal.remove((kept) => {
-        const noted = this.#noted(uid).filter(
+        const noted = this.#noted(uid, 'rollouts').filter(
           (one) => !kept.some((entry) => entry.uid === uid && entry.rollout === one),
         );
         const { removed, expiring } = surplusOfRollouts(
@@ -170,19 +213,20 @@ export class RolloutKeeper implements VolumeExtension {
     }
   }
 
-  #isDue(uid: string, rollout: string, stage: Stage): boolean {
+  #isDue(uid: string, { rollout, isNewImage }: RolloutKeep, stage: Stage): boolean {
     if (this.#ruleOf(uid).keepBeforeRollout === 0) return false;
-    const last = this.#attempts.get(uid);
-    if (last?.rollout !== rollout) return !this.#isKept(uid, rollout);
+    const last = this.#attempts.get(`${uid} ${rollout}`);
+    if (last === undefined) return !this.#isKept(uid, rollout);
+    if (isNewImage === true && !last.isNewImage && !this.#isKept(uid, rollout)) return true;
     return stage === 'final' && performance.now() >= last.againFromMs;
   }
 
-  async #attempt(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
+  async #attempt(waiter: Waiter, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
     const { volumes, rollout } = keep;
     const beganMs = performance.now();
     try {
-      const skipped = await whileWanted(launch.isWanted, (unwanted) =>
-        this.#copy(keep, unwanted, launch.onProgress),
+      const { skipped, drafted = [] } = await whileWanted(waiter.isWanted, (signal) =>
+        this.#copy(keep, stage, { signal, onActivity: () => waiter.onProgress() }),
       );
       if (skipped !== undefined)
         this.#giveUp(
@@ -191,27 +235,36 @@ export class RolloutKeeper implements VolumeExtension {
           keep,
         );
       const tookMs = performance.now() - beganMs;
-      this.#note(volumes, rollout, tookMs <= quickMs ? 0 : beganMs + tookMs * staleFactor);
+      this.#note(keep, tookMs <= quickMs || drafted.length > 0 ? 0 : beganMs + tookMs * staleFactor);
       return undefined;
     } catch (error) {
-      if (!launch.isWanted()) return undefined;
+      if (!waiter.isWanted()) return undefined;
       this.#options.log({ rollout, stage, error: messageOf(error) }, 'failed to keep volumes for a rollout');
       // A busy service may need too long a pause, which its stop makes unnecessary.
       const isPassing = stage === 'early' && isOrionError(error, 'TIMEOUT', 'BUSY');
       const lacking = isPassing ? [] : volumes.filter(({ uid }) => !this.#isKept(uid, rollout));
       const failed = this.#giveUp(lacking, messageOf(error), keep);
-      if (failed === undefined) this.#note(volumes, rollout, isPassing ? 0 : Infinity);
+      if (failed === undefined) this.#note(keep, isPassing ? 0 : Infinity);
       return failed;
     }
   }
 
-  /** Returns the volumes that are too large to be kept. */
+  /** For an update. Rejects if a volume is too large. */
+  async #copyAll(keep: RolloutKeep, stage: RolloutRequest['stage'], signal: AbortSignal): Promise<void> {
+    const { skipped } = await this.#copy({ ...keep, isNewImage: true }, stage, {
+      signal,
+      onActivity: () => {},
+    });
+    if (skipped !== undefined)
+      throw new Error(`${skipped.volumes.map(({ name }) => name).join(', ')}: ${skipped.reason}`);
+  }
+
   async #copy(
     keep: RolloutKeep,
-    signal: AbortSignal,
-    onActivity: () => void,
-  ): Promise<RolloutData['skipped']> {
-    const { volumes, rollout, isExpiring } = keep;
+    stage: RolloutRequest['stage'],
+    { signal, onActivity }: { readonly signal: AbortSignal; readonly onActivity: () => void },
+  ): Promise<RolloutData> {
+    const { volumes } = keep;
     const host = this.#host;
     const onProgress = (progress: Progress): void => {
       onActivity();
@@ -221,45 +274,41 @@ export class RolloutKeeper implements VolumeExtension {
     };
     try {
       return await host.layout.withScratchFor(volumes, async (directory) => {
-        const work = { signal, onProgress };
-        const request = {
-          ...keep,
-          directory,
-          shiftMs: host.layout.clock.nowMs() - Date.now(),
-        };
-        const {
-          time,
-          onHolders = [],
-          isAlsoLocal,
-          skipped,
-        } = await host.run('keepForRollout', request, work);
-        for (const { uid } of onHolders) {
-          if (isExpiring !== true)
-            writeWhole(this.#notesOf(uid), [...new Set([...this.#noted(uid), rollout])].slice(-notedMax));
-          this.#warnings.delete(uid);
-        }
-        const elsewhere = isAlsoLocal === true ? [] : onHolders;
-        const others = new Set([...elsewhere, ...(skipped?.volumes ?? [])].map(({ uid }) => uid));
-        const moment = host.layout.clock.translate(time); // The same for all, so that the history can match them.
-        for (const { name, uid } of volumes.filter((one) => !others.has(one.uid))) {
-          const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
-          host.layout.keep(localCopyIn(directory, uid), {
-            name,
-            uid,
-            reason: 'rollout',
-            time: moment,
-            rollout,
-            isExpiring,
-          });
-          this.#warnings.delete(uid);
-          void this.#options.removal.remove(() => earlier);
-        }
-        return skipped;
+        // An edit would drop the draft that another replica of its rollout needs.
+        for (const volume of volumes)
+          if (keep.isNewImage === true || this.#ruleOf(volume.uid).isKeepRequired)
+            await this.#drafts.take(volume, directory);
+        const request = { ...keep, stage, directory, shiftMs: host.layout.clock.nowMs() - Date.now() };
+        const data = await host.run('keepForRollout', request, { signal, onProgress });
+        for (const volume of data.drafted ?? []) this.#drafts.store(volume, directory);
+        if (stage !== 'draft') this.#record(keep, data, directory);
+        return data;
       });
     } finally {
       for (const { uid } of volumes) this.#progress.delete(uid);
       host.onChange();
     }
+  }
+
+  /** Turns the local copies in `directory` into kept data, and notes those of the holders. */
+  #record({ volumes, rollout, isExpiring }: RolloutKeep, data: RolloutData, directory: string): void {
+    const { layout } = this.#host;
+    const { local = volumes, onHolders = [], expiring = [] } = data;
+    const notes = isExpiring === true ? 'expiring' : 'rollouts';
+    for (const { uid } of onHolders)
+      writeWhole(
+        this.#notesOf(uid, notes),
+        [...new Set([...this.#noted(uid, notes), rollout])].slice(-notedMax),
+      );
+    const time = layout.clock.translate(data.time); // The same for all, so that the history can match them.
+    for (const { name, uid } of local) {
+      const earlier = layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
+      const record = { name, uid, reason: 'rollout', time, rollout } as const;
+      const expires = isExpiring === true || expiring.some((one) => one.uid === uid);
+      layout.keep(localCopyIn(directory, uid), { ...record, ...(expires && { isExpiring: true }) });
+      void this.#options.removal.remove(() => earlier);
+    }
+    for (const { uid } of [...local, ...onHolders]) this.#warnings.delete(uid);
   }
 
   /** Warns that no generation was kept, and fails the start only if a manifest requires one (R1). */
@@ -276,24 +325,29 @@ export class RolloutKeeper implements VolumeExtension {
     return failure('KEEP_FAILED', `the data of ${names} could not be kept before the rollout: ${advice}`);
   }
 
-  #note(volumes: readonly VolumeId[], rollout: string, againFromMs: number): void {
-    for (const { uid } of volumes) this.#attempts.set(uid, { rollout, againFromMs });
+  #note({ volumes, rollout, isNewImage }: RolloutKeep, againFromMs: number): void {
+    for (const key of volumes.map(({ uid }) => `${uid} ${rollout}`))
+      this.#attempts.set(key, {
+        againFromMs,
+        isNewImage: isNewImage ?? this.#attempts.get(key)?.isNewImage ?? false,
+      });
+    for (const key of [...this.#attempts.keys()].slice(0, -attemptsMax)) this.#attempts.delete(key);
   }
 
   #isKept(uid: string, rollout: string): boolean {
     return (
-      this.#noted(uid).includes(rollout) ||
+      [...this.#noted(uid, 'rollouts'), ...this.#noted(uid, 'expiring')].includes(rollout) ||
       this.#host.layout.kept().some((one) => one.uid === uid && one.rollout === rollout)
     );
   }
 
   /** R4. */
-  #noted(uid: string): readonly string[] {
-    return unlessUnreadable(() => readWhole(this.#notesOf(uid), z.array(z.string()))) ?? [];
+  #noted(uid: string, notes: Notes): readonly string[] {
+    return unlessUnreadable(() => readWhole(this.#notesOf(uid, notes), z.array(z.string()))) ?? [];
   }
 
-  #notesOf(uid: string): string {
-    return join(this.#host.layout.pathOf('sending', uid), 'rollouts.json');
+  #notesOf(uid: string, notes: Notes): string {
+    return join(this.#host.layout.pathOf('sending', uid), `${notes}.json`);
   }
 
   /** From the orders, so that a change reaches a replica that is failing. */

@@ -3,6 +3,7 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { KeepStage } from '../../../src/protocol/agent/keeping.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
 import type { Copies, ThinSource } from '../copier/copies.ts';
 import { fingerprintOf } from '../copier/fingerprint.ts';
@@ -21,17 +22,21 @@ export interface Work {
 
 export interface RolloutRequest extends Omit<RolloutKeep, 'volumes'> {
   readonly volumes: readonly VolumeId[];
-  /** For local copies. */
+  /** `draft`: nothing is kept, and only slow copies are prepared. */
+  readonly stage: KeepStage | 'draft';
+  /** For local copies. It may have drafts of them. */
   readonly directory: string;
   /** The leader's clock minus this node's. */
   readonly shiftMs: number;
 }
 
-/** The other volumes of the request were copied locally at `time`. */
 export interface RolloutData extends Pick<Generation, 'time'> {
+  /** Those that were copied locally, at `time`. Absent: all, unless the stage is `draft`. */
+  readonly local?: readonly VolumeId[];
   readonly onHolders?: readonly VolumeId[];
-  /** Those on the holders were copied locally, too. */
-  readonly isAlsoLocal?: boolean;
+  readonly drafted?: readonly VolumeId[];
+  /** Their local copies take so much space that they stay only for a week. */
+  readonly expiring?: readonly VolumeId[];
   readonly skipped?: { readonly volumes: readonly VolumeId[]; readonly reason: string };
 }
 

@@ -239,7 +239,12 @@ export class Owning {
   }
 
   /** See `JobContext`. */
-  async copyLocally(volumes: readonly VolumeId[], directory: string, work: Work): Promise<{ time: string }> {
+  async copyLocally(
+    volumes: readonly VolumeId[],
+    directory: string,
+    work: Work,
+    { isDraft = false } = {},
+  ): Promise<{ time: string }> {
     const order = this.#groupOf(volumes)?.order;
     const sources = volumes.map((volume) => {
       const home = localCopyIn(directory, volume.uid);
@@ -257,6 +262,7 @@ export class Owning {
     const { time } = await copyGeneration(sources, {
       writers: this.#options.writersOf(volumes.map(({ name }) => name)),
       pauseMs: (order ?? policyOf({})).pauseSeconds * 1_000,
+      isDraft,
       signal: work.signal,
       onProgress: (doneBytes, totalBytes) =>
         work.onProgress({ activity: 'copying on its node', doneBytes, totalBytes }),
@@ -286,6 +292,7 @@ export class Owning {
       order: this.#groupOf(volumes)?.order,
       dataOf: (volume) => this.#dataOf(volume),
       copyLocally: (some, directory) => this.copyLocally(some, directory, work),
+      draftLocally: (some, directory) => this.copyLocally(some, directory, work, { isDraft: true }),
       askKeepers: () => this.#requested(volumes, work, askKeepers),
     });
   }

@@ -1,10 +1,12 @@
 // Decides where the data of a group is kept before a rollout, and keeps it there (../history/rollouts.ts says when).
 //
-// A small group gets a local copy, so that a restore leaves it on its node. The holders keep a large one as thin data. Without a
-// holder, a large volume is copied only with reflinks, or if its manifest asks for that.
-// A volume without copies ties a restore to this node, so the others of its group then get a local copy, too, if they all allow one.
+// A small group gets a local copy, so that a restore leaves it on its node. The holders keep any other as thin data, and a volume
+// that they do not keep is copied locally. That is quick with reflinks or up to 2 GiB. A *slow* copy is made only before a new image
+// and if it fits, or if the manifest asks for it. While the old version runs, it is only drafted.
+// A volume without copies ties a restore to this node, so the others of its group then get a local copy, too, if none of them is slow.
 
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
@@ -12,67 +14,108 @@ import { hasReflinks } from '../../file-systems/traits.ts';
 import { areWithin, type Size } from '../copier/sizes.ts';
 import { Work } from '../copier/work.ts';
 import { localCopyIn } from '../layout.ts';
+import { dataName } from '../paths.ts';
 import type { JobContext, RolloutData, RolloutRequest } from './jobs.ts';
 
 interface Ways extends Pick<JobContext, 'signal' | 'copyLocally'> {
   readonly order: GroupOrder | undefined;
   readonly dataOf: (volume: VolumeId) => string;
+  readonly draftLocally: (volumes: readonly VolumeId[], directory: string) => Promise<unknown>;
   /** Resolves when one of the group's keepers has kept a new generation. It waits a moment for a holder to become one. */
   readonly askKeepers: () => Promise<void>;
 }
 
-export async function keepForRollout(
-  { volumes, directory }: RolloutRequest,
-  ways: Ways,
-): Promise<RolloutData> {
-  const { order, dataOf, signal } = ways;
-  const ordered = ({ uid }: VolumeId): GroupOrder['volumes'][number] | undefined =>
-    order?.volumes.find((one) => one.uid === uid);
-  const are = (size: Size, some: readonly VolumeId[]): Promise<boolean> =>
-    areWithin(
-      size,
-      some.map((one) => ({ data: dataOf(one), exclude: ordered(one)?.exclude })),
-      new Work(directory, { signal }),
-    );
-  if (order?.keepers === undefined || (await are('small', volumes)))
-    return ways.copyLocally(volumes, directory);
-  const tooLargeOf = async (some: readonly VolumeId[]): Promise<readonly VolumeId[]> => {
-    const tooLarge: VolumeId[] = [];
-    for (const volume of some) {
-      const isCopied =
-        ordered(volume)?.isKeepRequired === true ||
-        hasReflinks(dirname(localCopyIn(directory, volume.uid))) ||
-        (await are('awaited', [volume]));
-      if (!isCopied) tooLarge.push(volume);
-    }
-    return tooLarge;
-  };
-  // A new leader names no keeper until the holders have reported. Only data that would not be kept otherwise is worth that wait.
+type Volumes = readonly VolumeId[];
+
+export async function keepForRollout(request: RolloutRequest, ways: Ways): Promise<RolloutData> {
+  const { volumes, directory, stage, isNewImage } = request;
+  const { order } = ways;
+  const costs = new LocalCosts(directory, ways);
+  const now = (): string => new Date().toISOString();
+  if (order?.keepers === undefined || (await costs.are('small', volumes)))
+    return stage === 'draft' ? { time: now() } : ways.copyLocally(volumes, directory);
+  const isBeyond = async (some: Volumes): Promise<boolean> =>
+    (await costs.slowOf(some.filter((one) => !costs.isRequired(one)))).length > 0;
+  // A new leader names no keeper until the holders have reported. Only a slow copy is worth that wait.
   const awaitsHolder = async (): Promise<boolean> =>
-    order.holders.some(({ port }) => port === undefined) && (await tooLargeOf(volumes)).length > 0;
+    order.holders.some(({ port }) => port === undefined) && (await isBeyond(volumes));
   let obstacle = 'no holder can keep it';
-  let onHolders: readonly VolumeId[] = [];
+  let onHolders: Volumes = [];
   try {
     if (order.keepers.length > 0 || (await awaitsHolder())) {
-      await ways.askKeepers();
-      onHolders = volumes.filter((one) => ordered(one)?.isCopied);
+      if (stage !== 'draft') await ways.askKeepers();
+      onHolders = volumes.filter((one) => costs.orderOf(one)?.isCopied);
     }
   } catch (error) {
-    if (signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
+    if (ways.signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
     obstacle = `its holder has not kept it (${messageOf(error)})`;
   }
-  const isAlsoLocal =
-    order.volumes.some(({ isCopied }) => !isCopied) && (await tooLargeOf(onHolders)).length === 0;
+  const isAlsoLocal = order.volumes.some(({ isCopied }) => !isCopied) && !(await isBeyond(onHolders));
   const left = volumes.filter((one) => isAlsoLocal || !onHolders.includes(one));
-  const tooLarge = await tooLargeOf(left);
+  const slow = await costs.slowOf(left);
+  const optional = slow.filter((one) => !costs.isRequired(one));
+  const fitting = isNewImage === true ? await costs.fittingOf(optional) : [];
+  const tooLarge = optional.filter((one) => !fitting.includes(one));
   const local = left.filter((one) => !tooLarge.includes(one));
-  const { time } =
-    local.length > 0 ? await ways.copyLocally(local, directory) : { time: new Date().toISOString() };
-  const reason = `it is too large for a full copy, and ${obstacle}; set keepBeforeRollout: 1 to copy it anyway`;
+  const isDrafted = stage !== 'final' && local.some((one) => slow.includes(one));
+  const copied = isDrafted || stage === 'draft' ? [] : local;
+  if (isDrafted) await ways.draftLocally(local, directory);
+  const { time } = copied.length > 0 ? await ways.copyLocally(copied, directory) : { time: now() };
+  const reason =
+    isNewImage === true
+      ? `it is too large for half of the free space, and ${obstacle}; free some space, or set keepBeforeRollout: 1 to use more of it`
+      : `it is too large for a full copy before a mere edit, and ${obstacle}; set keepBeforeRollout: 1 to copy it anyway`;
   return {
     time,
-    onHolders,
-    isAlsoLocal,
+    local: copied,
+    onHolders: stage === 'draft' ? [] : onHolders,
+    drafted: isDrafted ? local : [],
+    expiring: fitting,
     ...(tooLarge.length > 0 && { skipped: { volumes: tooLarge, reason } }),
   };
+}
+
+/** What local copies in `directory` would cost. */
+class LocalCosts {
+  readonly #directory: string;
+  readonly #ways: Ways;
+
+  constructor(directory: string, ways: Ways) {
+    this.#directory = directory;
+    this.#ways = ways;
+  }
+
+  orderOf({ uid }: VolumeId): GroupOrder['volumes'][number] | undefined {
+    return this.#ways.order?.volumes.find((one) => one.uid === uid);
+  }
+
+  isRequired(volume: VolumeId): boolean {
+    return this.orderOf(volume)?.isKeepRequired === true;
+  }
+
+  are(size: Size, volumes: Volumes): Promise<boolean> {
+    const { dataOf, signal } = this.#ways;
+    const trees = volumes.map((one) => ({ data: dataOf(one), exclude: this.orderOf(one)?.exclude }));
+    return areWithin(size, trees, new Work(this.#directory, { signal }));
+  }
+
+  async slowOf(volumes: Volumes): Promise<Volumes> {
+    const slow: VolumeId[] = [];
+    for (const volume of volumes) {
+      const isCloned = hasReflinks(dirname(localCopyIn(this.#directory, volume.uid)));
+      if (!isCloned && !(await this.are('awaited', [volume]))) slow.push(volume);
+    }
+    return slow;
+  }
+
+  /** A draft has taken its space already. */
+  async fittingOf(volumes: Volumes): Promise<Volumes> {
+    const drafted = volumes.filter(({ uid }) =>
+      existsSync(join(localCopyIn(this.#directory, uid), dataName)),
+    );
+    const others: VolumeId[] = [];
+    for (const volume of volumes.filter((one) => !drafted.includes(one)))
+      if (await this.are('fitting', [...others, volume])) others.push(volume);
+    return [...drafted, ...others];
+  }
 }

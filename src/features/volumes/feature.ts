@@ -13,6 +13,7 @@ import { planDataMoves } from './control/rebalance.ts';
 import type { SpaceFacts } from './control/space.ts';
 import { volumeFeedOf } from './feed.ts';
 import { volumeMetrics } from './metrics.ts';
+import { OtherGroupKeeper } from './other-groups.ts';
 import { volumeRoutes, volumeSpec } from './routes.ts';
 import { SurvivingVersions } from './versions/survivors.ts';
 
@@ -28,6 +29,8 @@ export const volumeFeature = {
       nowMs: () => clock.monotonicMs(),
       onError: logError('failed to update a volume'),
     };
+    const otherGroups = new OtherGroupKeeper(facts, host.agents);
+    host.agents.onReport('keep.request', (node, request) => void otherGroups.onRequest(node, request));
     return {
       controllers: [
         new VolumeController(common),

@@ -6,7 +6,7 @@ import { commitSchema } from '../commit.ts';
 import { nameSchema } from '../name-schema.ts';
 import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
-import { lastImageSchema } from '../services/image-pin.ts';
+import { imageIdSchema, lastImageSchema } from '../services/image-pin.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
 import { neededDisksSchema, needsSyncSchema, placedVolumesSchema } from '../services/volume-schema.ts';
 
@@ -117,6 +117,14 @@ export const jobStatusSchema = z.strictObject({
   appNode: appNodeSchema,
   pushedImage: pushedImageSchema,
   lastImage: lastImageSchema,
+  ranImage: imageIdSchema
+    .optional()
+    .describe(
+      "The image of its last attempt. Before another one runs, the app's data is kept. From feature level 5 on.",
+    ),
+  newImageAt: timestamp
+    .optional()
+    .describe('When it was given another image or other files, until an attempt has started with them.'),
   level: z
     .int()
     .optional()

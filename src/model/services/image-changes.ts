@@ -1,5 +1,6 @@
 // Tells the rollouts that change an image from mere edits. The data from before the former stays for a week. Loads without zod.
 
+import type { ServiceSpec } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
 import { isGood } from './revert.ts';
 import { isSameImage } from './same-image.ts';
@@ -37,7 +38,16 @@ export function imageChangeOf(row: RevisionRow, rows: readonly RevisionRow[]): V
   return image === undefined || earlier.every((one) => one.image === undefined) ? 'unknown' : 'same';
 }
 
-const sourceOf = ({ spec: { runtime, source } }: RevisionRow): string => JSON.stringify([runtime, source]);
+type Program = Pick<ServiceSpec, 'runtime' | 'image' | 'source'>;
+
+const sourceOf = ({ spec: { runtime, source } }: { readonly spec: Program }): string =>
+  JSON.stringify([runtime, source]);
+
+/** Whether `spec` names another image than `before`, or other files for a process. A static site runs no program. */
+export function namesNewImage(before: Program, spec: Program): boolean {
+  if (spec.runtime === 'container') return before.runtime !== 'container' || before.image !== spec.image;
+  return spec.runtime !== 'static' && sourceOf({ spec: before }) !== sourceOf({ spec });
+}
 
 /** The rollouts in which no service has changed its image, oldest first. `histories`: the revisions of each service. */
 export function editsIn(histories: readonly (readonly RevisionRow[])[]): string[] {

@@ -27,8 +27,16 @@ export const rolloutKeepSchema = z.strictObject({
   lastImage: imageIdSchema
     .optional()
     .describe(
-      'With `isExpiring`: the image that has run before. Absent: nothing is kept before the first start.',
+      'The image that has run before, with which the agent compares the next. Absent: only a restart can show a change.',
     ),
+  isNewImage: z
+    .literal(true)
+    .optional()
+    .describe('The rollout names another image, or other files for a process. Absent before level 5.'),
+  hasOtherGroups: z
+    .literal(true)
+    .optional()
+    .describe('Its app has further volumes. The leader has them kept, too, if the image changes.'),
 });
 
 export type RolloutKeep = z.infer<typeof rolloutKeepSchema>;

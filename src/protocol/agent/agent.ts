@@ -15,6 +15,7 @@ import { buildProgress, orderBuild } from './builds.ts';
 import { probeNode, probePorts, runChecks } from './checks.ts';
 import { gitCalls } from './git.ts';
 import { findImages, prefetchImage } from './images.ts';
+import { keepGroup, keepProgress, keepRequest } from './keeping.ts';
 import { logChunkReport, logOrders } from './log-streams.ts';
 import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
@@ -25,7 +26,7 @@ import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { surveyOriginals } from './survey.ts';
 import { tunnelOrder } from './tunnel.ts';
-import { checkRegistry, keepForUpdate, tryUpdate } from './updates.ts';
+import { checkRegistry, draftForUpdate, keepForUpdate, tryUpdate } from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
 import { groupVersionOrder, readBackupVersion, readVersion, summarizeVersions } from './versions.ts';
@@ -51,7 +52,9 @@ export const calls = [
   prefetchImage,
   checkRegistry,
   tryUpdate,
+  draftForUpdate,
   keepForUpdate,
+  keepGroup,
   maskLogs,
   checkPaths,
   orderUpgrade,
@@ -70,6 +73,7 @@ const reports = [
   ...volumeReports,
   addressReport,
   fileReport,
+  keepRequest,
   logChunkReport,
   otelReport,
   usageReport,
@@ -83,6 +87,7 @@ const orders = [
   ...volumeOrders,
   volumeFilesOrder,
   groupVersionOrder,
+  keepProgress,
   ...fileOrders,
   ...logOrders,
   buildProgress,

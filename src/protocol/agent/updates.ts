@@ -52,6 +52,16 @@ export const tryUpdate = agentCall({
   timeoutMs: 4 * 3_600_000,
 });
 
+/** Does the slow part of {@link keepForUpdate} while the services run. `error`: that call would fail. */
+export const draftForUpdate = agentCall({
+  request: 'updates.draft',
+  response: 'updates.drafted',
+  capability: 'level5',
+  body: { volumes: z.array(volumeIdSchema) },
+  result: { error: messageSchema },
+  timeoutMs: 24 * 3_600_000,
+});
+
 /** Keeps the data of a group whose services have stopped, as before a rollout. Doing it twice is harmless. */
 export const keepForUpdate = agentCall({
   request: 'updates.keep',

@@ -18,12 +18,13 @@ async function keep(holders: GroupOrder['holders'], settings: object = {}) {
   const order = { volumes: [{ ...volume, isCopied: true, ...settings }], holders, keepers: [] };
   const askKeepers = vi.fn<() => Promise<void>>().mockResolvedValue();
   const { skipped } = await keepForRollout(
-    { volumes: [volume], directory, rollout: '', since: '', shiftMs: 0 },
+    { volumes: [volume], directory, rollout: '', since: '', shiftMs: 0, stage: 'final' },
     {
       order: order as unknown as GroupOrder,
       signal: new AbortController().signal,
       dataOf: () => data,
       copyLocally: async () => ({ time: '' }),
+      draftLocally: async () => {},
       askKeepers,
     },
   );
@@ -53,12 +54,20 @@ test.each([
   ];
   const copied: string[][] = [];
   const { onHolders } = await keepForRollout(
-    { volumes: [db, volume], directory: temporaryDirectory(), rollout: '', since: '', shiftMs: 0 },
+    {
+      volumes: [db, volume],
+      directory: temporaryDirectory(),
+      rollout: '',
+      since: '',
+      shiftMs: 0,
+      stage: 'final',
+    },
     {
       order: { volumes, holders: [], keepers: ['n2'] } as unknown as GroupOrder,
       signal: new AbortController().signal,
       dataOf: ({ name }) => (name === 'db' ? data.db : data.photos),
       copyLocally: async (some) => (copied.push(some.map(({ name }) => name)), { time: '' }),
+      draftLocally: async () => {},
       askKeepers: async () => {},
     },
   );

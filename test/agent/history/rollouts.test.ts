@@ -34,6 +34,10 @@ class Rig {
   images: { last?: string; next: string } = { next: 'v1' };
   /** Runs during each copy. */
   onCopy: (work: Work) => unknown = () => {};
+  /** The stages at which the leader was asked for the other groups. */
+  readonly requests: string[] = [];
+  /** Whether a holder keeps the volume. */
+  isOnHolder = false;
   keeper: RolloutKeeper;
   #nowMs = 0;
   readonly #removals: Promise<void>[] = [];
@@ -53,6 +57,7 @@ class Rig {
       const { content } = this;
       this.copies += 1;
       await this.onCopy(work);
+      if (this.isOnHolder) return { time: new Date(0).toISOString(), local: [], onHolders: [volume] };
       fs.mkdirSync(join(directory, volume.uid, 'data'), { recursive: true });
       fs.writeFileSync(join(directory, volume.uid, 'data', 'file'), content);
       return { time: new Date(this.copies).toISOString() };
@@ -73,6 +78,7 @@ class Rig {
         imageOf: () => (this.images.last === undefined ? undefined : image(this.images.last)),
         nextImageOf: async () => image(this.images.next),
       },
+      otherGroups: { keep: async (_launch, { stage }) => this.requests.push(stage) > 0 },
       log: () => {},
     });
   }
@@ -176,6 +182,28 @@ test('a container that restarts with a newly pulled image keeps the data, once',
     rig.content = `after ${next}`;
   }
   expect(rig.kept).toEqual(['after v1']);
+});
+
+test('the other groups of the app are kept only before another image', async () => {
+  const rig = new Rig();
+  for (const [day, last] of [
+    [2, 'v1'],
+    [3, 'v0'],
+  ] as const) {
+    rig.keep = { edits: [], lastImage: image(last), hasOtherGroups: true };
+    for (const step of ['earlyStep', 'step'] as const) await rig.run(step, day);
+  }
+  expect([rig.requests, rig.copies]).toEqual([['early', 'final'], 4]);
+});
+
+test('no later agent has a holder replace the data from before the image of another node', async () => {
+  const rig = new Rig();
+  rig.isOnHolder = true;
+  fs.mkdirSync(rig.layout.prepare('sending', volume.uid));
+  const keep = { volumes: [volume], rollout: dateOf(2), since: dateOf(2), isExpiring: true as const };
+  for (const keeper of [rig.keeper, rig.keeper, rig.newKeeper()])
+    await keeper.keepForOther(keep, 'final', new AbortController().signal);
+  expect(rig.copies).toBe(1);
 });
 
 test('by default a full disk causes a warning, and no second attempt during the downtime', async () => {

@@ -45,6 +45,7 @@ const responders: Responders = {
     }
     return {};
   },
+  'updates.draft': async () => ({}),
   'updates.keep': async (node, { keep }) => {
     keepForRollout(node, keep);
     await sleep(keepMs);

@@ -12,6 +12,7 @@ import { bindReported } from './binding.ts';
 import { recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { recordJobImage } from './job-image.ts';
+import { recordRanImage } from './job-ran-image.ts';
 import { maybeRecordWriter, recordLaterImage } from './later-writers.ts';
 import { recordTag } from './moved-tags.ts';
 import type { CommandOf } from './validate.ts';
@@ -26,6 +27,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     bindReported(overlay, reported);
     if (isAttempt(assignment)) {
       recordJobImage(overlay, assignment, report);
+      recordRanImage(overlay, assignment, report);
       if (overlay.level >= versionLevel && report.image !== undefined) recordLaterImage(overlay, reported);
       reportAttempt(overlay, reported, report);
       continue;

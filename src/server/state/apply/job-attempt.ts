@@ -49,6 +49,7 @@ import { withImageOfApp } from './job-image.ts';
 import { putRun, stopping } from './job-run.ts';
 import { collectOutput } from './pipeline.ts';
 import { mountRulesFor } from './privileges.ts';
+import { keepForAttempt } from './rollout-keep.ts';
 import { findPushed, storedImageFor } from './stored-images.ts';
 import { workloadNow } from './uses.ts';
 import { type CommandOf, stale } from './validate.ts';
@@ -111,6 +112,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
         command.node,
       ),
       ...mountRulesFor(overlay, job),
+      ...keepForAttempt(overlay, job, run, command.node),
       ...(isolationOf(job.spec, overlay.level) === 'stop' && { onIsolation: 'stop' }),
       ...assignGpus(free.gpus, job.spec),
     }),

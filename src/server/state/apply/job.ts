@@ -24,6 +24,7 @@ import { leaveData } from './binding.ts';
 import { commitAfter, withCommit } from './commit.ts';
 import { neverStarting } from './dependencies.ts';
 import { hookIssues } from './hook-secrets.ts';
+import { newImageOf } from './job-ran-image.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
 import { stoppedWithApp } from './job-stop.ts';
 import { prunedBy, rootOf } from './outcome.ts';
@@ -114,7 +115,11 @@ export function applyJob(
   const { nextTick: _nextTick, ...unscheduled } = existing.status;
   const keepsSchedule =
     same(existing.spec.schedule, spec.schedule) && existing.spec.timeZone === spec.timeZone;
-  const status: Job['status'] = { ...(keepsSchedule ? existing.status : unscheduled), ...level };
+  const status: Job['status'] = {
+    ...(keepsSchedule ? existing.status : unscheduled),
+    ...level,
+    ...newImageOf(overlay, existing, spec),
+  };
   const job = {
     ...existing,
     metadata: { ...existing.metadata, labels },

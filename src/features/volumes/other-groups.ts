@@ -1,0 +1,101 @@
+// Has the owners keep the data of an app for a replica that is about to run another image, and may change that data over the network.
+// Its own agent keeps its own group. Owns: the calls in flight. A new leader learns of them because the agents repeat their requests.
+
+import { appNamed, appNameOf, volumesOfApp } from '../../model/apps.ts';
+import { agentSupports } from '../../model/capabilities.ts';
+import { jobNameOf } from '../../model/jobs/jobs.ts';
+import type { Assignment } from '../../model/objects.ts';
+import { isLive } from '../../model/services/replica.ts';
+import type { VolumeGroup } from '../../model/volumes/groups.ts';
+import type { RolloutKeep } from '../../model/volumes/keep-schema.ts';
+import { isCache, policyOf } from '../../model/volumes/policy.ts';
+import { keepGroup, type KeepRequest } from '../../protocol/agent/keeping.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
+import type { View } from '../../server/state/view.ts';
+import { isServed, type VolumeFacts } from './control/copies.ts';
+import { groupsIn } from './control/groups.ts';
+
+/** The order for one group. */
+interface GroupKeep {
+  readonly group: VolumeGroup;
+  readonly keep: RolloutKeep;
+}
+
+export class OtherGroupKeeper {
+  readonly #facts: VolumeFacts;
+  readonly #agents: Pick<Agents, 'call' | 'send'>;
+  /** The replicas for which calls are in flight. */
+  readonly #busy = new Set<string>();
+
+  constructor(facts: VolumeFacts, agents: Pick<Agents, 'call' | 'send'>) {
+    this.#facts = facts;
+    this.#agents = agents;
+  }
+
+  /** Responds at once, and again when the data is kept. Never rejects. */
+  async onRequest(node: string, { assignmentId, rollout, stage }: KeepRequest): Promise<void> {
+    const { view } = this.#facts;
+    const replica = view.assignments.get(assignmentId);
+    if (replica?.spec.node !== node || replica.spec.keep?.hasOtherGroups !== true) return;
+    const respond = (isDone: boolean, unavailable: string[]): void =>
+      void this.#agents.send(node, {
+        type: 'keep.progress',
+        assignmentId,
+        rollout,
+        stage,
+        isDone,
+        unavailable,
+      });
+    const orders = otherGroupsOf(replica, rollout, view);
+    const unavailable = orders.filter(({ group }) => !this.#isAvailable(group));
+    respond(
+      false,
+      unavailable.flatMap(({ keep }) => keep.volumes.map(({ name }) => name)),
+    );
+    if (unavailable.length > 0 || this.#busy.has(assignmentId)) return;
+    this.#busy.add(assignmentId);
+    const results = await Promise.all(
+      orders.map(({ group, keep }) => this.#agents.call(group.node, keepGroup, { keep, stage })),
+    );
+    this.#busy.delete(assignmentId);
+    if (!results.includes(undefined)) respond(true, []);
+  }
+
+  /** A volume whose node is down may return or fail over at any time, and the new image would then reach it first. */
+  #isAvailable(group: VolumeGroup): boolean {
+    const isPrepared = group.volumes.every(
+      ({ status }) => (status.operation?.step ?? 'preparing') === 'preparing',
+    );
+    return isPrepared && isServed(group, this.#facts.states);
+  }
+}
+
+/** Leaves out caches, and the groups of agents before 0.5.0, which would let this data displace other entries. */
+function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): readonly GroupKeep[] {
+  const member = view.services.get(spec.service) ?? view.table('job').get(jobNameOf(spec.service) ?? '');
+  const app =
+    member && appNamed(appNameOf(member), [...view.services.values(), ...view.table('job').values()]);
+  const names = app === undefined ? [] : volumesOfApp(app);
+  const own = spec.keep?.volumes.map(({ name }) => name) ?? [];
+  const hasAny = ({ volumes }: VolumeGroup, wanted: readonly string[]): boolean =>
+    volumes.some(({ metadata }) => wanted.includes(metadata.name));
+  return groupsIn(view)
+    .filter((group) => hasAny(group, names) && !hasAny(group, own))
+    .filter(({ node }) => agentSupports(view.nodes.get(node), 'level5'))
+    .flatMap((group) => {
+      const kept = group.volumes.filter(
+        (one) => one.metadata.createdAt < rollout && policyOf(one.spec).keepBeforeRollout > 0,
+      );
+      if (kept.every(isCache)) return [];
+      const volumes = kept.map(({ metadata: { name, uid } }) => ({ name, uid }));
+      const expiring: RolloutKeep = { volumes, rollout, since: rollout, edits: [], isExpiring: true };
+      return { group, keep: { ...(ownOrderOf(group, rollout, view) ?? expiring), isNewImage: true } };
+    });
+}
+
+/** The order of a user of the group that takes part in the same rollout. `keepBeforeRollout` may count its entry. */
+const ownOrderOf = ({ users }: VolumeGroup, rollout: string, view: View): RolloutKeep | undefined =>
+  users
+    .flatMap(({ metadata }) => view.assignmentsOfService(metadata.name))
+    .filter(isLive)
+    .find(({ spec: { keep } }) => keep?.rollout === rollout && keep.isExpiring !== true)?.spec.keep;
