@@ -1,17 +1,21 @@
 // An app changes its version only when that is asked for, and no earlier image starts by itself on the data of a later one.
 
 import { describe, expect, test } from 'vitest';
+import { findServices } from '../../src/features/alerts/find-services.ts';
+import type { Facts } from '../../src/features/alerts/finding.ts';
+import { alertLimits } from '../../src/features/alerts/limits.ts';
 import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
 import { keptAtOf } from '../../src/features/updates/state/kept-at.ts';
 import { present } from '../../src/lib/assert.ts';
 import { appNamed } from '../../src/model/apps.ts';
 import { listNames } from '../../src/model/capabilities.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { pinFor } from '../../src/server/state/apply/image-pin.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { unusedImages } from '../../src/server/state/used-images.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
-import type { Members } from './app-world.ts';
+import { appText, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 import { VersionWorld } from './version-world.ts';
@@ -322,6 +326,14 @@ describe('after a later image has failed', () => {
   test.for(withData)('the earlier one does not start on the data in %s', async (layout) => {
     const world = await failed(layout);
     world.newTerm(['n1', 'n2', 'n3']);
+    const nowMs = world.lab.time + alertLimits.dependentRecoveryMs; // Until then, a database that has just started may be the cause.
+    expect(findServices({ view: world.lab.state, nowMs } as unknown as Facts)).toContainEqual(
+      expect.objectContaining({
+        kind: 'problem',
+        alert: 'rollout-failed',
+        summary: expect.stringContaining('waits for you (see `orion why web`)'),
+      }),
+    );
     await world.submit({ kind: 'service.restart', name: 'web' });
     await world.deployApp(fileOf(layout, { image: 'app:missing' }));
     await reboot(world);
@@ -413,6 +425,18 @@ describe('after a later image has failed', () => {
     await reboot(world);
     expect([world.where(), startsOf(world)]).toEqual([['db@n1'], 'web:1']);
     expect(hintOf(world)).toMatch(/--with-data/);
+  });
+
+  test('the hint offers no data if the volume keeps none', async () => {
+    const world = new VersionWorld();
+    world.broken.add('2');
+    for (const image of ['app:1', 'app:2']) {
+      const file = JSON.parse(appText(fileOf('a volume', { image }))) as { spec: object };
+      const spec = { ...file.spec, volumes: [{ name: 'data', keepBeforeRollout: 0 }] };
+      const manifests = parseManifests(JSON.stringify({ ...file, spec }), 'json');
+      await world.submit({ kind: 'manifest.apply', manifests, prune: false });
+    }
+    expect(hintOf(world)).toContain('go back with `orion rollout undo web --to-revision 1`');
   });
 
   test('the hint returns to the last good image and to the data from before the first one that ran', async () => {

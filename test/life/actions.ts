@@ -51,9 +51,10 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   const { diary, setup } = user;
   const { tag, edit } = diary.file;
   const isAskingForTag = setup.tags === 'numbered' && diary.updatedTo === undefined;
-  // A value that the app already has is no change, so an undo that runs meanwhile may take it back.
-  const isBinding = user.isUndisturbed || !diary.edit.has(edit);
+  const isChange = !diary.edit.has(edit);
   const reply = await user.start(flags);
+  // A running undo or restore may take back a value that the app already had, but only if the reply says so.
+  const isBinding = isChange || !/may\s+take\s+back/.test(reply.text);
   diary.edit.asked(reply.ok && isBinding, edit);
   if (isAskingForTag) {
     const version = Number.parseInt(tag, 10);

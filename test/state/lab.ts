@@ -258,7 +258,7 @@ export class Lab {
       message?: string;
       exitCode?: number;
       ready?: boolean | undefined;
-    } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
+    } & Pick<ReplicaReport, 'data' | 'image' | 'tagged' | 'preparation' | 'startedAt'> &
       Partial<Pick<ReplicaReport, 'restarts'>> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);

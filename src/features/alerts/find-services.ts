@@ -117,11 +117,15 @@ export const reachableReplicas = (view: View, { metadata }: Service): readonly A
     .assignmentsOfService(metadata.name)
     .filter((one) => isLive(one) && !isEnded(one) && isNodeReady(view, one.spec.node));
 
-const rolloutFailed = ({ metadata }: Service, reason: string): Symptom => ({
-  alert: 'rollout-failed',
-  summary: `The rollout of service ${metadata.name} failed: ${withoutOutput(reason)}`,
-  forMs: builtInDelayMs.brief,
-});
+function rolloutFailed({ metadata: { name }, status }: Service, reason: string): Symptom {
+  const wait =
+    status.fallback?.hasNewerData === true ? `, and waits for you (see \`orion why ${name}\`)` : '';
+  return {
+    alert: 'rollout-failed',
+    summary: `The rollout of service ${name} failed${wait}: ${withoutOutput(reason)}`,
+    forMs: builtInDelayMs.brief,
+  };
+}
 
 function revertOf(service: Service): Symptom | undefined {
   const progress = conditionOf(service, progressingType);

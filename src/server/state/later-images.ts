@@ -18,6 +18,7 @@ import { isHeld, isReserving, type ReplicaReason } from '../../model/services/re
 import { isGood, originOf } from '../../model/services/revert.ts';
 import { isSameImage, versionLevel } from '../../model/services/same-image.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { policyOf } from '../../model/volumes/policy.ts';
 import { builtImageName } from './apply/built-images.ts';
 import type { Rows } from './rows.ts';
 
@@ -120,7 +121,7 @@ export function isRevertBarred(service: Service, target: RevisionRow, rows: Rows
 
 /**
  * The revision of its app to which an undo with data takes `service` after a later image has failed. That is the log index of the app's
- * last revision before the change. Undefined if no later image has run, or the app has no volume.
+ * last revision before the change. Undefined if no later image has run, or the app has no volume that keeps such data.
  */
 export function revisionWithData(service: Service, rows: Rows): number | undefined {
   const revisions = rows.revisionsOf(service.metadata.name);
@@ -131,7 +132,11 @@ export function revisionWithData(service: Service, rows: Rows): number | undefin
   // An undo has nothing to return to.
   if (originOf(later.at(-1) ?? good) === originOf(good)) return undefined;
   const members = rows.all('service').filter((one) => appNameOf(one) === appNameOf(service));
-  if (change === undefined || members.every(({ spec }) => spec.volumes === undefined)) return undefined;
+  const volumes = members.flatMap(({ spec }) =>
+    volumeNamesOf(spec).flatMap((name) => rows.get('volume', name) ?? []),
+  );
+  if (change === undefined || volumes.every(({ spec }) => policyOf(spec).keepBeforeRollout === 0))
+    return undefined;
   const indexes = members.flatMap(({ metadata }) =>
     rows.revisionsOf(metadata.name).map(({ index }) => index),
   );

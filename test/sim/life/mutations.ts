@@ -76,4 +76,21 @@ export const lifeMutations: readonly Mutation[] = [
       edits: [{ find: 'await this.#beginAfterVolumes();', replace: '' }],
     },
   },
+  {
+    name: 'a drain takes the volumes away from an update, which then cannot be reverted',
+    source,
+    file: 'src/model/holds/admission.ts',
+    edits: [
+      {
+        find: 'const admission = admit(action, scope, own);',
+        replace: "if (action === 'drain') return undefined; const admission = admit(action, scope, own);",
+      },
+    ],
+  },
+  {
+    name: 'a file with a tag from the middle of several updates starts that image',
+    source,
+    file: 'src/model/services/replaced-images.ts',
+    edits: [{ find: ' || updatedVia.includes(name)', replace: '' }],
+  },
 ];

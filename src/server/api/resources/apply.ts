@@ -30,6 +30,7 @@ import { diffOf } from './diff.ts';
 import { sealFileKeys } from './file-keys.ts';
 import { networkWarnings } from './network-warnings.ts';
 import { candidatesFor } from './secrets.ts';
+import { versionWarnings } from './version-warnings.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
 /** `body` has the manifests. */
@@ -96,6 +97,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...plainModelRoutes(command),
     ...volumeWriterWarnings(view, manifests),
     ...networkWarnings(view, manifests),
+    ...versionWarnings(view, manifests),
     ...directoryWriterWarnings(manifests),
     ...mistakesOf(command),
   ];
