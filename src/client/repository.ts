@@ -12,6 +12,8 @@ import { conditions, jsonBody, keyOf, objectPath } from './request-parts.ts';
 interface SyncOptions {
   /** Gets the deployment of the followed branch after each read, while it is in progress. */
   readonly onProgress?: ((deployment: Deployment) => void) | undefined;
+  /** Is called, and awaited, after each read while the poll has not ended. A hold on the app delays the poll. */
+  readonly onWait?: (() => Promise<void>) | undefined;
   /** Ends the wait, which then throws its reason. The deployment continues. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -70,7 +72,7 @@ export class RepositoryClient {
    * Starts a poll, and waits until the followed branch is deployed or has failed, also across a change of leader. The result is in
    * `status.deployments[0]`, unless there is a `status.poll.error`.
    */
-  async sync({ onProgress, signal }: SyncOptions = {}): Promise<Repository> {
+  async sync({ onProgress, onWait, signal }: SyncOptions = {}): Promise<Repository> {
     await this.poll();
     for (; ; await pause(readMs)) {
       const repository = await this.#read(signal);
@@ -78,6 +80,7 @@ export class RepositoryClient {
       if (repository.spec.paused) throw new OrionError('CONFLICT', 'The repository was paused meanwhile.');
       if (deployments[0]?.state === 'deploying') onProgress?.(deployments[0]);
       else if (poll !== undefined) return repository;
+      else await onWait?.();
     }
   }
 

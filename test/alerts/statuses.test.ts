@@ -121,6 +121,19 @@ describe('a job', () => {
     expect(await it.after(40, () => it.finish('dump', 0))).toEqual(['resolved job-stuck dump']);
   });
 
+  test('that is still stopped while a part of its app runs fires, but not while all of it is stopped', async () => {
+    const it = await start({ services: { db: {}, web: {} }, jobs: { dump: { schedule: '0 3 1 1 *' } } });
+    it.world.lab.raiseLevel(5);
+    const name = present(it.world.lab.service('db').metadata.owner, 'it belongs to an app');
+    run(it, { kind: 'app.stop', name });
+    expect(await it.after(620)).toEqual([]);
+    run(it, { kind: 'service.start', name: 'db' });
+    expect(await it.after(620)).toEqual(['firing job-stuck dump']);
+    expect(it.transcript.lastSummary).toContain(`\`orion start app/${name}\``);
+    run(it, { kind: 'app.start', name });
+    expect(await it.after(10)).toEqual(['resolved job-stuck dump']);
+  });
+
   test('whose runs are all replaced fires', async () => {
     const it = await start({ jobs: { dump: { schedule, overlap: 'replace' } } });
     expect(await it.after(150)).toEqual(['firing job-stuck dump']);

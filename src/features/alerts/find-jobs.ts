@@ -1,8 +1,8 @@
 // Finds jobs whose last run has failed, or whose last success is too old.
 
 import type { Rule } from '../../model/alerts/rule-schema.ts';
-import { appNameOf } from '../../model/apps.ts';
 import { asService } from '../../model/jobs/jobs.ts';
+import { isLeftStopped } from '../../model/jobs/stopped.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
 import { boundNode } from '../../model/services/binding.ts';
@@ -43,9 +43,7 @@ export function overdueText(
 ): string | undefined {
   const { name, createdAt } = job.metadata;
   // A job that has stayed stopped while its app runs is overdue like any other.
-  const isAppRunning = (): boolean =>
-    [...view.services.values()].some((one) => appNameOf(one) === appNameOf(job) && one.spec.stopped !== true);
-  if (job.status.stopped !== undefined && !isAppRunning()) return undefined;
+  if (job.status.stopped !== undefined && !isLeftStopped(job, view.services.values())) return undefined;
   // Before level 3, only the run recorded a success.
   const last =
     job.status.lastSuccess ??

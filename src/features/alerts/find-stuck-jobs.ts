@@ -1,7 +1,8 @@
-// Finds jobs that make no progress: a run hangs, or cannot start.
+// Finds jobs that make no progress: a run hangs or cannot start, or the job has stayed stopped while its app runs.
 
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, isActive, serviceNameOf } from '../../model/jobs/jobs.ts';
+import { isLeftStopped, runsByItself, stoppedJobText } from '../../model/jobs/stopped.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
 import { boundNode } from '../../model/services/binding.ts';
@@ -15,7 +16,11 @@ export function* findStuckJobs(facts: Facts): Generator<Problem> {
   for (const job of view.table('job').values()) {
     const { name } = job.metadata;
     const isBlocked = blockagesOf(job, view.assignmentsOfService(serviceNameOf(name))).length > 0;
-    const summary = isOfPreview(job) || isBlocked ? undefined : stuckText(facts, job);
+    if (isOfPreview(job) || isBlocked) continue;
+    const isStopped = runsByItself(job) && isLeftStopped(job, view.services.values());
+    const summary = isStopped
+      ? `Job ${name} gets no runs, because ${stoppedJobText(job, view.services.values())}.`
+      : stuckText(facts, job);
     if (summary === undefined) continue;
     const node = boundNode(asService(job), 0);
     const hasExpired = view.runsOf(name).findLast((one) => !isActive(one))?.status.reason === 'TOO_LATE';
@@ -29,7 +34,8 @@ export function* findStuckJobs(facts: Facts): Generator<Problem> {
       node,
       severity: 'warning',
       summary,
-      forMs: builtInDelayMs.job,
+      // A user may start one service after the other.
+      forMs: isStopped ? builtInDelayMs.planned : builtInDelayMs.job,
     };
   }
 }

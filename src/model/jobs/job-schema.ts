@@ -206,7 +206,9 @@ const attemptSchema = z.strictObject({
   uncounted: z
     .literal(true)
     .optional()
-    .describe('Its node could not start it. It uses no retry, and the next attempt has the same number.'),
+    .describe(
+      'Its node could not start it, or its app was stopped. It uses no retry, and the next attempt has the same number.',
+    ),
   outputBytes: z.int().min(1).optional().describe('Size of its part of `status.output`.'),
   ...resultShape,
 });

@@ -1,6 +1,7 @@
 // The jobs of an app that a user has stopped, from level 5 on. Their schedules pause, and their runs wait. Loads without zod.
 
-import type { Job, Run } from '../objects.ts';
+import { appNameOf } from '../apps.ts';
+import type { Job, Run, Service } from '../objects.ts';
 
 interface Rows {
   get(table: 'job', name: string): Job | undefined;
@@ -16,6 +17,19 @@ export function awaitsStart({ status: { stopped } }: Job, { spec }: Run, rows: R
   return rows.get('job', rows.get('run', name)?.spec.job ?? '')?.status.stopped === undefined;
 }
 
+/** Whether the job is still stopped although a service of its app has been started. `services`: those of the cluster. */
+export const isLeftStopped = (job: Job, services: Iterable<Service>): boolean =>
+  job.status.stopped !== undefined &&
+  [...services].some((one) => appNameOf(one) === appNameOf(job) && one.spec.stopped !== true);
+
+/** Whether it gets runs without a user's request. */
+export const runsByItself = ({ spec }: Job): boolean =>
+  (spec.schedule ?? spec.after ?? spec.triggers) !== undefined;
+
 /** Such as `its app is stopped: …`, with a hint. */
-export const stoppedJobText = ({ metadata }: Job): string =>
-  `its app is stopped: \`orion start app/${metadata.owner ?? metadata.name}\` runs it again`;
+export function stoppedJobText(job: Job, services: Iterable<Service>): string {
+  const cause = isLeftStopped(job, services)
+    ? 'it was stopped with its app, of which only a part runs again'
+    : 'its app is stopped';
+  return `${cause}: \`orion start app/${appNameOf(job)}\` runs it again`;
+}

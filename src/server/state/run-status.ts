@@ -46,11 +46,7 @@ function resultOf(run: Run): Result {
     return { state: 'cancelled', reason: 'CANCELLED', message: `cancelled by ${cancelledBy}` };
   const retried = last.find((one) => one !== undefined && needsAttempt(run, one));
   if (retried !== undefined) {
-    const what =
-      retried.uncounted === true
-        ? `${retried.node} could not start it, so it is placed again`
-        : `a retry follows attempt ${retried.number}`;
-    const message = `${what}: ${retried.message ?? retried.state}`;
+    const message = `${repetitionText(retried)}: ${retried.message ?? retried.state}`;
     return { state: 'pending', reason: 'BACK_OFF', message };
   }
   const decisive = first('failed') ?? first('unknown');
@@ -62,4 +58,11 @@ function resultOf(run: Run): Result {
     ...(reason !== undefined && { reason }),
     ...(message !== undefined && { message }),
   };
+}
+
+function repetitionText({ uncounted, state, node, number }: Attempt): string {
+  if (uncounted !== true) return `a retry follows attempt ${number}`;
+  return state === 'cancelled'
+    ? `attempt ${number} is repeated`
+    : `${node} could not start it, so it is placed again`;
 }

@@ -3,7 +3,7 @@
 import { groupBy } from '../../lib/group-by.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, byRunNumber, isActive, isFailure } from '../../model/jobs/jobs.ts';
-import { stoppedJobText } from '../../model/jobs/stopped.ts';
+import { isLeftStopped, runsByItself, stoppedJobText } from '../../model/jobs/stopped.ts';
 import type { Assignment, Job, Run, Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
@@ -18,7 +18,7 @@ import { plural } from '../model/wording.ts';
 import { objectOf, type World } from '../model/world.ts';
 import { withLocalTimes } from '../time.ts';
 import { failureLine, failureOf, parseFailure } from './failure.ts';
-import { holdText } from './hold-text.ts';
+import { holdTextWithDeadline } from './hold-text.ts';
 import { stepAfter, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
 import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
@@ -213,9 +213,12 @@ function notesOf({ conditions, replicas, hold, app, bindings }: Why, cause: stri
       .flatMap(({ ready, message }) => (ready ? message.split('\n') : []))
       .filter((line) => line.startsWith(warningPrefix)),
   ];
-  return [...(hold === undefined ? [] : [holdText(hold)]), ...new Set(warnings), ...app, ...bindings].map(
-    readable,
-  );
+  return [
+    ...(hold === undefined ? [] : [holdTextWithDeadline(hold)]),
+    ...new Set(warnings),
+    ...app,
+    ...bindings,
+  ].map(readable);
 }
 
 export function diagnoseJob(job: Job, objects: JobObjects): Diagnosis {
@@ -230,8 +233,11 @@ export function diagnoseJob(job: Job, objects: JobObjects): Diagnosis {
     notes: details.filter((line) => !line.startsWith(' ')).map(withLocalTimes), // Indented lines are output.
   };
   if (blockagesOf(job, objects.assignments).length > 0) return { ...usual, state: 'blocked' };
-  if (job.status.stopped !== undefined && !runs.some(({ status }) => status.state === 'running'))
-    return { ...usual, state: 'stopped', needsAttention: false, cause: stoppedJobText(job), notes: [] };
+  if (job.status.stopped !== undefined && !runs.some(({ status }) => status.state === 'running')) {
+    const needsAttention = runsByItself(job) && isLeftStopped(job, objects.services);
+    const cause = stoppedJobText(job, objects.services);
+    return { ...usual, state: 'stopped', needsAttention, cause, notes: [] };
+  }
   if (nodes.length > 0) {
     const placement = placementOf('A run', nodes);
     return withVolumeStep(

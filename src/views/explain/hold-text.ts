@@ -1,4 +1,4 @@
-// Names the hold on an app for `orion why`, the terminal UI and the dashboard: its kind, its step, and what it waits for.
+// Names the hold on an app for `orion why`, the terminal UI and the dashboard: its kind, its step, what it waits for, and its time limit.
 
 import { unreachable } from '../../lib/assert.ts';
 import {
@@ -9,12 +9,20 @@ import {
   membersOf,
   serviceNameOfMember,
 } from '../../model/apps.ts';
-import { activeHold, type Hold, type OperationHold, scopeOfApp } from '../../model/holds/hold.ts';
+import { type Deadline, deadlineOf } from '../../model/holds/deadline.ts';
+import {
+  activeHold,
+  type Hold,
+  type HoldScope,
+  type OperationHold,
+  scopeOfApp,
+} from '../../model/holds/hold.ts';
 import type { Assignment, Job, Node, Service, Volume } from '../../model/objects.ts';
 import { conditionOf, progressingType } from '../../model/services/progress.ts';
 import { isHeld, isReserving } from '../../model/services/replica.ts';
 import { updateActivity } from '../../model/services/updates.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
+import { secondsText } from '../../model/volumes/ages.ts';
 import type { World } from '../model/world.ts';
 
 export interface ShownHold extends Pick<Hold, 'kind' | 'id' | 'step' | 'title'> {
@@ -22,6 +30,8 @@ export interface ShownHold extends Pick<Hold, 'kind' | 'id' | 'step' | 'title'> 
   readonly activity: string;
   /** Absent if it only has its own work to do. */
   readonly waitsFor?: string;
+  /** Of the step, or of the restore for which an undo waits. */
+  readonly deadline: Deadline;
 }
 
 interface HoldObjects {
@@ -36,14 +46,22 @@ const operationActivities: Readonly<Record<OperationHold['step'], string>> = {
   finishing: 'copying the last changes',
 };
 
+function activityOf(hold: Hold, { volumes }: HoldScope): string {
+  if ('run' in hold) return updateActivity(hold.run);
+  if (hold.kind !== 'restore' || hold.step !== 'preparing') return operationActivities[hold.step];
+  const hasVersion = volumes.some(({ status }) => status.operation?.version !== undefined);
+  return hasVersion ? 'fetching the data and its images' : 'fetching the data';
+}
+
 export function shownHoldOf(app: AppMembers, objects: HoldObjects): ShownHold | undefined {
   const scope = scopeOfApp(app, objects.volumes ?? []);
   const [hold, inner] = [activeHold(scope), activeHold({ ...scope, services: [] })];
   if (hold === undefined) return undefined;
   const { kind, id, step, title } = hold;
-  const activity = 'run' in hold ? updateActivity(hold.run) : operationActivities[hold.step];
+  const activity = activityOf(hold, scope);
+  const deadline = deadlineOf(hold.step === 'restoring' ? (inner ?? hold) : hold, app);
   const waitsFor = 'run' in hold && inner !== undefined ? inner.title : awaitedBy(hold, app, objects);
-  return { kind, id, step, title, activity, ...(waitsFor !== undefined && { waitsFor }) };
+  return { kind, id, step, title, activity, deadline, ...(waitsFor !== undefined && { waitsFor }) };
 }
 
 export const shownHoldIn = (world: World, app: AppMembers): ShownHold | undefined =>
@@ -65,6 +83,19 @@ export function shownHoldOn(
 /** Such as `the update of the app shop is stopping the app, and waits for the end of db on pi-1`. */
 export const holdText = ({ title, activity, waitsFor }: ShownHold): string =>
   `${title} is ${activity}${waitsFor === undefined ? '' : `, and waits for ${waitsFor}`}`;
+
+/** Such as `it gives up after 10 min without progress`. Undefined if the step has no time limit of its own. */
+export function deadlineText({ deadline: { totalMs, silenceMs } }: ShownHold): string | undefined {
+  const limits = [
+    ...(silenceMs === undefined ? [] : [`${secondsText(silenceMs / 1_000)} without progress`]),
+    ...(totalMs === undefined ? [] : [`${secondsText(totalMs / 1_000)} in this step`]),
+  ];
+  return limits.length === 0 ? undefined : `it gives up after ${limits.join(', or ')}`;
+}
+
+/** `holdText`, followed by the time limit. */
+export const holdTextWithDeadline = (hold: ShownHold): string =>
+  [holdText(hold), deadlineText(hold) ?? []].flat().join('; ');
 
 function awaitedBy(hold: Hold, app: AppMembers, objects: HoldObjects): string | undefined {
   const names = new Set(membersOf(app).map(serviceNameOfMember));

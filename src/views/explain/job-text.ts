@@ -109,7 +109,7 @@ function payloadText({ data, encoding }: Payload = { data: '' }): string {
 
 function attemptText({ task, number, node, state, message, uncounted }: Attempt, tasks: number): string {
   const why = message === undefined || state === 'succeeded' ? '' : `: ${message}`;
-  return `${tasks > 1 ? `task ${task} ` : ''}#${number} ${uncounted === true ? 'did not start' : state} on ${node}${why}`;
+  return `${tasks > 1 ? `task ${task} ` : ''}#${number} ${uncounted === true && state !== 'cancelled' ? 'did not start' : state} on ${node}${why}`;
 }
 
 /** The order of runs in lists, oldest first. */

@@ -3,13 +3,13 @@
 import { jobLimits } from '../../lib/limits.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, byRunNumber, isActive, isFailure, missedWords } from '../../model/jobs/jobs.ts';
-import { stoppedJobText } from '../../model/jobs/stopped.ts';
+import { isLeftStopped, runsByItself, stoppedJobText } from '../../model/jobs/stopped.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
 import { plural } from '../model/wording.ts';
-import { holdText, shownHoldOn } from './hold-text.ts';
+import { holdTextWithDeadline, shownHoldOn } from './hold-text.ts';
 import { appLines, withApp } from './why-app.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
 import { checkNodes, type WhyObjects, withBinding } from './why.ts';
@@ -41,7 +41,10 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const verdicts = withApp(own, service, objects);
   const fitsNowhere = active.length === 0 && !verdicts.some(({ fits }) => fits);
   const failed = last !== undefined && isFailure(last.status.state) ? last : undefined;
+  const stop = job.status.stopped === undefined ? [] : [stoppedJobText(job, objects.services)];
+  const isMissed = runsByItself(job) && isLeftStopped(job, objects.services);
   const problems = [
+    ...(isMissed ? stop : []),
     ...blockagesOf(job, assignments),
     ...(unplaced === undefined ? [] : [runText(unplaced)]),
     ...(fitsNowhere ? ['no node could take a run now'] : []),
@@ -58,8 +61,8 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
     ...(others.length > runsShownMax
       ? [`and ${plural(others.length - runsShownMax, 'more active run')}`]
       : []),
-    ...(job.status.stopped === undefined ? causes(job) : [stoppedJobText(job)]),
-    ...(hold === undefined ? [] : [holdText(hold)]),
+    ...(stop.length === 0 ? causes(job) : isMissed ? [] : stop),
+    ...(hold === undefined ? [] : [holdTextWithDeadline(hold)]),
     ...bindingLines(service),
     ...volumeLines(volumesOf(service, objects.services, objects.volumes), hold?.id),
     ...appLines(service, objects),

@@ -8,7 +8,7 @@ import { isLive, warningPrefix } from '../../../model/services/replica.ts';
 import { appsOf } from '../../../views/apps/apps.ts';
 import type { Endpoints } from '../../../views/apps/endpoints.ts';
 import { partOf } from '../../../views/apps/parts.ts';
-import { holdText } from '../../../views/explain/hold-text.ts';
+import { holdTextWithDeadline } from '../../../views/explain/hold-text.ts';
 import { type MemberDiagnosis, type Problem, whyApp } from '../../../views/explain/why-members.ts';
 import { kindView } from '../../../views/kinds/list.ts';
 import { stateTones } from '../../../views/model/states.ts';
@@ -63,7 +63,7 @@ export async function explainApp(client: OrionClient, app: AppMembers): Promise<
   const head = problems.length === 0 ? 'nothing needs attention' : plural(problems.length, 'problem');
   const notes = [...new Set(members.flatMap((one) => one.notes.filter((note) => isForApp(note, one))))];
   return reportOf(client, app, why, (style) => [
-    `app/${app.name}: ${head}\n${hold === undefined ? '' : `Hold:   ${printable(holdText(hold))}\n`}`,
+    `app/${app.name}: ${head}\n${hold === undefined ? '' : `Hold:   ${printable(holdTextWithDeadline(hold))}\n`}`,
     ...problems.map((problem) => renderProblem(problem, style)),
     others.length === 0 ? '' : renderTable(memberColumns, others, style),
     notes.map((note) => `${printable(note)}\n`).join(''),

@@ -5,14 +5,20 @@ import type { Deployment, Repository } from '../../../features/git/schema.ts';
 import { present } from '../../../lib/assert.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import { messageOf } from '../../../lib/errors.ts';
+import { appNamed } from '../../../model/apps.ts';
 import { commitText } from '../../../views/commit-text.ts';
+import { holdTextWithDeadline, shownHoldIn } from '../../../views/explain/hold-text.ts';
 import { printable } from '../../../views/text.ts';
+import { readWorld } from '../../connection/read-world.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { paintFor } from '../../output/colour.ts';
 import { type LiveLine, LiveLines } from '../../output/live-lines.ts';
 import { followRollouts } from '../services/rollout-follow.ts';
+
+/** How often a sync whose poll has not ended looks for a hold on the app. */
+const holdReadMs = 2_000;
 
 export class GitSyncCommand extends OutputCommand {
   static override paths = [['git', 'sync']];
@@ -31,6 +37,8 @@ export class GitSyncCommand extends OutputCommand {
   timeout = Option.String('--timeout', '30m', { description: 'How long to wait (default: 30m)' });
 
   #announced: string | undefined;
+  #hold: string | undefined;
+  #holdReadMs = -Infinity;
   /** Stops showing the rollouts of the announced commit. */
   #following: AbortController | undefined;
 
@@ -40,17 +48,40 @@ export class GitSyncCommand extends OutputCommand {
     if (this.accept !== undefined) await repository.accept(this.accept);
     if (this.retry) await repository.retry();
     try {
-      const synced = repository.sync({ signal, onProgress: (one) => this.#announce(one) });
+      const synced = repository.sync({
+        signal,
+        onProgress: (one) => this.#announce(one),
+        onWait: () => this.#sayHold(),
+      });
       await this.#conclude(await synced.finally(() => this.#following?.abort()));
     } catch (error) {
       if (!signal.aborted) throw error;
-      this.#fail(
-        `not done within ${this.timeout}; the cluster continues: orion describe repository/${this.name}`,
-      );
+      const hint = this.#hold === undefined ? `describe repository/${this.name}` : `why app/${this.name}`;
+      this.#fail(`not done within ${this.timeout}; the cluster continues: orion ${hint}`);
     }
   }
 
+  async #sayHold(): Promise<void> {
+    if (performance.now() < this.#holdReadMs + holdReadMs) return;
+    this.#holdReadMs = performance.now();
+    // The sync goes on across a change of the leader.
+    const world = await readWorld(this.client(), [
+      'services',
+      'jobs',
+      'assignments',
+      'nodes',
+      'volumes',
+    ]).catch(() => undefined);
+    if (world === undefined) return;
+    const app = appNamed(this.name, [...world.services.values(), ...world.objects.Job.values()]);
+    const hold = app && shownHoldIn(world, app);
+    const text = hold && holdTextWithDeadline(hold);
+    if (text !== undefined && text !== this.#hold) this.say(`the deployment waits: ${printable(text)}`);
+    this.#hold = text;
+  }
+
   #announce({ commit, rollouts = {}, notes = [] }: Deployment): void {
+    this.#hold = undefined;
     if (this.#announced === commit.id) return;
     this.#announced = commit.id;
     this.#following?.abort();

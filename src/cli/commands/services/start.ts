@@ -256,17 +256,15 @@ export class StartCommand extends FollowCommand {
     }
     const response = await this.#apply(client, draft, compose);
     recordFiles(draft, await programsIn(client), { env, say: (text) => this.say(text) });
-    for (const one of programs.filter((program) => ownerOf(program) === draft.name)) {
+    const members = programs.filter((one) => ownerOf(one) === draft.name);
+    for (const one of members) {
       const { name } = one.metadata;
       if (isListed(draft, one)) {
         if (one.kind === 'Service' && one.spec.stopped === true) await client.start(name);
       } else if (!prune)
         this.say(`note: ${objectName(one.kind, name)} is not in the file, and stays: --prune deletes it`);
     }
-    // The jobs of an app start with its last service, so only an app without services needs this.
-    const members = programs.filter((one) => ownerOf(one) === draft.name);
-    if (members.length > 0 && members.every((one) => one.kind === 'Job' && one.status.stopped !== undefined))
-      await client.startApp(draft.name);
+    if (members.some(isStoppedJob)) await this.#startJobs(client, draft.name);
     await this.show(response, applyViews);
     await this.#retryFailed(client, response);
     this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
@@ -280,6 +278,18 @@ export class StartCommand extends FollowCommand {
     const automatic = await compose?.withFailover();
     if (automatic !== undefined) await this.#apply(client, automatic);
     await this.#saySurvival(client, draft.name, compose);
+  }
+
+  /** The jobs of an app start with its last stopped service. But the file may lack that one, or none may have been stopped. */
+  async #startJobs(client: OrionClient, app: string): Promise<void> {
+    const members = (await programsIn(client)).filter((one) => ownerOf(one) === app);
+    if (!members.some(isStoppedJob)) return;
+    const stopped = members.find((one) => one.kind === 'Service' && one.spec.stopped === true);
+    if (stopped === undefined) await client.startApp(app);
+    else
+      this.say(
+        `warning: the jobs of ${app} stay stopped like ${stopped.metadata.name}: \`orion start app/${app}\` starts them all`,
+      );
   }
 
   async #apply(client: OrionClient, draft: ManifestDraft, compose?: ComposeStart): Promise<ApplyResponse> {
@@ -452,3 +462,5 @@ export class StartCommand extends FollowCommand {
     return program;
   }
 }
+
+const isStoppedJob = (one: Service | Job): boolean => one.kind === 'Job' && one.status.stopped !== undefined;

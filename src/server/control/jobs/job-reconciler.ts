@@ -74,7 +74,7 @@ export class JobReconciler {
       }
       requeueAtMs = Math.min(requeueAtMs, deadlineMs);
       if (awaitsStart(job, run, rowsOf(this.#view))) {
-        commands.push(...waiting(run, 'DEPENDENCY', stoppedJobText(job)));
+        commands.push(...waiting(run, 'DEPENDENCY', stoppedJobText(job, this.#view.services.values())));
         continue;
       }
       if (blockingRun(job, run.spec.number, { runs, attempts }) !== undefined) {

@@ -8,7 +8,9 @@
 // T4. An attempt that its agent returned without starting it, at a drain or shutdown, does not count.
 // T5. Nor does one that its node could not start, within bounds (failed-start.ts). It stays in the history.
 // T6. An attempt gets the job's current spec. So it fails without an assignment if a developer altered the run, and the job is privileged by now.
+// T7. An attempt that the stop of its app ends is cancelled. Only a run with `retries` may be repeated, so any other ends with it.
 
+import { jobLimits } from '../../../lib/limits.ts';
 import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { commitVariables } from '../../../model/commit.ts';
 import { blockingHold } from '../../../model/holds/admission.ts';
@@ -167,6 +169,8 @@ export function reportAttempt(overlay: Overlay, reported: Assignment, report: As
   if (!isOver) {
     if (isActiveState(attempt.state) && attempt.startedAt === undefined && startedAt !== undefined)
       record(overlay, found, { state: 'running', startedAt });
+  } else if (report.reason === 'STOPPED' && startedAt !== undefined && isInterrupted(found, reported)) {
+    recordInterruption(overlay, found, report); // T7
   } else if (report.reason !== 'STOPPED' || startedAt !== undefined) {
     recordEnd(overlay, found, report, isUncounted(overlay, found, reported));
   } else if (attempt.state === 'pending') {
@@ -175,6 +179,28 @@ export function reportAttempt(overlay: Overlay, reported: Assignment, report: As
     const message = `node ${attempt.node} returned without a record of its start`;
     record(overlay, found, { state: 'unknown', reason: 'EXIT_UNKNOWN', message });
   }
+}
+
+/** Only the stop of an app, from level 5 on, gives an attempt this cause. */
+const isInterrupted = ({ run, attempt }: Found, { spec }: Assignment): boolean =>
+  spec.stopCause === 'unwanted' && isActiveState(attempt.state) && run.spec.cancelledBy === undefined;
+
+function recordInterruption(overlay: Overlay, { run, attempt }: Found, report: AssignmentReport): void {
+  const { startedAt, finishedAt } = report;
+  const isRepeated = run.spec.retries > 0 && run.status.history.length < jobLimits.attemptsMax;
+  const spec = isRepeated ? run.spec : { ...run.spec, cancelledBy: 'the stop of its app' };
+  record(
+    overlay,
+    { run: { ...run, spec }, attempt },
+    {
+      state: 'cancelled',
+      reason: 'STOPPED',
+      message: 'its app was stopped',
+      ...(isRepeated && { uncounted: true }),
+      ...(startedAt !== undefined && { startedAt }),
+      ...(finishedAt !== undefined && { finishedAt }),
+    },
+  );
 }
 
 function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport, uncounted: boolean): void {

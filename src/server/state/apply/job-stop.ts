@@ -6,7 +6,6 @@ import type { Job, Service } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
 import { withField } from '../with-field.ts';
-import { stopping } from './job-run.ts';
 
 /** A developer may stop and start the services of an app, but not its privileged jobs. */
 function jobsOf(overlay: Overlay, app: string): readonly Job[] {
@@ -16,13 +15,17 @@ function jobsOf(overlay: Overlay, app: string): readonly Job[] {
   );
 }
 
-/** A stopped attempt is retried by the rules of its job. Without `nextTick`, the schedule does not catch up after the start. */
+/** The attempts that it ends are no failures (T7 of job-attempt.ts). Without `nextTick`, the schedule does not catch up after the start. */
 export function stopJobs(overlay: Overlay, app: string): void {
   for (const job of jobsOf(overlay, app)) {
     const status = withField(job.status, 'nextTick', undefined);
     overlay.put('job', { ...job, status: { ...status, stopped: { afterRun: status.runs } } });
     for (const attempt of overlay.assignmentsOfService(serviceNameOf(job.metadata.name)))
-      overlay.put('assignment', stopping(attempt));
+      if (attempt.spec.desired === 'running')
+        overlay.put('assignment', {
+          ...attempt,
+          spec: { ...attempt.spec, desired: 'stopped', stopCause: 'unwanted' },
+        });
   }
 }
 
