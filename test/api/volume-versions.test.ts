@@ -88,18 +88,22 @@ test('a service that may use several groups changes its version only while it is
   expect(changesIn(world)).toEqual(['db', 'web']);
 });
 
+const privileged = { container: { privileged: true } };
+const notRestored = ['db:1', true, 'VersionNotRestored'] as const;
+
 test.each([
-  ['gets the version of its data', {}, ['db:2', undefined, 'VersionRestored']],
-  [
-    'stays stopped if that cannot run',
-    { container: { privileged: true } },
-    ['db:1', true, 'VersionNotRestored'],
-  ],
+  ['gets the version of its data', [{}, {}], ['db:2', undefined, 'VersionRestored']],
+  ['stays stopped if that cannot run', [{}, privileged], notRestored],
+  ['gives its privileges to no version that only a node knows', [privileged, privileged], notRestored],
 ] as const)('after a restore of an earlier state, an app %s', async (_, fields, [image, stopped, event]) => {
-  const world = await CopyWorld.with({ services: inVersion({ db: mounting('data') }, 1) });
+  const appIn = (version: 1 | 2): Parameters<CopyWorld['applyApp']>[0] => ({
+    services: inVersion({ db: { ...mounting('data'), ...fields[version - 1] } }, version),
+    jobs: { sweep: { image: `db:${version}` } },
+  });
+  const world = await CopyWorld.with(appIn(1));
   secure(5, 'locked', world.lab);
   const restoreState = world.backUp();
-  world.applyApp({ services: inVersion({ db: { ...mounting('data'), ...fields } }, 2) });
+  world.applyApp(appIn(2));
   await world.pass(5);
   const controller = new SurvivingVersions({
     ...world.facts,
@@ -111,7 +115,7 @@ test.each([
   const awaiting = (): readonly string[] | undefined => ordersByNode(world.facts).get('n3')?.awaitingVersion;
   restoreState();
   await world.pass(3);
-  expect(awaiting()).toEqual(['db']);
+  expect(awaiting()).toEqual(['db', 'job/sweep']);
   const [earlier] = world.rows();
   controller.start(world.lab.term);
   controller.tick();
@@ -120,6 +124,8 @@ test.each([
     undefined,
     'stopped',
   ]);
+  const job = world.lab.state.table('job').get('sweep');
+  expect([job?.spec.image, job?.status.stopped && true]).toEqual([image, stopped]);
   const { spec } = world.lab.service('db');
   expect([spec.image, spec.stopped, world.events(event).length, world.errors]).toEqual([
     image,

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { Node, Volume } from '../../src/model/objects.ts';
-import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
+import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { headersAt } from '../releases.ts';
 import { clock, FakeAgent, hello, joined, peer, until, useGateway, volumes } from './harness.ts';
 
@@ -51,6 +51,20 @@ test('an agent gets its orders when it connects and when they change, and an old
   holder.socket.terminate();
   await until(() => !states.current.has('n2'));
   expect(states.last.get('n2')?.port).toBe(7_000);
+});
+
+test('after a restore of the cluster, any agent learns what must not start before it gets its assignments', async () => {
+  peer.view.level = 5;
+  const inherited = volumeRow({ usedBy: ['db'] }).after;
+  const volume = { ...inherited, metadata: { ...inherited.metadata, uid: 'earlier-1-1' } };
+  const db = serviceRow('db');
+  const user = { ...db, spec: { ...db.spec, volumes: [{ volume: 'data', target: '/data' }] } };
+  peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, { after: user }, { after: volume });
+  const agent = await new FakeAgent(headersAt(5)).open();
+  agent.say(hello('n2'));
+  await agent.next('welcome');
+  expect((await agent.next('versions.awaited')).members).toEqual(['db']);
+  await agent.next('assignments');
 });
 
 test('a new directory is not recorded while another node has data of the volume', async () => {

@@ -17,6 +17,7 @@ export const versionModule: AgentModule<Needs, VersionRecorder> = (host, { recon
   const recorder = new VersionRecorder({ host: reconciler, records, log });
   reconciler.extend(recorder);
   on('versions.current', (message) => recorder.onDescription(message));
+  on('versions.awaited', ({ members }) => recorder.onAwaited(members));
   const summaryOfId = (id: string): (readonly [string, MemberSummary[]])[] => {
     const record = parseRecord(versions.read(id) ?? '');
     return record === undefined ? [] : [[id, record.members.map(summaryOf)]];

@@ -36,6 +36,8 @@ export class VersionRecorder implements VolumeExtension {
   /** By uid: the last description of each volume's group. */
   readonly #described = new Map<string, { readonly volume: VolumeEpoch; readonly members: Members }>();
   #prunedMs = -Infinity;
+  /** The members that await the check, from the start of a session until its first orders. */
+  #awaited: readonly string[] | undefined;
 
   /** Emits `orders`. */
   readonly #events = new EventEmitter().setMaxListeners(0);
@@ -68,7 +70,12 @@ export class VersionRecorder implements VolumeExtension {
     return directory && versionLabelIn(directory);
   }
 
+  onAwaited(members: readonly string[]): void {
+    this.#awaited = members;
+  }
+
   onOrders(): void {
+    this.#awaited = undefined;
     this.#events.emit('orders');
     if (performance.now() - this.#prunedMs < pruneMs) return;
     this.#prunedMs = performance.now();
@@ -81,7 +88,7 @@ export class VersionRecorder implements VolumeExtension {
   }
 
   #awaitsCheck({ service }: Assigned): boolean {
-    return this.#options.host.orders().awaitingVersion?.includes(service) === true;
+    return (this.#awaited ?? this.#options.host.orders().awaitingVersion)?.includes(service) === true;
   }
 
   async #startAfterCheck({ replica: { assigned }, isWanted }: Launch): Promise<void> {

@@ -29,7 +29,13 @@ import { tunnelOrder } from './tunnel.ts';
 import { checkRegistry, draftForUpdate, keepForUpdate, tryUpdate } from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
-import { groupVersionOrder, readBackupVersion, readVersion, summarizeVersions } from './versions.ts';
+import {
+  awaitedVersionsOrder,
+  groupVersionOrder,
+  readBackupVersion,
+  readVersion,
+  summarizeVersions,
+} from './versions.ts';
 import { volumeFilesOrder } from './volume-files.ts';
 import { volumeOrders, volumeReports } from './volume-orders.ts';
 
@@ -87,6 +93,7 @@ const orders = [
   ...volumeOrders,
   volumeFilesOrder,
   groupVersionOrder,
+  awaitedVersionsOrder,
   keepProgress,
   ...fileOrders,
   ...logOrders,

@@ -32,6 +32,13 @@ export const groupVersionOrder = agentMessage({
   body: groupVersionShape,
 });
 
+/** Precedes the first assignments of a session, and counts as `awaitingVersion` until the orders about volumes have followed them. */
+export const awaitedVersionsOrder = agentMessage({
+  type: 'versions.awaited',
+  capability: 'level5',
+  body: { members: z.array(z.string()) },
+});
+
 /** Asks for the summaries of records on the node. Those that it lacks are left out. */
 export const summarizeVersions = agentCall({
   request: 'versions.summarize',

@@ -6,16 +6,14 @@
 // D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
 // D5. So is that of a former owner while the new one misses the volume. It may be the last version, and a restore needs it in the history.
 
-import { serviceNameOfMember } from '../../../model/apps.ts';
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { copyIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
-import { awaitsVersionCheck, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
-import { rowsOf } from '../../../server/state/rows.ts';
 import { withField } from '../../../server/state/with-field.ts';
 import {
   volumeEpoch,
@@ -33,7 +31,7 @@ import { keepersOf } from './keepers.ts';
 import { keptTransfersOf } from './kept-transfers.ts';
 import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
-import { membersOfVersion } from './version-members.ts';
+import { membersAwaitingVersion } from './version-members.ts';
 
 export type CopyOrders = Pick<
   VolumeOrders,
@@ -93,17 +91,11 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   }
   for (const transfer of keptTransfersOf(facts))
     for (const node of [transfer.from, transfer.to]) (of(node).keptTransfers ??= []).push(transfer);
-  const awaiting = awaitingVersion(facts);
+  const awaiting = membersAwaitingVersion(facts.view);
   for (const node of awaiting.length === 0 ? [] : facts.view.nodes.values())
     if (agentSupports(node, 'level5')) of(node.metadata.name).awaitingVersion = awaiting;
   return orders;
 }
-
-/** A member that mounts nothing may run on any node. */
-const awaitingVersion = ({ view }: VolumeFacts): string[] =>
-  groupsIn(view)
-    .filter(({ volumes }) => volumes.some((one) => awaitsVersionCheck(one, view)))
-    .flatMap((group) => membersOfVersion(group, rowsOf(view)).map(serviceNameOfMember));
 
 function isEndangered(name: string, { view, states }: VolumeFacts): boolean {
   const volume = view.table('volume').get(name);

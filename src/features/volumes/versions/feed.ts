@@ -10,6 +10,7 @@ import type { FeatureHost } from '../../../server/feature.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { RowChange, View } from '../../../server/state/view.ts';
 import { groupsIn } from '../control/groups.ts';
+import { membersAwaitingVersion } from '../control/version-members.ts';
 import { describeGroup } from './describe.ts';
 
 interface FeedHost extends Pick<FeatureHost, 'agents' | 'clock'> {
@@ -40,6 +41,8 @@ export class VersionFeed {
     host.agents.onSession({
       onStart: (node) => {
         if (!host.agents.supports(node, 'level5')) return;
+        const members = membersAwaitingVersion(host.peer.view);
+        if (members.length > 0) host.agents.send(node, { type: 'versions.awaited', members });
         this.#sent.set(node, new Map());
         this.#schedule();
       },
