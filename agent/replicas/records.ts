@@ -42,6 +42,16 @@ export class Records {
     fs.rmSync(this.#path(assignmentId), { force: true });
   }
 
+  /** Removes the image records that have neither a run file nor one of `assignmentIds`. A hook that outlasts its replica writes one again. */
+  pruneImageRecords(assignmentIds: Iterable<string>): void {
+    const known = new Set([...assignmentIds].map((id) => this.runFileOf(id)));
+    for (const name of fs.readdirSync(this.#directory)) {
+      if (!name.endsWith('.run.image')) continue;
+      const runFile = join(this.#directory, name.slice(0, -'.image'.length));
+      if (!known.has(runFile) && !fs.existsSync(runFile)) fs.rmSync(`${runFile}.image`, { force: true });
+    }
+  }
+
   /** Whether a process was ever started, or was about to be. The runtime's `prepare` creates the run file. */
   hasStarted(assignmentId: string): boolean {
     return fs.existsSync(this.runFileOf(assignmentId));

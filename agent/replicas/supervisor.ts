@@ -203,6 +203,7 @@ export class Supervisor {
       if (isAttempt(assigned) && !records.hasStarted(assigned.assignmentId)) continue; // A2 of attempt.ts
       left.push(this.#restore({ format: 1, replica: newReplica(assigned), ports: {} }, assigned));
     }
+    records.pruneImageRecords(this.#units.keys());
     await Promise.all(left);
     this.#options.lease.guard.takeCharge();
     const every = (delayMs: number, poll: () => void): number =>

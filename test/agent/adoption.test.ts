@@ -1,7 +1,7 @@
 // Workloads outlive their agent, and the next agent finds them: the same processes, each once.
 
 import { spawn } from 'node:child_process';
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readRun } from '../../agent/runtimes/process/shim.ts';
@@ -207,9 +207,12 @@ test('a process whose agent died during its launch is not ready before its check
   record.replica.phase = { kind: 'launching' };
   writeFileSync(path, JSON.stringify(record));
   rmSync(join(dataDir, 'replicas', 'a.health'));
+  const imageRecords = ['a', 'gone'].map((id) => join(dataDir, 'replicas', `${id}.run.image`));
+  for (const file of imageRecords) writeFileSync(file, '{}');
   const before = leader.statuses.length;
   await agentFor(leader, { dataDir });
   expect(await leader.status('a', { state: 'running' }, before)).toMatchObject({ pid, ready: false });
+  expect(imageRecords.map(existsSync), 'only a replica keeps the record of its image').toEqual([true, false]);
 });
 
 test('a pid that another process has by now is not adopted', async () => {

@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { inResticSlot } from '../../agent/volume-backups/slots.ts';
-import { operationLimits } from '../../src/features/volumes/limits.ts';
+import { operationDeadlines } from '../../src/model/holds/deadline.ts';
 
 type Kind = Parameters<typeof inResticSlot>[0];
 
@@ -48,7 +48,7 @@ test('a waiting restore keeps reporting new progress, and an aborted one takes n
     { signal: abort.signal, onProgress: ({ activity }) => activities.add(activity) },
     () => expect.unreachable(),
   );
-  vi.advanceTimersByTime(operationLimits.preparingSilenceMs);
+  vi.advanceTimersByTime(operationDeadlines.preparingSilenceMs);
   expect(activities.size).toBeGreaterThan(2);
   abort.abort(new Error('cancelled'));
   await expect(restore).rejects.toThrow('cancelled');
