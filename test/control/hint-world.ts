@@ -50,6 +50,7 @@ export class HintWorld {
     this.#operations = new OperationController({
       ...world.facts,
       propose: async (_term, body) => ({ result: world.run(body) }),
+      fetchImage: async () => ({}),
       nowMs: () => world.now,
       onError: (error) => world.errors.push(error),
     });

@@ -8,8 +8,8 @@ import { UpgradeController } from '../../src/features/upgrades/controller.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { type Action, admit, verdictUnder } from '../../src/model/holds/admission.ts';
-import type { Hold } from '../../src/model/holds/hold.ts';
-import { scopeOfAppNamed } from '../../src/model/holds/scope.ts';
+import type { Hold, HoldScope } from '../../src/model/holds/hold.ts';
+import { scopeOfAppNamed, scopeOfData } from '../../src/model/holds/scope.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { applyingApp, appText } from './app-world.ts';
@@ -53,7 +53,7 @@ const procedures: Readonly<Record<Hold['kind'], readonly Procedure[]>> = {
     },
   ],
   undo: [
-    { name: 'undo', steps: undoSteps, begin: beginUndo, success: 'undone' },
+    { name: 'undo', steps: ['preparing', ...undoSteps], begin: beginUndo, success: 'undone' },
     {
       name: 'failed update',
       steps: undoSteps,
@@ -63,7 +63,18 @@ const procedures: Readonly<Record<Hold['kind'], readonly Procedure[]>> = {
   ],
   move: [ofVolume('move', ['preparing', 'stopping', 'finishing'])],
   restore: [ofVolume('restore', ['preparing', 'stopping'])],
-  import: [ofVolume('import', ['preparing', 'stopping'])],
+  import: [
+    ofVolume('import', ['preparing', 'stopping']),
+    {
+      name: 'protecting',
+      steps: ['preparing', 'stopping', 'finishing'],
+      begin: (world) => {
+        const volumes = [{ volume: 'files', source: { kind: 'path', path: '/srv/files' } }] as const;
+        return world.run({ kind: 'volume.convert', id: 'held', app: 'shop', to: 'n1', volumes });
+      },
+      success: 'done',
+    },
+  ],
 };
 
 interface Deed {
@@ -300,6 +311,14 @@ export const crossings: readonly Crossing[] = (Object.keys(procedures) as Hold['
   ),
 );
 
+/** Work on one volume does not concern an operation on another volume of its app. */
+function scopeOf({ lab: { state } }: UpdateWorld, action: Action): HoldScope {
+  const volume = present(state.table('volume').get('data'), 'the volume exists');
+  return action === 'task' || action === 'switchMirror'
+    ? scopeOfData([volume], rowsOf(state))
+    : scopeOfAppNamed('shop', rowsOf(state));
+}
+
 export async function expectCrossing(
   { kind, procedure, step, action }: Crossing,
   circumstance: Circumstance,
@@ -313,10 +332,7 @@ export async function expectCrossing(
   const hold = present(holdsIn(world)[0], 'it is held');
   const results = watchResults(world, hold.id);
   const deed = action && deeds[action];
-  const { verdict } =
-    action === undefined
-      ? { verdict: 'go' }
-      : admit(action, scopeOfAppNamed('shop', rowsOf(world.lab.state)));
+  const { verdict } = action === undefined ? { verdict: 'go' } : admit(action, scopeOf(world, action));
 
   if (circumstance === 'on a cordoned node')
     world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });

@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { type Hold, holdsOn } from '../../src/model/holds/hold.ts';
 import { scopeOfAppNamed } from '../../src/model/holds/scope.ts';
+import type { Volume } from '../../src/model/objects.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { holdText, shownHoldOf } from '../../src/views/explain/hold-text.ts';
@@ -29,7 +30,13 @@ export const shop = (web: object = {}): Members => ({
 export async function runningShop(services: Members = shop()): Promise<UpdateWorld> {
   const world = await UpdateWorld.copied(services, { name: 'data' });
   const onReport = world.states.onReport.bind(world.states);
-  world.states.onReport = (node, state) => onReport(node, withOperations(world, node, state));
+  world.states.onReport = (node, state) => {
+    const volumes = [...world.lab.state.table('volume').values()];
+    onReport(
+      node,
+      volumes.reduce((sum, volume) => withOperation(world, node, volume, sum), state),
+    );
+  };
   return world;
 }
 
@@ -38,10 +45,9 @@ export function raiseLevel(world: UpdateWorld): void {
 }
 
 /** Each step of a move or an import succeeds at once. The world itself restores kept data. */
-function withOperations(world: UpdateWorld, node: string, state: VolumeState): VolumeState {
-  const volume = world.lab.state.table('volume').get('data');
-  const operation = volume?.status.operation;
-  if (volume === undefined || operation === undefined || operation.kind === 'restore') return state;
+function withOperation(world: UpdateWorld, node: string, volume: Volume, state: VolumeState): VolumeState {
+  const { operation } = volume.status;
+  if (operation === undefined || operation.kind === 'restore') return state;
   const [{ name, uid }, { id, step, kind, to }] = [volume.metadata, operation];
   const generation = { epoch: volume.status.epoch, number: world.now, time: volume.metadata.createdAt };
   const isWorker = node === (kind === 'move' ? volume.status.node : to);

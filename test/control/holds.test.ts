@@ -3,8 +3,10 @@
 import { describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { diagnose, diagnoseJob } from '../../src/views/explain/diagnosis.ts';
 import { freshSeed } from '../seed.ts';
+import { asDeveloper, secure } from '../state/roles.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mount } from './data-world.ts';
 import { circumstances, crossings, expectCrossing } from './hold-crossing.ts';
@@ -20,7 +22,7 @@ import {
   until,
   untilStep,
 } from './hold-world.ts';
-import { UpdateWorld } from './update-world.ts';
+import { UpdateWorld, versionOf } from './update-world.ts';
 
 /** It shares no factor with the number of actions, so that each action and each step is among the picked ones. */
 const pickEvery = 7;
@@ -160,6 +162,46 @@ describe('an apply during an undo', () => {
     expect([await world.finish(), world.lab.service('web').spec.env]).toEqual(['undone', { A: '1' }]);
   });
 
+  /** The app has had `first`, an update, and then `second`. Their undo has stopped it. */
+  async function undoing(first: object, second: object): Promise<UpdateWorld> {
+    const world = await runningShop(shop(first));
+    const revision = world.lab.state.revisionsOf('web').at(-1)?.index ?? 0;
+    world.start(2, { skipsTrial: true });
+    await world.finish();
+    world.run(applyingApp(shop(second)));
+    await world.pass(20);
+    expect(world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision }).kind).toBe('done');
+    await untilStep(world, 'undo', 'restoring');
+    return world;
+  }
+
+  async function expectDropped(world: UpdateWorld, cause: string): Promise<void> {
+    expect([await world.finish(), world.versions(), world.schema]).toEqual(['undone', [1], 1]);
+    expect(world.update().result?.message).toContain(
+      `the change of web during the undo was not applied, because ${cause}`,
+    );
+    expect(world.events()).toContain('EditNotApplied');
+  }
+
+  test('is reported as not applied if it refers to a port that the undo takes back', async () => {
+    const ports = [
+      { name: 'http', target: 80, publish: 8080 },
+      { name: 'admin', target: 81 },
+    ];
+    const world = await undoing({}, { ports });
+    world.run(applyingApp(shop({ ports, health: { ready: { tcp: 'admin' } } })));
+    await expectDropped(world, 'it was checked together with fields that the undo has taken back');
+    expect(world.lab.service('web').spec.health).toMatchObject({ ready: { http: '/' } });
+  });
+
+  test('by a developer does not get the privileges of the earlier revision', async () => {
+    const world = await undoing({ container: { privileged: true } }, {});
+    secure(5, 'locked', world.lab);
+    expect(asDeveloper(world.lab, applyingApp(shop({ env: { A: '1' } })))).toBe('OK');
+    await expectDropped(world, 'a developer made it');
+    expect(world.lab.service('web').spec.env).toEqual({});
+  });
+
   test('that names the earlier tag gets the digest that goes with the data', async () => {
     const world = await runningShop();
     const { index: revision = 0, image } = world.lab.state.revisionsOf('web').at(-1) ?? {};
@@ -174,6 +216,7 @@ describe('an apply during an undo', () => {
   test('starts a new service only afterwards, and with the earlier image', async () => {
     const world = await runningShop();
     await beginUndo(world);
+    await untilStep(world, 'undo', 'stopping');
     world.run(applyingApp({ ...shop(), worker: { image: 'web:1' } }));
     const isEarly = (): boolean => world.update().run?.step !== 'starting' && world.rows('worker').length > 0;
     expect(await world.finish(() => expect(isEarly()).toBe(false))).toBe('undone');
@@ -181,9 +224,45 @@ describe('an apply during an undo', () => {
   });
 });
 
+test('an undo whose earlier image cannot be fetched leaves the app running on its data', async () => {
+  const world = await runningShop();
+  await beginUndo(world);
+  const before = world.running('web');
+  world.responders['images.prefetch'] = ({ replica }: { replica: Assigned }) =>
+    versionOf(replica) === 1 ? { error: 'it is gone' } : {};
+  expect([await world.finish(), world.running('web'), world.volume().epoch]).toEqual([
+    'unchanged',
+    before,
+    1,
+  ]);
+  expect(world.update().result?.message).toBe(
+    'nothing was changed: n1 could not fetch the image of web: it is gone',
+  );
+});
+
+describe('a hold that makes no progress ends', () => {
+  test.each([
+    ['preparing', 'updates.try', 12],
+    ['keeping', 'updates.keep', 2],
+  ] as const)('an update in the step %s, as `why` has said', async (step, request, hours) => {
+    const world = await runningShop();
+    world.responders[request] = () => new Promise(() => {});
+    world.start();
+    await untilStep(world, 'update', step);
+    await world.pass(3);
+    const { notes } = diagnose(world.lab.service('web'), { ...objectsOf(world), events: [] });
+    expect(notes[0]).toContain(`it gives up after ${hours} h in this step`);
+    world.now += hours * 3_600_000;
+    for (const node of world.control.liveNodes) world.control.heartbeat(node);
+    expect([await world.finish(), world.versions()]).toEqual(['unchanged', [1]]);
+    expect(world.update().result?.message).toContain(`took more than ${hours} h`);
+  });
+});
+
 test('a stop during an undo stays, and a start waits for it', async () => {
   const world = await runningShop();
   await beginUndo(world);
+  await untilStep(world, 'undo', 'stopping');
   expect(world.lab.service('web').spec.stopped).toBeUndefined();
   world.run({ kind: 'app.stop', name: 'shop' });
   world.run({ kind: 'service.start', name: 'db' });
@@ -250,6 +329,45 @@ describe('the jobs of a stopped app', () => {
     });
   });
 
+  test.each([
+    [0, ['cancelled'], 'cancelled'],
+    [1, ['cancelled', 'pending'], 'pending'],
+  ])(
+    'do not fail, and with %d retries have the attempts %j after a start',
+    async (retries, attempts, state) => {
+      const world = await UpdateWorld.running(shop(), { jobs: { manual: { image: 'db:1', retries } } });
+      world.run({ kind: 'job.run', name: 'manual' });
+      await world.pass(3);
+      const id = present(world.running('job/manual')[0], 'it runs').metadata.name;
+      const startedAt = new Date(world.lab.time).toISOString();
+      world.run(world.lab.reporting(id, 'running', { startedAt }));
+      world.run({ kind: 'app.stop', name: 'shop' });
+      world.run(world.lab.reporting(id, 'exited', { reason: 'STOPPED', startedAt }));
+      await world.pass(3);
+      world.run({ kind: 'app.start', name: 'shop' });
+      await world.pass(15);
+      const { status } = present(world.lab.state.runsOf('manual')[0], 'it has a run');
+      expect([status.history.map((one) => one.state), status.state, status.attempts]).toEqual([
+        attempts,
+        state,
+        1,
+      ]);
+    },
+  );
+
+  test('need attention after a partial start, if they would run by themselves', async () => {
+    const world = await stopped();
+    const attention = (): readonly boolean[] =>
+      [...world.lab.state.table('job').values()].map(
+        (one) => diagnoseJob(one, objectsOf(world)).needsAttention,
+      );
+    expect(attention()).toEqual([false, false]);
+    world.run({ kind: 'service.start', name: 'db' });
+    await world.pass(3);
+    expect(attention()).toEqual([true, false]);
+    expect(world.lab.state.runsOf('cron')[0]?.status.message).toContain('of which only a part runs again');
+  });
+
   test('include one that is added later', async () => {
     const world = await stopped();
     world.run(applyingApp(shop(), { jobs: { ...jobs, added: jobs.cron } }));
@@ -294,9 +412,13 @@ test('the hold is named with its step, and with what it waits for', async () => 
   const world = await runningShop();
   const texts = new Set<string | undefined>();
   await beginUndo(world);
+  expect(shownHold(world)).toBe('the undo of the app shop is fetching the earlier images');
+  await untilStep(world, 'undo', 'stopping');
   expect(diagnose(world.lab.service('web'), { ...objectsOf(world), events: [] })).toMatchObject({
     state: 'updating',
-    notes: expect.arrayContaining([shownHold(world)]),
+    notes: expect.arrayContaining([
+      expect.stringMatching(/^the undo .* is stopping the app.*; it gives up after \d+ min in this step$/),
+    ]),
   });
   world.readiness = () => false;
   await untilStep(world, 'undo', 'restoring').then(() => texts.add(shownHold(world)));

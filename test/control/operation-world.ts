@@ -3,6 +3,7 @@
 import { expect } from 'vitest';
 import { OperationController } from '../../src/features/volumes/control/operation-controller.ts';
 import { VolumeStates } from '../../src/features/volumes/control/states.ts';
+import type { FetchImage } from '../../src/features/volumes/control/version-images.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
@@ -27,10 +28,13 @@ const empty: VolumeState = {
 
 export class OperationWorld extends DataWorld {
   readonly states = new VolumeStates({ monotonicMs: () => this.now, wallMs: () => this.lab.time });
+  /** How the agents respond to the request for an image. */
+  fetchImage: FetchImage = async () => ({});
   readonly operations = new OperationController({
     view: this.lab.state,
     states: this.states,
     propose: (term, body) => this.propose(term, body),
+    fetchImage: (...call) => this.fetchImage(...call),
     nowMs: () => this.now,
     onError: (error) => this.errors.push(error),
   });

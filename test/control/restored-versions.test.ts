@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
+import type { FetchImage } from '../../src/features/volumes/control/version-images.ts';
 import { membersOfVersion } from '../../src/features/volumes/control/version-members.ts';
 import { describeGroup } from '../../src/features/volumes/versions/describe.ts';
 import { versionComparer } from '../../src/features/volumes/versions/differences.ts';
@@ -146,6 +147,41 @@ test.each<[string, (world: OperationWorld) => unknown]>([
   expect(world.volume().results?.[0]?.error).toBe(error);
   expect(programs(world)).toEqual(['db:2 new', 'web:2']);
   expect([...met].sort()).toEqual(['db:2 on 1', 'web:2 on 1']);
+});
+
+test.each<[string, Awaited<ReturnType<FetchImage>>]>([
+  ['manifest unknown', { error: 'manifest unknown' }],
+  ['the agent did not respond', undefined],
+])('the app runs on untouched if an image cannot be fetched: %s', async (error, response) => {
+  const { world, record } = await updated();
+  const before = [world.running('db'), world.running('web')];
+  world.fetchImage = async (_node, { service }) => (service === 'web' ? response : {});
+  world.run(restoring(world, record));
+  await world.complete();
+  await world.pass(5);
+  expect(world.volume().results?.[0]?.error).toMatch(
+    new RegExp(`^n\\d could not fetch the image of web .*: ${error}$`),
+  );
+  expect([world.running('db'), world.running('web'), world.volume().epoch]).toEqual([...before, 1]);
+});
+
+test('the app stops only once its nodes have the images, however long that takes, and also under a new leader', async () => {
+  const { world, record } = await updated();
+  const [web] = world.running('web');
+  const asked: string[] = [];
+  const signals: AbortSignal[] = [];
+  world.fetchImage = (_node, _replica, signal) => (signals.push(signal), new Promise(() => {}));
+  world.run(restoring(world, record));
+  await world.complete();
+  for (let minute = 0; minute < 15; minute += 1) await world.tick(60_000);
+  expect([world.volume().operation?.step, programs(world)]).toEqual(['preparing', ['db:2 new', 'web:2']]);
+  world.fetchImage = async (node, { workload }) => (asked.push(`${workload.image} on ${node}`), {});
+  world.newTerm(nodes);
+  world.operations.start(world.lab.term);
+  await world.settle();
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+  expect(asked).toEqual(['db:1 on n1', `web:1 on ${web?.spec.node}`]);
+  expect(programs(world)).toEqual(['db:1 old', 'web:1']);
 });
 
 test('if the restored version cannot start, the one from before does not take its place', async () => {

@@ -99,6 +99,25 @@ test.each([false, true])(
   },
 );
 
+test('a move whose commit is refused each time does not keep its service stopped', async () => {
+  const world = await OperationWorld.with();
+  await world.move();
+  await reach(world, 'finishing');
+  // The final copy that the agents report is of another epoch.
+  const onReport = world.states.onReport.bind(world.states);
+  world.states.onReport = (node, state) => {
+    for (const { generation } of state.results) Object.assign(generation ?? {}, { epoch: 0 });
+    onReport(node, state);
+  };
+  world.report();
+  await world.pass(62);
+  await world.settle();
+  expect([world.volume().results?.[0]?.error, world.where()]).toEqual([
+    'the last copy made no progress for 60 s',
+    ['db@n1'],
+  ]);
+});
+
 test('a target that cannot fetch the image ends the move before anything stops', async () => {
   const world = await OperationWorld.with();
   const before = world.rows();

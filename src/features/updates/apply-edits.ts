@@ -6,13 +6,16 @@ import { type Action, verdictUnder } from '../../model/holds/admission.ts';
 import { holdOfService } from '../../model/holds/hold.ts';
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
+import { hasReplaced } from '../../model/services/replaced-images.ts';
 import type { UpdateRun } from '../../model/services/update-schema.ts';
 import { activeUpdate } from '../../model/services/updates.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
 import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { changeRun, putUpdate } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
+import { obstacleToEdit } from './state/edit-check.ts';
 import { appIn } from './state/facts.ts';
 
 /** The fields that name the version of a service, and so belong to its data. */
@@ -68,6 +71,7 @@ function noteEdit(overlay: Overlay, service: Service): void {
     run: {
       ...run,
       ...(edited && { edited, editedFields: editedFieldsOf(overlay, before, service) }),
+      ...(action !== 'restart' && overlay.byDeveloper && { isEditedByDeveloper: true }),
       ...(follows && { revision: service.status.revision }),
     },
   });
@@ -126,7 +130,8 @@ function noteMembers(overlay: Overlay, app: AppMembers | undefined): void {
   const added = app.services.filter((one) => activeUpdate(one) === undefined);
   if (added.length === 0 && hold.run.services === app.services.length) return;
   if (verdictUnder(hold, added.length > 0 ? 'edit' : 'delete') === 'preempt') return;
-  const { image: _image, returnsTo: _returnsTo, editedFields: _editedFields, ...shared } = hold.run;
+  const { image: _image, returnsTo: _returnsTo, editedFields: _editedFields, ...common } = hold.run;
+  const { isEditedByDeveloper: _isEditedByDeveloper, droppedEdit: _droppedEdit, ...shared } = common;
   for (const { metadata, status } of added) {
     const run: UpdateRun = { ...shared, revision: status.revision, resumes: true, edited: 'new' };
     putUpdate(overlay, metadata.name, { run });
@@ -153,12 +158,7 @@ export function repeatEdits(overlay: Overlay, services: readonly Service[]): voi
       overlay.revisionsOf(model?.metadata.name ?? '').at(-1),
     ];
     if (now === undefined || earlier === undefined) continue;
-    // A file that names the earlier image again means the digest that goes with the restored data.
-    const namesEarlier =
-      same(programOf(own.spec), programOf(earlier.spec)) &&
-      own.pullsImage !== true &&
-      same(own.pushed, earlier.pushed);
-    const version = edited === 'image' && !namesEarlier ? own : earlier;
+    const version = edited === 'image' && !namesEarlier(own, earlier) ? own : earlier;
     const stays = (field: string): boolean => edited !== 'settings' || editedFields.includes(field);
     const { labels } = (stays('labels') ? service : now).metadata;
     const { kept } = stays('values') ? own : earlier;
@@ -166,6 +166,12 @@ export function repeatEdits(overlay: Overlay, services: readonly Service[]): voi
       edited === 'settings' ? withEditedFields(now.spec, service.spec, editedFields) : service.spec;
     const wanted = { ...now, metadata: { ...now.metadata, labels }, spec: withProgramOf(version.spec, spec) };
     if (edited === 'settings' && same(wanted, now) && same(kept, earlier.kept)) continue;
+    const obstacle =
+      edited === 'new' ? undefined : obstacleToEdit(overlay, { earlier: now, edited: service, wanted });
+    if (obstacle !== undefined) {
+      dropEdit(overlay, now, obstacle);
+      continue;
+    }
     beginRevision(overlay, wanted, {
       revision: now.status.revision + 1,
       commit: own.commit,
@@ -174,4 +180,22 @@ export function repeatEdits(overlay: Overlay, services: readonly Service[]): voi
       pushed: version.pushed,
     });
   }
+}
+
+/**
+ * A file that names the earlier image again means the digest that goes with the restored data. Until the undo has taken back an update,
+ * that name stands for the updated image.
+ */
+const namesEarlier = (own: RevisionRow, earlier: RevisionRow): boolean =>
+  (same(programOf(own.spec), programOf(earlier.spec)) || hasReplaced(own, earlier.spec.image ?? '')) &&
+  own.pullsImage !== true &&
+  same(own.pushed, earlier.pushed);
+
+/** The service keeps its earlier revision as it was. An event and the result of the update say so. */
+function dropEdit(overlay: Overlay, service: Service, obstacle: string): void {
+  const [{ name, uid }, run] = [service.metadata, activeUpdate(service)];
+  const message = `the change of ${name} during the undo was not applied, because ${obstacle}: apply it again`;
+  if (run !== undefined) putUpdate(overlay, name, { run: { ...run, droppedEdit: message } });
+  const regarding = { kind: 'Service', name, uid };
+  recordEvent(overlay, { regarding, type: 'Warning', reason: 'EditNotApplied', message, source: 'rollout' });
 }

@@ -41,6 +41,7 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
   if (interruption !== undefined) return giveUp(overlay, app, run, { message: interruption });
   switch (run.step) {
     case 'preparing': {
+      if (run.isUndo === true) return refusedReturn(overlay, app) ?? stopApp(overlay, app);
       const message =
         obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
       return message === undefined ? stopApp(overlay, app) : giveUp(overlay, app, run, { message });
@@ -156,14 +157,19 @@ const imagesOf = ({ services }: AppMembers): string =>
 
 function succeed(overlay: Overlay, app: AppMembers, { isUndo, failure, keptAt }: UpdateRun): void {
   const restored = keptAt === undefined ? 'images' : 'images and data';
+  const dropped = app.services
+    .flatMap((one) => activeUpdate(one)?.droppedEdit ?? [])
+    .map((text) => `; ${text}`)
+    .join('');
   if (isUndo !== true) end(overlay, app, 'updated', `it now runs ${imagesOf(app)}`);
-  else if (failure === undefined) end(overlay, app, 'undone', `it runs its earlier ${restored} again`);
+  else if (failure === undefined)
+    end(overlay, app, 'undone', `it runs its earlier ${restored} again${dropped}`);
   else
     end(
       overlay,
       app,
       'reverted',
-      `${imagesOf(app)} failed, so it runs its earlier ${restored} again: ${failure}`,
+      `${imagesOf(app)} failed, so it runs its earlier ${restored} again${dropped}: ${failure}`,
     );
 }
 

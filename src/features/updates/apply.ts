@@ -120,7 +120,8 @@ function startUndo(
     const own = { revision: status.revision, ...(returnsTo !== undefined && { returnsTo }) };
     putUpdate(overlay, metadata.name, { result: undefined, run: { ...shared, keptAt, ...own } });
   }
-  stopApp(overlay, app);
+  // From level 5 on, the app runs until the earlier images have been fetched.
+  if (overlay.level < 5) stopApp(overlay, app);
   return refusedReturn(overlay, app) ?? { kind: 'done' };
 }
 

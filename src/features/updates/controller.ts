@@ -4,10 +4,12 @@ import { unreachable } from '../../lib/assert.ts';
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { deadlineOfUpdate } from '../../model/holds/deadline.ts';
+import { attemptOf, restoreIdOf } from '../../model/holds/undo-restores.ts';
 import { awaitedLease } from '../../model/services/leases.ts';
-import { stopMsOf } from '../../model/services/stop-order.ts';
 import type { UpdateRun } from '../../model/services/update-schema.ts';
-import { activeUpdate } from '../../model/services/updates.ts';
+import { activeUpdate, updateActivity } from '../../model/services/updates.ts';
+import { secondsText } from '../../model/volumes/ages.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { RowChange } from '../../server/state/view.ts';
@@ -24,7 +26,10 @@ type Outcome = 'done' | 'waits' | (Failure & { readonly staysStopped?: true });
 
 /** What this leader has of one step of one update. */
 interface Watch {
+  readonly step: string;
   readonly ended: AbortController;
+  /** When this leader first saw the step, in monotonic milliseconds. */
+  readonly sinceMs: number;
   /** By condition: since when it has held. */
   timers: ReadonlyMap<string, number>;
   isBusy: boolean;
@@ -59,18 +64,24 @@ export class UpdateController implements Controller {
 
   tick(): void {
     if (!this.#mayHaveRuns) return;
-    const { view } = this.#parts;
+    const { view, clock } = this.#parts;
     const keys = new Set<string>();
     for (const service of view.services.values()) {
       const run = activeUpdate(service);
       if (run === undefined) continue;
       const app = appIn(rowsOf(view), appNameOf(service));
+      if (app === undefined) continue;
+      const step = [run.id, run.step, run.isUndo].join();
+      const { sinceMs = clock.monotonicMs() } =
+        [...this.#watches.values()].find((one) => one.step === step) ?? {};
       // An interruption ends the calls in flight.
-      const interruption = app && interruptionOf(app);
-      const key = [run.id, run.step, run.isUndo, interruption].join();
-      if (app === undefined || keys.has(key)) continue;
+      const interruption = interruptionOf(app) ?? delayOf(app, run, clock.monotonicMs() - sinceMs);
+      const key = [step, interruption].join();
+      if (keys.has(key)) continue;
       keys.add(key);
       const watch = this.#watches.get(key) ?? {
+        step,
+        sinceMs,
         ended: new AbortController(),
         timers: new Map(),
         isBusy: false,
@@ -142,19 +153,19 @@ export class UpdateController implements Controller {
     const preparation = new Preparation(this.#parts, app, this.#term, signal);
     switch (step) {
       case 'preparing':
-        return (await preparation.prepare(skipsTrial)) ?? 'done';
+        return (
+          (await (run.isUndo === true ? preparation.prepareUndo(keptAt) : preparation.prepare(skipsTrial))) ??
+          'done'
+        );
       case 'stopping': {
         const [left] = replicasLeft(rowsOf(view), app);
-        const graceMs = [...app.services, ...app.jobs].reduce(
-          (sum, { spec }) => sum + stopMsOf({ ports: [], ...spec }),
-          0,
-        );
+        const { totalMs = 0 } = deadlineOfUpdate(step, app);
         // A lost replica may run on until its lease ends.
         const isLeased = app.services.some(
           (one) => awaitedLease(one, undefined, view.nodes.values()) !== undefined,
         );
         if (left === undefined) return isLeased ? 'waits' : 'done';
-        return lastedMs(step) > graceMs + updateLimits.stoppingSlackMs
+        return lastedMs(step) > totalMs
           ? { message: `${left.spec.service} did not end on ${left.spec.node}` }
           : 'waits';
       }
@@ -181,7 +192,7 @@ export class UpdateController implements Controller {
     const { view, propose } = this.#parts;
     const groups = groupsOfApp(view, app).map((group) => {
       const results = group.volumes.flatMap(({ status }) => status.results ?? []);
-      return { group, last: results.find(({ id }) => id.startsWith(`${run.id}.`)) };
+      return { group, last: results.find(({ id }) => attemptOf(run.id, id) !== undefined) };
     });
     if (groups.some(({ group }) => group.volumes.some(({ status }) => status.operation))) return 'waits';
     const left = groups.filter(({ last }) => last === undefined || last.error !== undefined);
@@ -193,13 +204,13 @@ export class UpdateController implements Controller {
     const at = plans.findIndex((one) => one !== undefined);
     const [plan, { last } = {}] = [plans.find((one) => typeof one === 'string') ?? plans[at], left[at]];
     if (plan === undefined) return 'done';
-    const attempt = Number(last?.id.slice(run.id.length + 1) ?? 0) + 1;
+    const attempt = (attemptOf(run.id, last?.id ?? '') ?? 0) + 1;
     if (attempt > updateLimits.restoreAttemptsMax) return failure(last?.error ?? '');
     let obstacle = plan;
     if (typeof plan === 'object') {
       const { result } = await propose(this.#term, {
         kind: 'volume.begin',
-        id: `${run.id}.${attempt}`,
+        id: restoreIdOf(run.id, attempt),
         ...plan.request,
       });
       if (result.kind === 'refused') obstacle = result.message;
@@ -208,4 +219,12 @@ export class UpdateController implements Controller {
       ? failure(obstacle)
       : 'waits';
   }
+}
+
+/** Says that the step has exceeded its time limit, if it has. `stopping` names the replica instead, and also waits for leases. */
+function delayOf(app: AppMembers, run: UpdateRun, inStepMs: number): string | undefined {
+  const { totalMs = Infinity } = run.step === 'stopping' ? {} : deadlineOfUpdate(run.step, app);
+  return inStepMs > totalMs
+    ? `${updateActivity(run)} took more than ${secondsText(totalMs / 1_000)}`
+    : undefined;
 }

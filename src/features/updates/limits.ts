@@ -1,4 +1,4 @@
-// Bounds and timing of updates, each named with its unit.
+// Bounds and timing of updates, each named with its unit. The time limits of their steps are in src/model/holds/deadline.ts.
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -28,16 +28,12 @@ export const updateLimits = {
   keepAgainMs: 2_000,
   /** For the copy before a trial. */
   copyMs: hourMs,
-  /** In addition to the grace periods of the services. */
-  stoppingSlackMs: 2 * minuteMs,
   /** For the node with the kept data to return. */
   keeperMs: 5 * minuteMs,
   /** A change of the leader ends a restore, which is then begun again. */
   restoreAttemptsMax: 3,
   /** A service may crash for so long after the others have started, since it may need one without saying so. */
   crashGraceMs: 20_000,
-  /** The rollouts have deadlines of their own. This ends a wait for the service of another app. */
-  startingMs: 6 * hourMs,
   /** Of one service during one update. */
   editedFieldsMax: 256,
   messageCharsMax: 2_400,

@@ -9,12 +9,14 @@ import { isGood } from '../../model/services/revert.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { isAnchored, isCache } from '../../model/volumes/policy.ts';
+import type { Assigned } from '../../protocol/agent/agent.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
 import { keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
 import type { Propose } from '../../server/control/leader-loop.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
 import { editsOf } from '../../server/state/apply/rollout-keep.ts';
+import { imageNeededOn } from '../prefetch/control/needed-image.ts';
 import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
 import { unreportedNodes } from '../volumes/control/survivors.ts';
@@ -64,6 +66,34 @@ export class Preparation {
     return skipsTrial ? undefined : this.#try();
   }
 
+  /** Fetches the earlier images while the app runs. They may be gone, or the app may have moved since they ran. */
+  async prepareUndo(keptAt: string | undefined): Promise<Failure | undefined> {
+    const { view } = this.#parts;
+    await this.#until(() => unreportedNodes(this.#parts).length === 0, updateLimits.reconnectMs);
+    for (const service of this.#app.services) {
+      const revision = activeUpdate(service)?.returnsTo;
+      const row = view.revisionsOf(service.metadata.name).find((one) => one.revision === revision);
+      for (const node of this.#nodesAfterUndo(service, keptAt)) {
+        const replica = row && imageNeededOn(view, row, node);
+        const message = replica && (await this.#fetchOn(node, replica));
+        if (message !== undefined) return { message };
+      }
+    }
+    return undefined;
+  }
+
+  /** The node with its kept data, or else the connected ones that run it now. */
+  #nodesAfterUndo({ metadata: { name } }: Service, keptAt: string | undefined): readonly string[] {
+    const { view, agents } = this.#parts;
+    const group = groupsOfApp(view, this.#app).find(({ users }) =>
+      users.some((one) => one.metadata.name === name),
+    );
+    const plan = group && keptAt !== undefined ? planRestore(this.#parts, group, keptAt) : undefined;
+    if (typeof plan === 'object') return [plan.request.to];
+    const nodes = new Set(view.assignmentsOfService(name).map(({ spec }) => spec.node));
+    return [...nodes].filter((node) => agents.supports(node, 'level4'));
+  }
+
   /** Keeps the data of the stopped app, before any new image starts (U3). */
   async keep(keptAt: string): Promise<Failure | undefined> {
     const { view, agents, clock } = this.#parts;
@@ -100,7 +130,7 @@ export class Preparation {
 
   /** Brings the new image to the nodes that run the service. Returns why that failed. */
   async #fetch(service: Service): Promise<string | undefined> {
-    const { view, agents, withSecrets } = this.#parts;
+    const { view } = this.#parts;
     const { name } = service.metadata;
     const [row, exact] = [view.revisionsOf(name).at(-1), activeUpdate(service)?.image];
     if (row === undefined || exact === undefined) return undefined;
@@ -116,11 +146,19 @@ export class Preparation {
         .filter(isLive)
         .map(({ spec }) => spec.node),
     )) {
-      const body = { replica: withSecrets(node, { ...bare, pin: pinOfUpdate(exact) }), isNeeded: true };
-      const { error } = await this.#ask(node, (signal) => agents.call(node, prefetchImage, body, { signal }));
-      if (error !== undefined) return `${node} could not fetch the image of ${name}: ${error}`;
+      const message = await this.#fetchOn(node, { ...bare, pin: pinOfUpdate(exact) });
+      if (message !== undefined) return message;
     }
     return undefined;
+  }
+
+  async #fetchOn(node: string, replica: Assigned): Promise<string | undefined> {
+    const { agents, withSecrets } = this.#parts;
+    const body = { replica: withSecrets(node, replica), isNeeded: true };
+    const { error } = await this.#ask(node, (signal) => agents.call(node, prefetchImage, body, { signal }));
+    return error === undefined
+      ? undefined
+      : `${node} could not fetch the image of ${replica.service}: ${error}`;
   }
 
   /** On one node after the other, until one can run it. A node whose session ends meanwhile gets a second attempt. */

@@ -5,6 +5,7 @@ import type { ApplyResult } from '../../model/command.ts';
 import { obstacleInHolds } from '../../model/holds/admission.ts';
 import { holdsOn } from '../../model/holds/hold.ts';
 import { scopeOfVolumes } from '../../model/holds/scope.ts';
+import { attemptOf } from '../../model/holds/undo-restores.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
 import { obstacleToBegin } from '../../model/volumes/beginning.ts';
@@ -84,7 +85,7 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   const outage = overlay.level >= 4 ? outageOf(command) : {};
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const scope = scopeOfVolumes(intent.volumes, overlay);
-  const undo = holdsOn(scope).find((hold) => hold.kind === 'undo' && id.startsWith(`${hold.id}.`));
+  const undo = holdsOn(scope).find((hold) => hold.kind === 'undo' && attemptOf(hold.id, id) !== undefined);
   const changes = (command.operation === 'move' || overlay.level < 5 ? undefined : command.version) ?? [];
   const obstacle = obstacleToBegin(intent, overlay, undo?.id) ?? obstacleToVersion(overlay, changes);
   if (obstacle !== undefined)

@@ -1,5 +1,7 @@
 // Volumes: directories that orion owns. feed.ts talks to their agents (agent/volumes/), and control/ decides.
 
+import { prefetchImage } from '../../protocol/agent/images.ts';
+import { secretDelivery } from '../../server/dispatcher/secrets.ts';
 import type { Feature } from '../../server/feature.ts';
 import type { Ports } from '../../server/ports.ts';
 import { backupListsOf } from '../volume-backups/lists.ts';
@@ -20,7 +22,8 @@ import { SurvivingVersions } from './versions/survivors.ts';
 export const volumeFeature = {
   spec: volumeSpec,
   start: (host) => {
-    const { peer, propose, usage, clock, logError } = host;
+    const { peer, propose, usage, clock, logError, agents, deliver } = host;
+    const withSecrets = secretDelivery(deliver);
     const spareBytesOf = (node: string): number | undefined => usage.spareBytesOf(node);
     const facts = { view: peer.view, states: volumeFeedOf(host).states, memory: usage.memory, spareBytesOf };
     const common = {
@@ -34,8 +37,17 @@ export const volumeFeature = {
     return {
       controllers: [
         new VolumeController(common),
-        new OperationController(common),
-        new SurvivingVersions({ ...common, agents: host.agents, archives: () => host.ports().archives }),
+        new OperationController({
+          ...common,
+          fetchImage: (node, replica, signal) =>
+            agents.call(
+              node,
+              prefetchImage,
+              { replica: withSecrets(node, replica), isNeeded: true },
+              { signal },
+            ),
+        }),
+        new SurvivingVersions({ ...common, agents, archives: () => host.ports().archives }),
       ],
       routes: volumeRoutes({ ...host, states: facts.states, backups: backupListsOf(host), spareBytesOf }),
       ports: { ...volumePorts(facts), volumePlanner },

@@ -45,17 +45,8 @@ export const copyLimits = {
   deletedMax: 1_000,
 } as const;
 
-/** The bounds of moves, restores and imports. */
+/** The bounds of moves, restores and imports. Their time limits are in src/model/holds/deadline.ts. */
 export const operationLimits = {
-  /** How long the data may be brought without progress, while the users run. */
-  preparingSilenceMs: 600_000,
-  /** How long a user may take to end, beyond its grace period. */
-  stoppingSlackMs: 30_000,
-  /** How long the last copy of a move may take without progress, and in all. */
-  finishingSilenceMs: 60_000,
-  finishingMs: 300_000,
-  /** The same for a conversion. Its last copy scans the originals without a cache, and a retry would take as long. */
-  conversion: { finishingSilenceMs: 600_000, finishingMs: 3_600_000 },
   /** Before a drain tries a failed move again. */
   drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
 } as const;

@@ -85,7 +85,7 @@ const update: Row = {
   upgrade: 'wait',
 };
 
-/** An undo begins with `stopping`. Once it restores data, it must go on until the images fit that data. */
+/** The way back of a failed update begins with `stopping`. Once an undo restores data, it must go on until the images fit that data. */
 const undo: Row = {
   stop: 'go',
   delete: 'go',

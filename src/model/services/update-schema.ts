@@ -68,6 +68,8 @@ const runSchema = z.strictObject({
     .array(z.string())
     .optional()
     .describe('What has changed: fields of the spec, `env.NAME`, `labels` or `values`.'),
+  isEditedByDeveloper: z.literal(true).optional().describe('A developer has made one of those changes.'),
+  droppedEdit: z.string().optional().describe('Why they did not stay. From level 5 on.'),
   interruption: z.string().optional().describe('Why it is about to end. From level 5 on.'),
   skipsTrial: z.literal(true).optional().describe('The images are not tried first.'),
   keptAt: timestampSchema.optional().describe('Identifies the data from before the update.'),

@@ -60,6 +60,7 @@ const activities: Readonly<Record<UpdateRun['step'], string>> = {
 };
 
 export function updateActivity({ step, skipsTrial, isUndo }: UpdateRun): string {
+  if (step === 'preparing' && isUndo === true) return 'fetching the earlier images';
   if (step === 'preparing' && skipsTrial === true) return 'fetching the new images';
   return step === 'starting' && isUndo === true ? 'starting the earlier images' : activities[step];
 }

@@ -92,7 +92,7 @@ export function runVolumeControllers(options: {
   const controllers = [
     new VolumeController({ ...common, spareBytesOf: () => undefined }),
     new PlaceController(common),
-    new OperationController(common),
+    new OperationController({ ...common, fetchImage: async () => ({}) }),
   ];
   runOnLeader(peer, process, controllers);
 }

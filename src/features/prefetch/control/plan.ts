@@ -38,6 +38,9 @@ export interface Prefetch {
   readonly replica: Assigned;
 }
 
+/** What selects the image of a revision, apart from its pin. */
+export type ImageSource = Pick<RevisionRow, 'service' | 'revision' | 'spec' | 'kept' | 'pushed'>;
+
 export function planPrefetches(view: View): readonly Prefetch[] {
   const seen = new Set<string>();
   const open = openNodes({ view });
@@ -103,7 +106,7 @@ function chooseStandbys(
   return standbys;
 }
 
-const variantsOf = (view: View, { pushed, spec }: RevisionRow): RevisionRow['pushed'] =>
+export const variantsOf = (view: View, { pushed, spec }: ImageSource): RevisionRow['pushed'] =>
   pushed ?? view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
 
 /** False until the revision has run. */
@@ -151,7 +154,7 @@ function prefetchOf(view: View, row: RevisionRow, standby: Node): Prefetch | und
 }
 
 /** F2. A replica that never starts, and has only what selects the image of `row`. `key` tells it from others on its node. */
-export const imageReplicaOf = (view: View, row: RevisionRow, key: string, isPulled = true): Assigned => ({
+export const imageReplicaOf = (view: View, row: ImageSource, key: string, isPulled = true): Assigned => ({
   assignmentId: `prefetch.${hash128(key)}`, // No real assignment has a dot in its name.
   service: row.service,
   index: 0,
@@ -160,7 +163,7 @@ export const imageReplicaOf = (view: View, row: RevisionRow, key: string, isPull
   workload: bareWorkload(view, row, isPulled ? row.spec.container?.credentials : undefined),
 });
 
-function bareWorkload(view: View, { spec, kept }: RevisionRow, credentials: string | undefined): Workload {
+function bareWorkload(view: View, { spec, kept }: ImageSource, credentials: string | undefined): Workload {
   const { runtime, resources, restart, stop } = spec;
   const secret =
     credentials && (keptSecret(kept, credentials) ?? view.table('secret').get(credentials)?.spec);

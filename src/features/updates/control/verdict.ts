@@ -6,6 +6,7 @@
 // V3. A service with the same image has no rollout, so it gets the deadline of one here.
 
 import type { AppMembers } from '../../../model/apps.ts';
+import { updateDeadlines } from '../../../model/holds/deadline.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { conditionOf, progressingType } from '../../../model/services/progress.ts';
 import { isEnded, messageOfReplica } from '../../../model/services/replica.ts';
@@ -72,7 +73,7 @@ function delayOf(
   const { deadlineSeconds } = rolloutRules(service.spec, view.level);
   const hasDeadline =
     (isRolledOut || progressing?.status === 'False') && awaited(service, view) === undefined;
-  const limitMs = hasDeadline ? deadlineSeconds * 1_000 : updateLimits.startingMs; // V3
+  const limitMs = hasDeadline ? deadlineSeconds * 1_000 : updateDeadlines.startingMs; // V3
   if (lastedMs(`${name} ${limitMs}`) <= limitMs) return undefined;
   const detail = replicas.map(messageOfReplica).find(Boolean) ?? progressing?.message ?? '';
   return `${name} was not ready within ${limitMs / 1_000} s: ${detail}`;

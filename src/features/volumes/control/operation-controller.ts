@@ -1,5 +1,5 @@
 // Takes moves, restores and imports through their steps (operation-steps.ts), and begins the moves of drains (evacuation.ts).
-// Owns: the time of each step and the backoff of drains, within one term.
+// Owns: the time of each step, the fetches of images, and the backoff of drains, within one term.
 //
 // C1. Each applied change and each report of an agent is evaluated at once, so the downtime has no polling delay in it.
 // C2. A new leader continues an operation whose users still run. It ends any other, because it cannot know for how long they
@@ -22,9 +22,11 @@ import { operationLimits } from '../limits.ts';
 import { failedMoveOf, groupsOn, outlookOf, rankedTargets } from './evacuation.ts';
 import { type Observed, progressOf, type Running, stepOfOperation } from './operation-steps.ts';
 import type { SpaceFacts } from './space.ts';
+import { type FetchImage, VersionImages } from './version-images.ts';
 
 export interface OperationControllerOptions extends SpaceFacts {
   readonly propose: Propose;
+  readonly fetchImage: FetchImage;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   readonly onError: (error: unknown) => void;
@@ -34,6 +36,7 @@ export interface OperationControllerOptions extends SpaceFacts {
 interface Watch {
   /** The move ends if this changes (C3). */
   readonly users: string;
+  readonly images: VersionImages;
   step: Running['step'];
   stepSinceMs: number;
   progress: string;
@@ -72,6 +75,7 @@ export class OperationController implements Controller {
   }
 
   start(term: number): void {
+    this.stop();
     const stopped = operationsIn(this.#options.view).filter(({ step }) => step !== 'preparing');
     this.#run = {
       term,
@@ -84,6 +88,7 @@ export class OperationController implements Controller {
   }
 
   stop(): void {
+    for (const { images } of this.#run?.watches.values() ?? []) images.close();
     this.#run = undefined;
   }
 
@@ -119,7 +124,11 @@ export class OperationController implements Controller {
 
   #continueOperations(run: Run): void {
     const operations = operationsIn(this.#options.view);
-    for (const id of run.watches.keys()) if (!operations.some((one) => one.id === id)) run.watches.delete(id);
+    for (const [id, { images }] of run.watches) {
+      if (operations.some((one) => one.id === id)) continue;
+      images.close();
+      run.watches.delete(id);
+    }
     for (const running of operations) {
       const step = run.inFlight.has(running.id) ? undefined : this.#stepOf(run, running);
       if (step !== undefined) void this.#propose(run, running.id, step);
@@ -133,15 +142,24 @@ export class OperationController implements Controller {
     const nowMs = this.#options.nowMs();
     const users = JSON.stringify(usersOf(volumes, this.#observed.rows).map(versionOf));
     const progress = progressOf(running, this.#observed);
-    const watch = run.watches.get(id) ?? { users, step, stepSinceMs: nowMs, progress, progressMs: nowMs };
+    const watch = run.watches.get(id) ?? {
+      users,
+      images: new VersionImages(running, this.#options, () => this.#wake()),
+      step,
+      stepSinceMs: nowMs,
+      progress,
+      progressMs: nowMs,
+    };
     run.watches.set(id, watch);
     if (users !== watch.users && verdictUnder(holdOfVolume(volumes[0]), 'edit') === 'preempt')
       return { ...abort, error: 'a service or job that uses it was changed meanwhile' }; // C3
     if (step !== watch.step) watch.stepSinceMs = nowMs;
-    if (step !== watch.step || progress !== watch.progress) watch.progressMs = nowMs;
+    const images = watch.images.advance();
+    // The agent ends a pull that makes no progress.
+    if (step !== watch.step || progress !== watch.progress || images === 'fetching') watch.progressMs = nowMs;
     Object.assign(watch, { step, progress });
     const elapsed = { inStepMs: nowMs - watch.stepSinceMs, sinceProgressMs: nowMs - watch.progressMs };
-    return stepOfOperation(running, this.#observed, elapsed);
+    return stepOfOperation(running, this.#observed, { ...elapsed, images });
   }
 
   /** Begins the next move of a draining node, unless one is running (C4). */

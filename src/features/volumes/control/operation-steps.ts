@@ -1,14 +1,15 @@
 // The next step of a move, a restore or an import (src/model/volumes/operations.ts), from the state and the agents' reports. Pure.
 //
-// S1. Users stop only after the data is on the target and the held replicas are prepared.
+// S1. Users stop only after the data is on the target, the held replicas are prepared, and the images of a restored version are fetched.
 // S2. A move is committed only after the owner has reported the final generation, and the target has reported that it has it.
 // S3. While users run, a node may lose contact for a while. Once they are stopped, that ends the operation.
 // S4. Each step has a time limit, so users are never stopped for longer than their grace periods and the limits of the last two steps.
 
 import { unreachable } from '../../../lib/assert.ts';
+import { deadlineOfLastCopy, operationDeadlines, stopLimitMs } from '../../../model/holds/deadline.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { isLive, isTrial, messageOfReplica } from '../../../model/services/replica.ts';
-import { dependentsOf, stopMsOf, stopOrderLimits } from '../../../model/services/stop-order.ts';
+import { dependentsOf, stopMsOf } from '../../../model/services/stop-order.ts';
 import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
@@ -22,7 +23,6 @@ import {
 } from '../../../model/volumes/operations.ts';
 import type { Generation, VolumeOperation } from '../../../model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
-import { operationLimits } from '../limits.ts';
 import { copyIn } from './states.ts';
 
 /** An operation in the state. */
@@ -36,9 +36,14 @@ export interface Observed {
   readonly stateOf: (node: string) => VolumeState | undefined;
 }
 
-export interface Elapsed {
+/** `waiting`: for the agent that has to fetch the next image (version-images.ts). */
+export type ImageProgress = 'fetched' | 'fetching' | 'waiting' | { readonly error: string };
+
+/** What only the current leader knows about an operation. */
+export interface Progress {
   readonly inStepMs: number;
   readonly sinceProgressMs: number;
+  readonly images: ImageProgress;
 }
 
 /** In the error of a move whose target cannot run a user. */
@@ -49,12 +54,19 @@ type Result = VolumeState['results'][number];
 export function stepOfOperation(
   running: Running,
   observed: Observed,
-  elapsed: Elapsed,
+  progress: Progress,
 ): OperationStep | undefined {
   const about = { name: running.volumes[0].metadata.name, id: running.id };
-  const failure = failureOf(running, observed);
+  const { images } = progress;
+  const delay = delayOf(running, observed, progress);
+  // Apply may refuse a commit again and again, so the limit of the last step comes before it.
+  const failure =
+    failureOf(running, observed) ??
+    (typeof images === 'object' ? images.error : undefined) ??
+    (running.step === 'finishing' ? delay : undefined);
   if (failure !== undefined) return { kind: 'volume.abort', ...about, error: failure };
-  if (running.step === 'preparing' && isPrepared(running, observed)) return { kind: 'volume.stop', ...about };
+  if (running.step === 'preparing' && images === 'fetched' && isPrepared(running, observed))
+    return { kind: 'volume.stop', ...about };
   const isConversion = convertedAppOf(running.volumes) !== undefined;
   if (running.step === 'stopping' && replicasToEnd(running, observed.rows).length === 0) {
     return running.kind === 'move' || isConversion
@@ -66,8 +78,7 @@ export function stepOfOperation(
   if (reads !== undefined) return { kind: 'volume.commit', ...about, generations: {}, ...reads };
   const generations = isFinishing && !isConversion ? finalGenerations(running, observed) : undefined;
   if (generations !== undefined) return { kind: 'volume.commit', ...about, generations };
-  const error = delayOf(running, observed, elapsed);
-  return error === undefined ? undefined : { kind: 'volume.abort', ...about, error };
+  return delay === undefined ? undefined : { kind: 'volume.abort', ...about, error: delay };
 }
 
 /** The node that reports the results of the steps. */
@@ -169,22 +180,20 @@ function finalReads(
   return { readAt, ...(observed.rows.level >= recognitionLevel && { marks }) };
 }
 
-/** A replica stops after its dependents. */
-function stopLimitMs({ spec }: Assignment, { volumes }: Running, rows: OperationRows): number {
+function stopLimitOf({ spec }: Assignment, { volumes }: Running, rows: OperationRows): number {
   const serviceOf = (name: string): Service | undefined => rows.get('service', name);
   const dependents = dependentsOf(spec.service, usersOf(volumes, rows), serviceOf);
-  const waitMs = dependents.reduce((sum, one) => sum + stopMsOf(one.spec), 0);
   const ownMs = stopMsOf({ ...spec.workload, rollout: serviceOf(spec.service)?.spec.rollout });
-  return Math.min(waitMs, stopOrderLimits.waitMsMax) + ownMs;
+  return stopLimitMs(ownMs, dependents);
 }
 
 /** Explains that the step has exceeded its time limit, if it has (S4). */
 function delayOf(
   running: Running,
   { rows }: Observed,
-  { inStepMs, sinceProgressMs }: Elapsed,
+  { inStepMs, sinceProgressMs }: Progress,
 ): string | undefined {
-  const { preparingSilenceMs, stoppingSlackMs } = operationLimits;
+  const { preparingSilenceMs } = operationDeadlines;
   switch (running.step) {
     case 'preparing': {
       const isBuilding = heldReplicas(running, rows).some(
@@ -194,17 +203,14 @@ function delayOf(
       return isLate ? `it made no progress for ${preparingSilenceMs / 1_000} s` : undefined;
     }
     case 'stopping': {
-      const late = replicasToEnd(running, rows).find(
-        (one) => inStepMs > stopLimitMs(one, running, rows) + stoppingSlackMs,
-      );
+      const late = replicasToEnd(running, rows).find((one) => inStepMs > stopLimitOf(one, running, rows));
       return late && `${late.spec.service} did not end on ${late.spec.node}`;
     }
     case 'finishing': {
-      const isMove = running.kind === 'move';
-      const { finishingMs, finishingSilenceMs } = isMove ? operationLimits : operationLimits.conversion;
-      if (inStepMs > finishingMs) return `the last copy took more than ${finishingMs / 1_000} s`;
-      return sinceProgressMs > finishingSilenceMs
-        ? `the last copy made no progress for ${finishingSilenceMs / 1_000} s`
+      const { totalMs, silenceMs } = deadlineOfLastCopy(running.kind);
+      if (inStepMs > totalMs) return `the last copy took more than ${totalMs / 1_000} s`;
+      return sinceProgressMs > silenceMs
+        ? `the last copy made no progress for ${silenceMs / 1_000} s`
         : undefined;
     }
     default:
