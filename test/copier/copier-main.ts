@@ -1,11 +1,14 @@
-// One side of one push, over the socket at descriptor 3. It prints each call that changes the disk, and kills itself before one of them.
+// One side of one push or transfer of kept data, over the socket at descriptor 3. It prints each call that changes the disk, and kills
+// itself before one of them.
 
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { Copies } from '../../agent/volumes/copier/copies.ts';
+import { Copies, type ReceivingHost } from '../../agent/volumes/copier/copies.ts';
 import { Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
+import { SharedEntries } from '../../agent/volumes/copier/shared-entries.ts';
+import { singleShelf } from '../../agent/volumes/copier/shelves.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 
 export interface Side {
@@ -17,9 +20,21 @@ export interface Side {
   readonly uid?: number;
   /** The holder pins these copies during the push. */
   readonly pinned?: readonly string[];
+  /** The files of the volume, if this is its node. */
+  readonly live?: string | undefined;
+  /** It hands over the shared entries of the volume with this uid. */
+  readonly handsOver?: string;
 }
 
-const { directory, volumes, killAt, uid, pinned = [] } = JSON.parse(process.argv[2] ?? '') as Side;
+const {
+  directory,
+  volumes,
+  killAt,
+  uid,
+  pinned = [],
+  live,
+  handsOver,
+} = JSON.parse(process.argv[2] ?? '') as Side;
 const { writeSync } = fs;
 let steps = 0;
 
@@ -53,11 +68,34 @@ async function push(sent: readonly SentVolume[]): Promise<void> {
   });
 }
 
+async function handOver(copies: Copies, uid: string): Promise<void> {
+  const shared = new SharedEntries({
+    copies,
+    shelves: singleShelf(directory, `${directory}.kept`),
+    liveOf: () => ({ data: live ?? '', sent: undefined }),
+    onChange: () => {},
+    log: () => {},
+    // No entry can be detached.
+    reserveBytes: Number.MAX_SAFE_INTEGER,
+  });
+  await shared.configure([uid]);
+  await shared.handOver(
+    [uid],
+    [{ node: 'holder', connect: async () => stream }],
+    new AbortController().signal,
+  );
+}
+
+async function receive(copies: Copies): Promise<void> {
+  const { release } = await copies.pin(pinned);
+  const host: ReceivingHost = { onEntry: (offer, channel) => copies.receiveEntry(offer, channel, { live }) };
+  await copies.receive(stream, () => {}, host).finally(release);
+}
+
 try {
   if (volumes === undefined) {
     const copies = await Copies.open({ directory, keptDirectory: `${directory}.kept`, reserveBytes: 0 });
-    const { release } = await copies.pin(pinned);
-    await copies.receive(stream, () => {}).finally(release);
+    await (handsOver === undefined ? receive(copies) : handOver(copies, handsOver));
   } else await push(volumes);
 } catch (error) {
   writeSync(2, messageOf(error));

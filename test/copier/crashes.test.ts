@@ -11,12 +11,10 @@ import type { SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { createDataDirectory } from '../../agent/volumes/copier/subvolumes.ts';
 import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
 import { KiB } from '../../src/lib/limits.ts';
-import { freshSeed } from '../seed.ts';
-import { canMount, type FileSystem, fileSystems, mountDisk } from './disks.ts';
-import { type Ended, startSide } from './processes.ts';
+import { canMount, fileSystems, mountDisk } from './disks.ts';
+import { crashAtSteps, startSide } from './processes.ts';
 import { differences, duplicate, keeping, overwrite, Rig, type TestHolder } from './rig.ts';
 
-const stride = Number(process.env['CRASH_STRIDE'] ?? 20);
 const timeoutMs = 3_600_000;
 
 /** Two volumes that change in the same ways in each round, and their holder. */
@@ -103,20 +101,6 @@ class Group {
   #write(position: number): void {
     for (const { data } of this.volumes) overwrite(join(data, 'db'), position, randomBytes(100));
   }
-}
-
-/** Runs `attempt` once to count its steps, and then with kills, also at the start and close to the end. */
-async function crashAtSteps(type: FileSystem, attempt: (killAt?: number) => Promise<Ended>): Promise<void> {
-  const { steps, error } = await attempt();
-  expect(error).toBe('');
-  // A pool repeats each sync on its three branches. A short push still gets several crashes.
-  const every = Math.min(type === 'mergerfs' && stride > 1 ? 3 * stride : stride, Math.ceil(steps / 6));
-  let kills = 0;
-  for (let at = 0; at < steps; at++) {
-    const isChosen = at === 0 || at === steps - 4 || (at + freshSeed) % every === 0;
-    if (isChosen && (await attempt(at)).isKilled) kills++;
-  }
-  expect(kills).toBeGreaterThan(1);
 }
 
 for (const [crash, copy, type] of [

@@ -205,7 +205,7 @@ export class TestHolder implements Holder {
   }
 
   /** Sends its oldest kept data. False if `to` cannot take it yet. */
-  async sendKept(to: TestHolder): Promise<boolean> {
+  async sendKept(to: Pick<TestHolder, 'connect' | 'received'>): Promise<boolean> {
     const entry = present(keptIn(`${this.directory}.kept`).at(-1), 'it has kept data');
     const source = { uid: entry.uid, entry: dirname(entry.path) };
     const sent = sendEntry(await to.connect(), await offerOf(entry), {

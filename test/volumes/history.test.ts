@@ -122,6 +122,54 @@ journey('data is kept, restored, imported and exported', (step) => {
     expect([replaced.node, notesIn(replaced.path)]).toEqual([status.node, 'precious\na mistake\n']);
   });
 
+  step(
+    'a service and a job without volumes have the data of their app kept before they migrate it',
+    async () => {
+      await rig.apply('shop', [version('shop', 1)], { volumes: [{ name: 'shop', copies: 0 }] });
+      await rig.addNote('shop', 'precious');
+      const { node } = (await rig.volume('shop')).status;
+      const [project, notes] = [directory('shop'), join(rig.dataOf('shop', node), 'notes')];
+      /** Its files count as its image. It writes to the volume without a mount, as a client of a database does. */
+      const program = (name: string, number: number, rest = ''): object => {
+        const migration = number > 1 ? `fs.appendFileSync(${JSON.stringify(notes)}, '${name}\\n');` : '';
+        fs.mkdirSync(join(project, name), { recursive: true });
+        fs.writeFileSync(
+          join(project, name, 'main.mjs'),
+          `import * as fs from 'node:fs'; ${migration} ${rest}`,
+        );
+        return { name, source: name, runtime: 'node', entry: 'main.mjs' };
+      };
+      const deploy = async (web: number, job: number): Promise<void> => {
+        const manifest = rig.cluster.manifest('shop', [version('shop', 1)]) as {
+          spec: { services: object[] };
+        };
+        const server = {
+          ...program('web', web, 'setInterval(() => {}, 1e6);'),
+          rollout: { healthySeconds: 0 },
+        };
+        const spec = { services: [...manifest.spec.services, server], jobs: [program('migrate', job)] };
+        fs.writeFileSync(join(project, 'orion.json'), JSON.stringify({ ...manifest, spec }));
+        await succeeds('apply', '-f', join(project, 'orion.json'));
+        await succeeds('rollout', 'status', 'web');
+      };
+      const untilNotes = (count: number): Promise<boolean> =>
+        rig.cluster.until('the data is migrated', async () => (await rig.notes('shop')).length === count);
+      await deploy(1, 1);
+      await deploy(2, 1);
+      await untilNotes(2);
+      await deploy(2, 2);
+      await succeeds('run', 'migrate');
+      await untilNotes(3);
+      const kept = await rig.cluster.until('both entries are reported', async () => {
+        const { entries } = await rig.client.volume('shop').history();
+        return (
+          entries.length === 2 && entries.flatMap((one) => (one.kind === 'kept' ? notesIn(one.path) : []))
+        );
+      });
+      expect(kept).toEqual(['precious\nweb\n', 'precious\n']);
+    },
+  );
+
   step('an imported directory is exported as a tar file that GNU tar unpacks to the same files', async () => {
     const [source, unpacked] = [directory('source'), directory('unpacked')];
     const script = `mkdir -m 700 private && echo old > notes && ln notes private/same && ln -s /etc/passwd link

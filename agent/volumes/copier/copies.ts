@@ -22,7 +22,7 @@ import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
 import { detachBeforePromotion } from './detaching.ts';
-import { isOffered, storeEntry } from './entry-receiver.ts';
+import { isOffered, removeReplaced, storeEntry } from './entry-receiver.ts';
 import type { EntryOffer } from './entry-sender.ts';
 import { beingRead } from './keeper.ts';
 import type { KeptGenerationReader } from './kept-generation-reader.ts';
@@ -86,6 +86,9 @@ export class Copies {
   static async open(options: CopiesOptions): Promise<Copies> {
     const copies = new Copies(options);
     await copies.#store.load();
+    const { shelves } = copies.#store;
+    // A full disk must not keep the copier from starting.
+    for (const shelf of [shelves.main, ...shelves.others()]) await removeReplaced(shelf).catch(() => {});
     return copies;
   }
 
@@ -212,7 +215,11 @@ export class Copies {
     // The sender removes an entry that it hands over, so this one must stay as long as that would have.
     if (intact?.isExpiring === true && offer.record.isExpiring !== true)
       writeKeptRecord(dirname(intact.path), { ...keptRecordSchema.parse(intact), isExpiring: undefined });
-    if (intact !== undefined) return true;
+    if (intact !== undefined) {
+      // An earlier copier may have ended between the rename and its sync.
+      syncDirectory(shelf.kept);
+      return true;
+    }
     if (wasGivenUp(shelf.kept, { uid, id: offer.id }))
       throw new OrionError('DISK_FULL', 'it has given that data up for space');
     const work = new Work(shelf.directory, { reserveBytes: this.#options.reserveBytes, signal });

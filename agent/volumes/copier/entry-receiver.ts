@@ -7,9 +7,9 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
-import { syncFileSystem } from '../../file-systems/operations.ts';
-import { type KeptEntry, keptIdOf, moveDurably, writeKeptRecord } from '../layout.ts';
-import { markDetached } from '../thin.ts';
+import { syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
+import { type KeptEntry, keptIdOf, keptIn, moveDurably, writeKeptRecord } from '../layout.ts';
+import { isShared, markDetached } from '../thin.ts';
 import { hashAt, Hasher } from './blocks.ts';
 import { Catalog } from './catalog.ts';
 import { assertValidEntry } from './changes.ts';
@@ -61,12 +61,22 @@ export async function storeEntry(offer: EntryOffer, reception: EntryReception): 
     writeKeptRecord(entry, offer.record);
     work.throwIfEnded();
     // The incomplete version may have the same id, and must not go first.
-    const place = join(shelf.kept, replaced.length === 0 ? offer.id : keptIdOf(offer.record));
-    moveDurably(entry, place);
+    moveDurably(entry, join(shelf.kept, replaced.length === 0 ? offer.id : keptIdOf(offer.record)));
     for (const { path } of replaced) await removeEntry(dirname(path), shelf);
-    if (replaced.length > 0) moveDurably(place, join(shelf.kept, offer.id));
   } finally {
     await removeAll(entry);
+  }
+}
+
+/** Removes the incomplete entries that a crash has left next to their complete version. A restore might choose them. */
+export async function removeReplaced(shelf: Shelf): Promise<void> {
+  const entries = keptIn(shelf.kept).filter(({ rollout }) => rollout !== undefined);
+  const complete = entries.filter((one) => !isShared(one));
+  const isReplaced = ({ uid, rollout, time }: KeptEntry): boolean =>
+    complete.some((one) => one.uid === uid && one.rollout === rollout && one.time === time);
+  for (const { path } of entries.filter((one) => isShared(one) && isReplaced(one))) {
+    syncDirectory(shelf.kept);
+    await removeEntry(dirname(path), shelf);
   }
 }
 
