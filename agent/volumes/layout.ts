@@ -103,13 +103,11 @@ export class VolumeLayout {
   /** Dates kept data and backups. */
   readonly clock = new LeaderClock();
   readonly sites: Sites;
-  readonly versions = new VersionStore(() => {
-    this.sites.own.use();
-    return this.sites.own.root;
-  });
+  readonly versions: VersionStore;
 
   constructor(agentDirectory: string, place?: PlaceGuard, disks?: Disks) {
     this.sites = new Sites(agentDirectory, place, disks);
+    this.versions = new VersionStore(this.sites.own);
   }
 
   /** Without links. Creates nothing. By default on the disk that has the entry, or would get it. */

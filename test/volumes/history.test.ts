@@ -244,6 +244,7 @@ journey('data is kept, restored, imported and exported', (step) => {
       rig = await VolumeRig.start({ agents: 1 });
       const agent = rig.agent('node-1');
       const disk = join(agent.dataDir, 'volumes');
+      // A node without volumes leaves its directory unused, so a disk may still be mounted there.
       rig.cluster.closers.push(mountTmpfs(disk, 64));
       const apply = (number: number, rule: object): Promise<void> =>
         rig.apply('big', [version('big', number)], { volumes: [{ name: 'big', copies: 0, ...rule }] });

@@ -13,16 +13,17 @@ import { parseRecord, versionIdOf } from '../../../src/model/volumes/versions.ts
 import { syncDirectory, writeFile } from '../../file-systems/operations.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { versionLabelName } from '../paths.ts';
+import type { Site } from '../places/sites.ts';
 
 /** So many of the newest records stay although no listed data names them: work in progress, or a missing disk, may. */
 const sparedMax = 256;
 
 export class VersionStore {
-  readonly #rootOf: () => string;
+  readonly #site: Site;
 
-  /** `rootOf` returns the directory of all volumes, and throws if it is missing. */
-  constructor(rootOf: () => string) {
-    this.#rootOf = rootOf;
+  /** `site`: the default place. */
+  constructor(site: Site) {
+    this.#site = site;
   }
 
   /** Undefined if the record is missing or damaged. */
@@ -38,6 +39,7 @@ export class VersionStore {
     const id = versionIdOf(text);
     if (this.read(id) !== undefined) return id;
     return unlessUnreadable(() => {
+      this.#site.use();
       const directory = this.#directory;
       if (fs.mkdirSync(directory, { recursive: true, mode: 0o700 }) !== undefined)
         syncDirectory(dirname(directory));
@@ -59,8 +61,11 @@ export class VersionStore {
     for (const { path } of unused.slice(sparedMax)) fs.rmSync(path, { force: true });
   }
 
+  /** Throws if the place is missing. Reading gives it no identity, so that a disk can still be mounted on an unused node. */
   get #directory(): string {
-    return join(this.#rootOf(), '.versions');
+    const obstacle = this.#site.obstacle();
+    if (obstacle !== undefined) throw new Error(obstacle);
+    return join(this.#site.root, '.versions');
   }
 }
 
