@@ -3,9 +3,10 @@
 import { expect, test } from 'vitest';
 import { OtherGroupKeeper } from '../../src/features/volumes/other-groups.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Assignment } from '../../src/model/objects.ts';
+import type { Assignment, Volume } from '../../src/model/objects.ts';
 import type { RolloutKeep } from '../../src/model/volumes/keep-schema.ts';
 import type { KeepProgress } from '../../src/protocol/agent/keeping.ts';
+import { keepWarnings } from '../../src/server/api/resources/keep-warnings.ts';
 import type { Agents } from '../../src/server/dispatcher/agents.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
@@ -142,4 +143,23 @@ test('a job with the image of a service shares the entry of its rollout', async 
   await world.pass(2);
   const rollout = world.lab.state.revisionsOf('web').at(-1)?.time;
   expect(newestOf(world, 'job/cron').spec.keep).toMatchObject({ rollout, volumes: [{ name: 'data' }] });
+});
+
+test('an apply warns of the full copy of a large volume, but only with a new image and without a holder', async () => {
+  const world = await worldWith(shop({}));
+  const warningsAfter = (web: object, live: Partial<Volume['status']>): readonly string[] => {
+    world.applyApp(shop(web));
+    const { state } = world.lab;
+    return keepWarnings(state, state.appliedIndex, (volume) => ({
+      ...volume,
+      status: { ...volume.status, ...live },
+    }));
+  };
+  const large = { sizeBytes: 100 * 2 ** 30 };
+  expect(warningsAfter({ env: { LEVEL: 'debug' } }, large)).toEqual([]);
+  expect(warningsAfter({ image: 'web:2' }, { sizeBytes: 2 ** 30 })).toEqual([]);
+  expect(warningsAfter({ image: 'web:3' }, { ...world.status(), ...large })).toEqual([]);
+  expect(warningsAfter({ image: 'web:4' }, large)).toEqual([
+    expect.stringContaining('data has 100 GiB and no copy'),
+  ]);
 });

@@ -49,7 +49,8 @@ test.each([4, 5])(
     expect(world.start().kind).toBe('done');
     expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
     expect(await world.finish()).toBe('updated');
-    expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.keep']);
+    const draft = level < 5 ? [] : ['updates.draft'];
+    expect(world.calls).toEqual(['images.prefetch', 'updates.try', ...draft, 'updates.keep']);
     expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
     expect(world.running('web')[0]?.spec.keep).toBeUndefined();
     expect(noticesOf(world)).toEqual(['update-done']);
@@ -74,6 +75,14 @@ test.each([
   expect(world.update().result?.message).toMatch(message);
   expect(world.running('web')).toEqual(before);
   expect(noticesOf(world)).toEqual(['update-failed']);
+});
+
+test('a large volume without the space for its copy ends the update before the app stops', async () => {
+  const world = await UpdateWorld.running(shop(), {}, 5);
+  const before = world.running('web');
+  world.responders['updates.draft'] = () => ({ error: 'it is too large' });
+  world.start();
+  expect([await world.finish(), world.running('web')]).toEqual(['unchanged', before]);
 });
 
 test('data that cannot be kept ends the update, and the app runs again as it was', async () => {

@@ -32,7 +32,7 @@ export class Drafts {
     const { path } = this.#drafts.get(uid) ?? {};
     const [to, { sites }] = [localCopyIn(directory, uid), this.#layout];
     if (path !== undefined && fs.existsSync(path) && sites.around(path).root === sites.around(to).root) {
-      if (fs.existsSync(to)) fs.rmdirSync(to);
+      await this.#layout.discard(to); // On a named disk, it is an empty directory.
       moveDurably(path, to);
     }
     await this.#discard(uid);

@@ -54,17 +54,15 @@ export async function keepForRollout(request: RolloutRequest, ways: Ways): Promi
   const left = volumes.filter((one) => isAlsoLocal || !onHolders.includes(one));
   const slow = await costs.slowOf(left);
   const optional = slow.filter((one) => !costs.isRequired(one));
-  const fitting = isNewImage === true ? await costs.fittingOf(optional) : [];
+  const fitting = await costs.fittingOf(optional);
+  // An edit warns, too, so that the user can make space before the next new image.
   const tooLarge = optional.filter((one) => !fitting.includes(one));
-  const local = left.filter((one) => !tooLarge.includes(one));
+  const local = left.filter((one) => !(isNewImage === true ? tooLarge : optional).includes(one));
   const isDrafted = stage !== 'final' && local.some((one) => slow.includes(one));
   const copied = isDrafted || stage === 'draft' ? [] : local;
   if (isDrafted) await ways.draftLocally(local, directory);
   const { time } = copied.length > 0 ? await ways.copyLocally(copied, directory) : { time: now() };
-  const reason =
-    isNewImage === true
-      ? `it is too large for half of the free space, and ${obstacle}; free some space, or set keepBeforeRollout: 1 to use more of it`
-      : `it is too large for a full copy before a mere edit, and ${obstacle}; set keepBeforeRollout: 1 to copy it anyway`;
+  const reason = `it is too large for half of the free space, and ${obstacle}; free some space, or set keepBeforeRollout: 1 to use more of it`;
   return {
     time,
     local: copied,

@@ -3,6 +3,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { AppMembers } from '../../model/apps.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { isGood } from '../../model/services/revert.ts';
@@ -11,7 +12,7 @@ import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { isAnchored, isCache } from '../../model/volumes/policy.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
-import { keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
+import { draftForUpdate, keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
 import type { Propose } from '../../server/control/leader-loop.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
@@ -63,7 +64,21 @@ export class Preparation {
       const message = await this.#fetch(service);
       if (message !== undefined) return { message };
     }
-    return skipsTrial ? undefined : this.#try();
+    return (skipsTrial ? undefined : await this.#try()) ?? this.#draft();
+  }
+
+  /** Begins the slow copies of large volumes, so that the stopped app waits only for the latest changes. */
+  async #draft(): Promise<Failure | undefined> {
+    const { view, agents } = this.#parts;
+    for (const { node, volumes: all } of view.level < 5 ? [] : groupsOfApp(view, this.#app)) {
+      const volumes = all.filter(isKept).map(({ metadata: { name, uid } }) => ({ name, uid }));
+      if (volumes.length === 0 || !agentSupports(view.nodes.get(node), 'level5')) continue;
+      const { error } = await this.#ask(node, (signal) =>
+        agents.call(node, draftForUpdate, { volumes }, { signal }),
+      );
+      if (error !== undefined) return { message: `its data could not be kept: ${error}` };
+    }
+    return undefined;
   }
 
   /** Fetches the earlier images while the app runs. They may be gone, or the app may have moved since they ran. */

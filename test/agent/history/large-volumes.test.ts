@@ -113,7 +113,7 @@ test.each(['a new tag', 'an update'])(
 test('an edit does not wait for the copy, but a new image of the same rollout does', async () => {
   const { layout, step, warnings } = largeVolume();
   for (const name of ['earlyStep', 'step'] as const) await step(name);
-  expect([layout.kept(), warnings()]).toEqual([[], [expect.stringContaining('before a mere edit')]]);
+  expect([layout.kept(), warnings()]).toEqual([[], []]);
   await step('step', { isNewImage: true });
   expect([layout.kept().length, warnings()]).toEqual([1, []]);
 });

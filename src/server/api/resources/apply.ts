@@ -28,6 +28,7 @@ import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
 import { sealFileKeys } from './file-keys.ts';
+import { keepWarnings } from './keep-warnings.ts';
 import { networkWarnings } from './network-warnings.ts';
 import { candidatesFor } from './secrets.ts';
 import { versionWarnings } from './version-warnings.ts';
@@ -96,6 +97,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...idleRoutes(view, response),
     ...plainModelRoutes(command),
     ...volumeWriterWarnings(view, manifests),
+    ...keepWarnings(view, index, (volume) => context.ports.addVolumeReports(volume, view)),
     ...networkWarnings(view, manifests),
     ...versionWarnings(view, manifests),
     ...directoryWriterWarnings(manifests),
