@@ -77,13 +77,15 @@ export const lifeMutations: readonly Mutation[] = [
     },
   },
   {
-    name: 'a drain takes the volumes away from an update, which then cannot be reverted',
+    name: 'a failed update is not reverted while its node is drained',
     source,
-    file: 'src/model/holds/admission.ts',
+    file: 'src/model/volumes/operations.ts',
     edits: [
       {
-        find: 'const admission = admit(action, scope, own);',
-        replace: "if (action === 'drain') return undefined; const admission = admit(action, scope, own);",
+        find: 'if (obstacle !== undefined || isInPlace) return obstacle;',
+        replace: `const isReverting = app.members.some((one) => activeUpdate(one)?.failure !== undefined);
+          if (isReverting && rows.get('node', intent.to)?.spec.drain !== undefined) return cordonOf(intent.to, rows);
+          if (obstacle !== undefined || isInPlace) return obstacle;`,
       },
     ],
   },
