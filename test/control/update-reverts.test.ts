@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
+import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { UpdateWorld, versionOf } from './update-world.ts';
@@ -81,6 +82,17 @@ test('the hint of a failed update still goes back after an edit', async () => {
   const [, revision] = /--with-data --to-revision (\d+)`/.exec(world.update().result?.message ?? '') ?? [];
   world.run(applyingApp(shop(published, { env: { LEVEL: 'debug' } })));
   await world.pass(10);
+  const { state, time: wallMs } = world.lab;
+  const [services, nodes] = [[...state.services.values()], [...state.nodes.values()]];
+  const { next } = diagnose(world.lab.service('web'), {
+    services,
+    nodes,
+    jobs: [],
+    assignments: [],
+    events: [],
+    wallMs,
+  });
+  expect(next).toContain(`\`orion rollout undo app/shop --with-data --to-revision ${revision}\``);
   world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision: Number(revision) });
   expect([await world.finish(), world.versions(), world.schema]).toEqual(['undone', [1], 1]);
 });

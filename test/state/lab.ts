@@ -258,8 +258,8 @@ export class Lab {
       message?: string;
       exitCode?: number;
       ready?: boolean | undefined;
-    } & Pick<ReplicaReport, 'data' | 'image' | 'tagged' | 'preparation' | 'startedAt'> &
-      Partial<Pick<ReplicaReport, 'restarts'>> = {},
+    } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
+      Partial<Pick<ReplicaReport, 'restarts' | 'tagged'>> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);
     const sequence = options.sequence ?? (row?.status.sequence ?? 0) + 1;

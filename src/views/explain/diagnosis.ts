@@ -19,7 +19,7 @@ import { objectOf, type World } from '../model/world.ts';
 import { withLocalTimes } from '../time.ts';
 import { failureLine, failureOf, parseFailure } from './failure.ts';
 import { holdTextWithDeadline } from './hold-text.ts';
-import { stepAfter, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
+import { stepAfter, stepAfterUpdate, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
 import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
 import { type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
@@ -78,7 +78,13 @@ function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
 
 function withFallback(diagnosis: Diagnosis, service: Service, { assignments }: WhyObjects): Diagnosis {
   const { fallback } = service.status;
-  if (fallback === undefined || diagnosis.state === 'stopped') return diagnosis;
+  if (diagnosis.state === 'stopped') return diagnosis;
+  if (fallback === undefined) {
+    const step = stepAfterUpdate(service);
+    return step === undefined
+      ? diagnosis
+      : { ...diagnosis, next: [diagnosis.next ?? [], step].flat().join(' ') };
+  }
   const { revision, hasNewerData, failure } = fallback;
   if (hasNewerData === true)
     return diagnosis.state === 'paused'

@@ -3,6 +3,7 @@
 import type { Service } from '../../model/objects.ts';
 import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { machineOutOfMemory } from '../../model/services/oom.ts';
+import { resultOf } from '../../model/services/progress.ts';
 import { networkFaultPrefix, type ReplicaReason } from '../../model/services/replica.ts';
 import { undoWithDataOf } from '../../model/services/rollout.ts';
 import { type Failure, isExit } from './failure.ts';
@@ -67,6 +68,15 @@ export function stepWithNewerData(service: Service, revision: number): string {
       ? []
       : [`\`orion volume history ${volume}\` lists the earlier data that you can restore.`]),
   ].join(' ');
+}
+
+/** The way back from a failed update, while its service still fails. The result of the update names the command. */
+export function stepAfterUpdate({ status }: Service): string | undefined {
+  const { outcome, message = '' } = status.update?.result ?? {};
+  const [undo] = /`orion rollout undo [^`]+`/.exec(message) ?? [];
+  if (outcome !== 'failed' || undo === undefined || resultOf(status.conditions) !== 'failed')
+    return undefined;
+  return `Its last update has failed, and ${undo} goes back to before it.`;
 }
 
 export const stepInQueue =
