@@ -259,7 +259,7 @@ export class Lab {
       exitCode?: number;
       ready?: boolean | undefined;
     } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
-      Partial<Pick<ReplicaReport, 'restarts' | 'tagged'>> = {},
+      Partial<Pick<ReplicaReport, 'restarts'>> & { tagged?: string } = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);
     const sequence = options.sequence ?? (row?.status.sequence ?? 0) + 1;
