@@ -60,7 +60,8 @@ async function migrated(type: FileSystem) {
 
 async function forgetKept(holder: TestHolder): Promise<void> {
   const { directory } = holder;
-  for (const { home } of holder.kept()) await removeEntry(home, { directory, kept: `${directory}.kept` });
+  for (const { home } of holder.kept())
+    await removeEntry(home, { disk: undefined, directory, kept: `${directory}.kept` });
 }
 
 for (const [crash, place, type] of [

@@ -5,8 +5,8 @@ import type { KeepProgress, KeepRequest } from '../../../src/protocol/agent/keep
 import type { Launch } from '../../replicas/step.ts';
 
 const repeatMs = 1_000;
-/** After so many requests without a response, a container that only restarts goes on: it must not depend on a leader. */
-const unansweredMax = 30;
+/** After so many requests in a row without a leader, or with an unavailable volume, an unattended start goes on. */
+const fruitlessMax = 30;
 
 const awaited = "a copy of its app's volumes from before the new image";
 
@@ -23,14 +23,17 @@ export class OtherGroups {
     this.#listeners.get(progress.assignmentId)?.(progress);
   }
 
-  /** Resolves with whether the data is kept. It also ends when the replica is no longer wanted. */
+  /**
+   * Resolves with whether the data is kept. It also ends when the replica is no longer wanted. `isUnattended`: only `pull: always` has
+   * brought the image, as after a boot, and no old version runs meanwhile.
+   */
   keep(
     launch: Launch,
     request: KeepRequest,
-    { isRestart }: { readonly isRestart: boolean },
+    { isUnattended }: { readonly isUnattended: boolean },
   ): Promise<boolean> {
     const kept = new Promise<boolean>((resolve) => {
-      let unanswered = 0;
+      let fruitless = 0;
       let lastObstacle = '';
       const end = (isKept: boolean): void => {
         clearInterval(timer);
@@ -38,11 +41,13 @@ export class OtherGroups {
         resolve(isKept);
       };
       const ask = (): void =>
-        !launch.isWanted() || (isRestart && unanswered++ >= unansweredMax) ? end(false) : this.#send(request);
+        !launch.isWanted() || (isUnattended && fruitless++ >= fruitlessMax)
+          ? end(false)
+          : this.#send(request);
       const timer = setInterval(ask, repeatMs);
       this.#listeners.set(request.assignmentId, ({ rollout, stage, isDone, unavailable }) => {
         if (rollout !== request.rollout || stage !== request.stage) return;
-        unanswered = 0;
+        if (unavailable.length === 0) fruitless = 0;
         if (isDone) return end(true);
         const obstacle = unavailable.join(', ');
         // The wait for a volume is no progress, so the rollout's deadline ends it.

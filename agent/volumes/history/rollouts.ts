@@ -153,9 +153,11 @@ export class RolloutKeeper implements VolumeExtension {
     if (failed !== undefined || change === undefined) return failed;
     if (ordered.hasOtherGroups === true) {
       const request = { assignmentId: assigned.assignmentId, rollout, stage };
-      const isKept = await this.#options.otherGroups.keep(launch, request, { isRestart }); // R6
+      const isPulled = assigned.workload.container?.pull === 'always' && ordered.isNewImage !== true;
+      const isUnattended = isRestart || (isPulled && stage === 'final');
+      const isKept = await this.#options.otherGroups.keep(launch, request, { isUnattended }); // R6
       if (!isKept && launch.isWanted())
-        this.#options.log(request, 'no leader has kept the other volumes of an app');
+        this.#options.log(request, 'a pulled image starts without the other volumes of its app being kept');
     }
     if (stage === 'final' && launch.isWanted()) this.#keptBefore.set(assigned.service, change);
     return undefined;

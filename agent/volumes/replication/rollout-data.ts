@@ -27,11 +27,12 @@ interface Ways extends Pick<JobContext, 'signal' | 'copyLocally'> {
 
 type Volumes = readonly VolumeId[];
 
+const now = (): string => new Date().toISOString();
+
 export async function keepForRollout(request: RolloutRequest, ways: Ways): Promise<RolloutData> {
   const { volumes, directory, stage, isNewImage } = request;
   const { order } = ways;
   const costs = new LocalCosts(directory, ways);
-  const now = (): string => new Date().toISOString();
   if (order?.keepers === undefined || (await costs.are('small', volumes)))
     return stage === 'draft' ? { time: now() } : ways.copyLocally(volumes, directory);
   const isBeyond = async (some: Volumes): Promise<boolean> =>

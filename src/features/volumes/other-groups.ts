@@ -70,6 +70,9 @@ export class OtherGroupKeeper {
   }
 }
 
+const hasAny = ({ volumes }: VolumeGroup, wanted: readonly string[]): boolean =>
+  volumes.some(({ metadata }) => wanted.includes(metadata.name));
+
 /** Leaves out caches, and the groups of agents before 0.5.0, which would let this data displace other entries. */
 function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): readonly GroupKeep[] {
   const member = view.services.get(spec.service) ?? view.table('job').get(jobNameOf(spec.service) ?? '');
@@ -77,8 +80,6 @@ function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): reado
     member && appNamed(appNameOf(member), [...view.services.values(), ...view.table('job').values()]);
   const names = app === undefined ? [] : volumesOfApp(app);
   const own = spec.keep?.volumes.map(({ name }) => name) ?? [];
-  const hasAny = ({ volumes }: VolumeGroup, wanted: readonly string[]): boolean =>
-    volumes.some(({ metadata }) => wanted.includes(metadata.name));
   return groupsIn(view)
     .filter((group) => hasAny(group, names) && !hasAny(group, own))
     .filter(({ node }) => agentSupports(view.nodes.get(node), 'level5'))
