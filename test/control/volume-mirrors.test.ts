@@ -600,3 +600,29 @@ describe('a holder with an agent of 0.3.0', () => {
     expect([world.where(), world.row().status.device]).toEqual([['db@n2'], undefined]);
   });
 });
+
+test.each([
+  [4, undefined],
+  [5, 60],
+])('at level %i, an app without a current mirror has a lease of %s s', async (level, seconds) => {
+  const leaseOf = async (says: Setup['says']): Promise<unknown[]> => {
+    const { onIsolation, leaseSeconds } = (await start({ level, says })).rows('db')[0]?.spec ?? {};
+    return [onIsolation, leaseSeconds];
+  };
+  expect(await leaseOf({ n2: { phase: 'ready' }, n3: { phase: 'ready' } })).toEqual(['stop', seconds]);
+  expect(await leaseOf({})).toEqual([undefined, undefined]);
+});
+
+test('the attempt of a job loses its long lease once the mirror is current', async () => {
+  const world = await start({ level: 5, says: { n2: { phase: 'ready' }, n3: { phase: 'ready' } } });
+  const services = { db: mounting('data') };
+  world.applyApp({ services, volumes: [synchronous], jobs: { dump: mounting('data') } });
+  world.run({ kind: 'job.run', name: 'dump' });
+  await world.pass(3);
+  const leases = (): unknown[] =>
+    [...world.lab.state.assignments.values()].map(({ spec }) => spec.leaseSeconds);
+  expect(leases()).toEqual([60, 60]);
+  Object.assign(world.says, { n2: {}, n3: {} });
+  await world.pass(3);
+  expect(leases()).toEqual([undefined, undefined]);
+});

@@ -31,9 +31,11 @@ export function fenceGroups(overlay: Overlay): void {
   if (!concernsFences(overlay)) return;
   const fenced = new Set<string>();
   for (const group of groupsOf(overlay)) {
-    const isAutomatic =
-      automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
-      losslessTargetOf(group.volumes) === undefined; // F4
+    const isMirrored = losslessTargetOf(group.volumes) !== undefined; // F4
+    const isAutomatic = automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined && !isMirrored;
+    // Not even the attempt of a job may make a failover to the mirror wait.
+    for (const replica of isMirrored ? replicasOf(overlay, group) : [])
+      setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
     const replicas = isAutomatic ? replicasOf(overlay, group) : [];
     for (const { metadata } of replicas) fenced.add(metadata.name);
     const fence = isAutomatic ? fenceReplicas(overlay, group, replicas) : undefined;

@@ -85,11 +85,15 @@ export const reliesOnCopy = ({ spec }: GroupVolume): boolean =>
 
 /**
  * The lease of a group with automatic failover, if it is longer than that of `onIsolation: stop`. The writes of that time count as
- * lost, so it takes at most half of what `maxAgeSeconds` leaves after one interval between copies.
+ * lost, so it takes at most half of what `maxAgeSeconds` leaves after one interval between copies. Synchronous volumes have it only
+ * while they lack a current mirror.
  */
 export function leaseSecondsOf(group: readonly GroupVolume[], level: number): number | undefined {
   const failover = automaticFailoverOf(group, level);
-  const intervals = group.filter(reliesOnCopy).map(({ spec }) => policyOf(spec).everySeconds);
+  const copied = group.some(reliesOnCopy)
+    ? group.filter(reliesOnCopy)
+    : group.filter(({ spec }) => spec.sync);
+  const intervals = copied.map(({ spec }) => policyOf(spec).everySeconds);
   if (level < 5 || failover === undefined || intervals.length === 0) return undefined;
   const spareSeconds = Math.floor((failover.maxAgeSeconds - Math.min(...intervals)) / 2);
   const seconds = Math.min(failover.afterSeconds, spareSeconds, leaseSecondsMax);
