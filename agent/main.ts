@@ -4,10 +4,12 @@ import { resolve } from 'node:path';
 import { OrionError } from '../src/lib/errors.ts';
 import { labelsSchema } from '../src/model/metadata.ts';
 import { nameSchema } from '../src/model/name-schema.ts';
+import type { Interceptor } from '../src/platform/fs/interception.ts';
 import { createComponents, type Components } from './components.ts';
 import { openDirectory } from './directory.ts';
 import { agentLimits } from './limits.ts';
 import type { AgentOptions } from './options.ts';
+import { delegateShareCalls } from './shares/delegation.ts';
 import { endOldGuards } from './users/memory-directory.ts';
 import { resolveUsers } from './users/users.ts';
 
@@ -22,10 +24,14 @@ export interface Agent {
 
 /**
  * Resolves once the agent has adopted its replicas and begun to look for the leader. Throws USAGE, FORBIDDEN, DIRECTORY_LOCKED
- * or CONFIG_INVALID.
+ * or CONFIG_INVALID. An agent with a process of its own passes the result of `interceptFileCalls` as `intercept`.
  */
-export async function startAgent(options: AgentOptions): Promise<Agent> {
+export async function startAgent(
+  options: AgentOptions,
+  intercept?: (interceptor: Interceptor) => void,
+): Promise<Agent> {
   checkNames(options);
+  intercept?.(delegateShareCalls(resolve(options.dataDir)));
   const users = resolveUsers(options);
   const directory = openDirectory(resolve(options.dataDir), users.workloads);
   try {

@@ -31,7 +31,10 @@ export async function main(mainFile: string): Promise<void> {
       restore: async (options) => (await import('./server/offline/restore.ts')).restoreBackup(options),
       recover: async (options) => (await import('./server/offline/recover.ts')).recover(options),
       startAgent: (options) =>
-        withWatchdog('agent', async () => (await import('../agent/main.ts')).startAgent(options)),
+        withWatchdog('agent', async () => {
+          const intercept = (await import('./platform/fs/interception.ts')).interceptFileCalls();
+          return (await import('../agent/main.ts')).startAgent(options, intercept);
+        }),
       stopAgent: async (directory, options) =>
         (await import('../agent/stopping.ts')).stopAgent(directory, options),
       tui: async (options) => (await import('../tui/main.ts')).runTui({ ...options, mainFile }),

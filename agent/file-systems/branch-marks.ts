@@ -12,7 +12,7 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isErrno } from '../../src/lib/errors.ts';
+import { isInconclusive } from '../../src/lib/errors.ts';
 import { randomHex } from '../../src/lib/hash.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { fsyncDirectorySync, replaceFile } from '../../src/platform/fs/durable-file.ts';
@@ -45,7 +45,7 @@ function read(file: string): string | undefined {
   try {
     return fs.readFileSync(file, 'utf8');
   } catch (error) {
-    if (isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM')) throw error;
+    if (isInconclusive(error)) throw error;
     return undefined;
   }
 }

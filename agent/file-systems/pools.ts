@@ -4,7 +4,7 @@
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { isErrno, messageOf } from '../../src/lib/errors.ts';
+import { isErrno, isInconclusive, messageOf } from '../../src/lib/errors.ts';
 import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { fileSystemOf, readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { poolType, readBranches } from '../../src/platform/fs/pool-mounts.ts';
@@ -25,6 +25,7 @@ export function failureToList(directory: fs.PathLike): unknown {
     fs.readdirSync(directory);
     return undefined;
   } catch (error) {
+    if (isInconclusive(error)) throw error;
     return error;
   }
 }
@@ -56,6 +57,7 @@ export function onEachBranch(
     try {
       use(onBranch(branch, path));
     } catch (error) {
+      if (isInconclusive(error)) throw error;
       if (isErrno(error, 'ENOENT', 'ENOTDIR') || failureToList(branch) !== undefined) continue;
       throw new Error(`the branch ${branch} of the pool fails: ${messageOf(error)}`, { cause: error });
     }
@@ -69,7 +71,7 @@ export function statOn(branch: string, path: PoolPath): fs.BigIntStats | undefin
   try {
     return fs.lstatSync(onBranch(branch, path), { bigint: true });
   } catch (error) {
-    if (isErrno(error, 'ENOMEM')) throw error;
+    if (isInconclusive(error)) throw error;
     return undefined;
   }
 }

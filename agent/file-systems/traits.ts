@@ -4,7 +4,7 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { isErrno } from '../../src/lib/errors.ts';
+import { isErrno, isInconclusive } from '../../src/lib/errors.ts';
 import { readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import { findBranches } from './pools.ts';
@@ -63,6 +63,7 @@ export function hasReflinks(scratch: string): boolean {
     fs.copyFileSync(probe, `${probe}.clone`, fs.constants.COPYFILE_FICLONE_FORCE);
     return (found.hasReflinks = true);
   } catch (error) {
+    if (isInconclusive(error)) throw error;
     if (isErrno(error, 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'ENOTTY')) found.hasReflinks = false;
     return false;
   }

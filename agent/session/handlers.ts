@@ -5,7 +5,7 @@
 // H3. A call whose handler fails is logged, and gets no response. A result has its own field for an expected failure.
 
 import { assert, present } from '../../src/lib/assert.ts';
-import { messageOf } from '../../src/lib/errors.ts';
+import { isInconclusive, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import {
   type AgentCall,
@@ -60,8 +60,13 @@ export class MessageHandlers {
 
   /** Returns a reason to close the session, if any. */
   dispatch(message: Message): string | undefined {
-    const reason = present(this.#byType.get(message.type), 'each message has a handler')(message);
-    return typeof reason === 'string' ? reason : undefined;
+    try {
+      const reason = present(this.#byType.get(message.type), 'each message has a handler')(message);
+      return typeof reason === 'string' ? reason : undefined;
+    } catch (error) {
+      if (isInconclusive(error)) return messageOf(error); // The next session repeats the orders.
+      throw error;
+    }
   }
 
   onSessionEnd(): void {

@@ -3,13 +3,11 @@
 // It responds in a file, which the agent can also read without its event loop. It has one request at a time, and exits with its input.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { DiskSpace } from '../../src/platform/fs/disk-space.ts';
 import { findExecutable } from '../../src/platform/process/find-executable.ts';
+import { withMemoryFile } from './memory-file.ts';
 
 export type Space = Pick<DiskSpace, 'sizeBytes' | 'usedBytes' | 'freeBytes'>;
 
@@ -53,25 +51,15 @@ export class Sentinel {
 
   /** Throws if the machine lacks memory or descriptors. */
   constructor(point: string) {
-    const path = join(fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), `orion-sentinel-${randomUUID()}`);
     const [perl, call] = [findExecutable('perl', '/usr/bin:/usr/local/bin'), statfsCalls[process.arch]];
     const [program = '', ...args] =
       perl === undefined || call === undefined
         ? ['/bin/sh', '-c', shellProgram, point]
         : [perl, '-e', perlProgram, String(call), point];
-    this.#file = fs.openSync(path, 'wx+', 0o600);
-    try {
-      fs.unlinkSync(path);
-      fs.writeSync(this.#file, '0\n'); // No response needs further space.
-      this.#child = spawn(program, args, {
-        cwd: '/',
-        env: {},
-        stdio: ['pipe', this.#file, 'ignore', this.#file],
-      });
-    } catch (error) {
-      fs.closeSync(this.#file);
-      throw error;
-    }
+    [this.#file, this.#child] = withMemoryFile((file) => {
+      fs.writeSync(file, '0\n'); // No response needs further space.
+      return spawn(program, args, { cwd: '/', env: {}, stdio: ['pipe', file, 'ignore', file] });
+    });
     this.#child.on('error', () => {}).unref();
     (this.#child.stdin as Socket | undefined)?.on('error', () => {}).unref();
   }

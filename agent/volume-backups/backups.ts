@@ -17,6 +17,7 @@ import type {
   TestOrder,
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeOrders, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import { retryAfterSilence } from '../shares/shares.ts';
 import type {
   ExtensionState,
   HeldGeneration,
@@ -246,7 +247,10 @@ export class Backups implements VolumeExtension {
       }
     };
     try {
-      await this.#options.host.withGenerations(volumes, this.#workOf(runs.map(({ task }) => task)), write);
+      const work = this.#workOf(runs.map(({ task }) => task));
+      const isUntouched = (): boolean =>
+        !work.signal.aborted && runs.every(({ task }) => task.result === undefined);
+      await retryAfterSilence(() => this.#options.host.withGenerations(volumes, work, write), isUntouched);
     } catch (cause) {
       // A rollout has interrupted it. restic does not send again what the repository has.
       const unfinished = runs.filter(({ task }) => task.result === undefined);

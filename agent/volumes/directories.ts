@@ -13,7 +13,7 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isErrno } from '../../src/lib/errors.ts';
+import { isInconclusive } from '../../src/lib/errors.ts';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type LeftMounts, removeTree, removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
@@ -200,7 +200,7 @@ export function unlessUnreadable<Result>(read: () => Result): Result | undefined
   try {
     return read();
   } catch (error) {
-    if (isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM')) throw error;
+    if (isInconclusive(error)) throw error;
     return undefined;
   }
 }

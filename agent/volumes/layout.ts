@@ -18,6 +18,7 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
+import { isInconclusive } from '../../src/lib/errors.ts';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
 import { versionIdSchema } from '../../src/model/volumes/version-schema.ts';
@@ -241,7 +242,8 @@ function entryIn(directory: string): KeptEntry[] {
         isReusable: [dataName, markerName, sealName].every(has),
       },
     ];
-  } catch {
+  } catch (error) {
+    if (isInconclusive(error)) throw error;
     return [];
   }
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isInconclusive } from '../../src/lib/errors.ts';
 import { isWithin } from '../../src/model/security/privileges.ts';
 import { knownNamesOf } from '../../src/model/services/renamed.ts';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
@@ -22,7 +23,8 @@ export function realPathOf(path: string): string {
   if (hangs(path)) return reach(path);
   try {
     return realpathSync(path);
-  } catch {
+  } catch (error) {
+    if (isInconclusive(error)) throw error;
     return join(realPathOf(dirname(path)), basename(path));
   }
 }
@@ -34,7 +36,8 @@ export function linkedDirectoryOf(volumes: string, name: string): string | undef
   try {
     const target = readlinkSync(join(volumes, name));
     return basename(target) === name && basename(dirname(target)) === diskDirectory ? target : undefined;
-  } catch {
+  } catch (error) {
+    if (isInconclusive(error)) throw error;
     return undefined;
   }
 }

@@ -18,6 +18,7 @@ import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { rename, syncDirectory, syncFileSystem } from '../file-systems/operations.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
+import { isOnShare } from '../shares/shares.ts';
 import type { SystemUser } from '../users/users.ts';
 import { clone, pathIn } from './cloning.ts';
 import { createDataDirectory, isOnBtrfs, isSubvolume } from './copier/subvolumes.ts';
@@ -97,13 +98,15 @@ export async function seedLate(
   if (isDirectory(incoming)) {
     if (directories.isOnDevice(mount.volume) || isSubvolume(data)) await cloneInto(data, incoming);
     else await moveInto(data, incoming);
-    await fsyncDirectory(data);
+    if (isOnShare(data)) syncDirectory(data);
+    else await fsyncDirectory(data);
     await removeTree(incoming);
   }
   return (await hasEntries(data)) ? filled : { ...marker, emptyFor: [...emptyFor, assigned.service] };
 }
 
 async function hasEntries(path: string): Promise<boolean> {
+  if (isOnShare(path)) return !isEmpty(path);
   const directory = await fs.promises.opendir(path);
   try {
     return (await directory.read()) !== null;

@@ -16,7 +16,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { isInconclusive, isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { imageVolumeLimits, uncoveredPaths } from '../../src/model/services/image-volumes.ts';
 import type {
   VolumeClaim,
@@ -30,6 +30,7 @@ import type { Lifecycle } from '../lifecycle.ts';
 import type { ModuleHost } from '../module.ts';
 import type { Status } from '../replicas/status.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
+import { retryAfterSilence } from '../shares/shares.ts';
 import { Turns } from '../turns.ts';
 import { isEmpty, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
@@ -71,14 +72,16 @@ export class Volumes implements Lifecycle {
       this.#dismiss(assigned);
       return assigned.workload.volumes === undefined || this.areAway(assigned)
         ? undefined
-        : this.#provideAll(launch);
+        : retryAfterSilence(() => this.#provideAll(launch), launch.isWanted);
     },
   };
 
   readonly step: ReplicaStep = {
     name: 'volumes',
     run: (launch) =>
-      launch.replica.assigned.workload.volumes === undefined ? undefined : this.#admit(launch),
+      launch.replica.assigned.workload.volumes === undefined
+        ? undefined
+        : retryAfterSilence(() => this.#admit(launch), launch.isWanted),
     teardown: (assigned, cause) => {
       this.#dismiss(assigned);
       if (cause === 'removed') this.#removeUnused();
@@ -333,7 +336,15 @@ export class Volumes implements Lifecycle {
 
   /** Removes the data of deleted volumes once their last replica has left (V3). */
   #removeUnused(): void {
-    if (this.#directories.obstacle() !== undefined) return;
+    if (this.#deleted.size === 0) return;
+    try {
+      if (this.#directories.obstacle() === undefined) this.#startRemovals();
+    } catch (error) {
+      if (!isInconclusive(error)) throw error; // Otherwise, the next session tries again.
+    }
+  }
+
+  #startRemovals(): void {
     for (const deletion of this.#deleted.values()) {
       const { volume } = deletion;
       const isUsed = this.#options

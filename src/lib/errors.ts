@@ -110,3 +110,10 @@ export function messageOf(error: unknown): string {
 export function isErrno(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
+
+/** The code of a call on a network or FUSE file system that the agent has stopped waiting for. */
+export const silentCode = 'ESILENT';
+
+/** Whether a failed call says nothing about its file: the process lacks memory or descriptors, or the file system is slow. */
+export const isInconclusive = (error: unknown): boolean =>
+  isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM', silentCode);

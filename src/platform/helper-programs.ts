@@ -31,6 +31,7 @@ export const helperPrograms = {
   secretOpener: 'agent/secrets/opener-main.js',
   sentRecorder: 'agent/runtimes/process/sent-recorder.cjs',
   shareCall: 'agent/shares/apart-main.js',
+  shareDeputy: 'agent/shares/deputy-main.js',
   staticHost: 'agent/runtimes/static/host-main.js',
   staticSite: 'agent/runtimes/static/main.js',
   terminal: 'agent/tunnels/terminal-main.js',

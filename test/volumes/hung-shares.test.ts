@@ -1,11 +1,7 @@
 // An agent goes on while a real FUSE server is stopped, and none of its threads waits for that server.
 
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readLock } from '../../agent/lock.ts';
 import { MountGuard } from '../../agent/mounts/guard.ts';
@@ -22,7 +18,6 @@ import { Faults, type FaultsOptions } from '../../agent/volumes/places/faults.ts
 import { identityFileOf } from '../../agent/volumes/places/identity.ts';
 import { Place } from '../../agent/volumes/places/place.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
-import { watchdogVariable } from '../../src/platform/process/watchdog.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { DeviceOrder } from '../../src/protocol/agent/device-orders.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
@@ -31,20 +26,7 @@ import { agentProcess, assigned, gateway, script, temporaryDirectory } from '../
 import { VolumeRig } from '../agent/volume-rig.ts';
 import { canMount } from '../copier/disks.ts';
 import { until } from '../e2e/until.ts';
-import { builtFile } from '../lib/built.ts';
-
-/** Returns a function that signals the server. */
-async function mountShare(point: string): Promise<(signal: NodeJS.Signals) => void> {
-  fs.mkdirSync(point, { recursive: true });
-  const options = 'use_ino,minfreespace=1M,cache.attr=0,cache.entry=0';
-  const server = spawn('mergerfs', ['-f', '-o', options, temporaryDirectory(), point], { stdio: 'ignore' });
-  onTestFinished(() => {
-    server.kill('SIGKILL');
-    spawnSync('umount', ['--no-canonicalize', '--lazy', point]);
-  });
-  await until('the share is mounted', () => ownMountPoints().has(point));
-  return (signal) => void server.kill(signal);
-}
+import { blockFile, mountShare } from './shares.ts';
 
 const stateOf = ({ messages }: FakeGateway): VolumeState | undefined =>
   messages.findLast((one) => one.type === 'volumes.state');
@@ -97,8 +79,9 @@ test.skipIf(!canMount('mergerfs'))(
       );
     };
 
-    const agent = agentProcess(leader, dataDir);
-    const servers = [await mountShare(pool)];
+    let agent = agentProcess(leader, dataDir);
+    const branch = temporaryDirectory();
+    const servers = [await mountShare(pool, branch)];
     await until('the disk is there', () => stateOf(leader)?.places?.[1]?.id);
     leader.desire(
       ...names.map((name) => userOf(name, name, { isNew: true, ...(name === 'films' && { disk: 'pool' }) })),
@@ -110,7 +93,7 @@ test.skipIf(!canMount('mergerfs'))(
     for (const name of names) await expectCopy(name, 'before');
 
     /** Replaces all replicas but that of `films`. */
-    const expectToGoOn = async (phase: string): Promise<void> => {
+    const expectToGoOn = async (phase: string, hung = ['uid-films', 'uid-photos']): Promise<void> => {
       leader.desire(
         userOf('films'),
         ...names.map((name) => userOf(name, `${name}-${phase}`)),
@@ -124,12 +107,24 @@ test.skipIf(!canMount('mergerfs'))(
             message.includes('does not respond') ? uid : [],
           ),
         )
-        .toEqual(['uid-films', 'uid-photos']);
+        .toEqual(hung);
       expect(stateOf(leader)).toMatchObject({ missing: [], faults: [] });
       const threads = `/proc/${readLock(join(dataDir, 'LOCK'))?.pid}/task`;
       const waits = fs.readdirSync(threads).map((one) => readOr(`${threads}/${one}/wchan`));
       expect(waits.filter((one) => /fuse|request_wait_answer/.test(one))).toEqual([]);
     };
+    // The sentinel gets its responses, and the server holds only the request for this file.
+    const release = await blockFile(join(branch, 'orion-volumes/films/volume.json'));
+    await expectToGoOn('blocked', ['uid-films']);
+    const releaseIdentity = await blockFile(join(branch, 'orion-volumes/.place.json'));
+    await agent.kill();
+    agent = agentProcess(leader, dataDir);
+    await expectToGoOn('booted', ['uid-films']);
+    release();
+    releaseIdentity();
+    await leader.status('films-booted', { state: 'running' });
+    await expectCopy('films', 'released');
+
     for (const signal of servers) signal('SIGSTOP');
     await expectToGoOn('hung');
     await agent.kill();
@@ -249,24 +244,6 @@ test.skipIf(!canMount('mergerfs'))(
     expect(inspect()).toEqual({ hungShare: share });
     await fs.promises.rm(identityFileOf(parts.place.root));
     expect(inspect().fault?.kind).toBe('missing');
-  },
-);
-
-test.skipIf(!canMount('mergerfs'))(
-  'the watchdog ends an agent whose share has stopped after the response of its sentinel',
-  async () => {
-    const point = fs.realpathSync(temporaryDirectory());
-    const signal = await mountShare(point);
-    const source = `import { existsSync } from 'node:fs';
-      import { withWatchdog } from '${pathToFileURL(builtFile('src/platform/process/watchdog.ts')).href}';
-      await withWatchdog('agent', async () => existsSync('${point}/volume.json'));`;
-    signal('SIGSTOP');
-    const agent = spawn(process.execPath, ['--input-type=module', '-e', source], {
-      env: { ...process.env, [watchdogVariable]: '6' },
-    });
-    const [[, endedBy], log] = await Promise.all([once(agent, 'exit'), text(agent.stderr)]);
-    expect(endedBy).toBe('SIGKILL');
-    expect(JSON.parse(log).msg).toContain('has hung for 2 s on a network or FUSE file system');
   },
 );
 

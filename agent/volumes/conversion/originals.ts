@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isErrno } from '../../../src/lib/errors.ts';
+import { isErrno, isInconclusive } from '../../../src/lib/errors.ts';
 import type { OriginalSource } from '../../../src/model/volumes/status-schema.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import type { ImageVolumes } from '../../runtimes/containers/image-volumes.ts';
@@ -49,6 +49,7 @@ export function canMove(path: string, to: string): boolean {
     // Linux compares the mounts before it looks for the file.
     fs.renameSync(join(dirname(path), absent), join(to, absent));
   } catch (error) {
+    if (isInconclusive(error)) throw error;
     return isErrno(error, 'ENOENT');
   }
   return false;

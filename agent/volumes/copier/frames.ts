@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
-import { isErrno, messageOf } from '../../../src/lib/errors.ts';
+import { isInconclusive, messageOf } from '../../../src/lib/errors.ts';
 import { syncBranchesOf } from '../../file-systems/operations.ts';
 import { noBytes } from './entry.ts';
 import { copierLimits } from './limits.ts';
@@ -132,7 +132,7 @@ export function* readFrames(path: string): Generator<Buffer, void> {
     }
     if (!parser.isEmpty) throw new Error('it ends within a frame');
   } catch (error) {
-    if (isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM')) throw error;
+    if (isInconclusive(error)) throw error;
     throw new Damage(`${path} is damaged: ${messageOf(error)}`);
   } finally {
     if (file !== undefined) fs.closeSync(file);

@@ -61,7 +61,10 @@ function isNearlyFull(root: string): boolean {
 export class KeptRemoval implements VolumeExtension {
   readonly #host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>;
   readonly #log: Log;
-  readonly #timer = setInterval(() => void this.#onHour(), hourMs).unref();
+  readonly #timer = setInterval(
+    () => void this.#onHour().catch((error: unknown) => this.#onError(error)),
+    hourMs,
+  ).unref();
 
   constructor(host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>, log: Log) {
     this.#host = host;
@@ -92,8 +95,12 @@ export class KeptRemoval implements VolumeExtension {
         });
       await Promise.all(removals);
     } catch (error) {
-      this.#log({ error: messageOf(error) }, 'failed to remove kept data');
+      this.#onError(error);
     }
+  }
+
+  #onError(error: unknown): void {
+    this.#log({ error: messageOf(error) }, 'failed to remove kept data');
   }
 
   close(): void {

@@ -28,6 +28,7 @@ import { readWhole, writeWhole } from '../../files.ts';
 import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
+import { retryAfterSilence } from '../../shares/shares.ts';
 import { Turns } from '../../turns.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { localCopyIn, markExpiring } from '../layout.ts';
@@ -274,8 +275,8 @@ export class RolloutKeeper implements VolumeExtension {
         this.#progress.set(uid, { ...progress, uid, activity: 'keeping its data before a rollout' });
       host.onChange();
     };
-    try {
-      return await host.layout.withScratchFor(volumes, async (directory) => {
+    const attempt = (): Promise<RolloutData> =>
+      host.layout.withScratchFor(volumes, async (directory) => {
         // An edit would drop the draft that another replica of its rollout needs.
         for (const volume of volumes)
           if (keep.isNewImage === true || this.#ruleOf(volume.uid).isKeepRequired)
@@ -286,6 +287,8 @@ export class RolloutKeeper implements VolumeExtension {
         if (stage !== 'draft') this.#record(keep, data, directory);
         return data;
       });
+    try {
+      return await retryAfterSilence(attempt, () => !signal.aborted);
     } finally {
       for (const { uid } of volumes) this.#progress.delete(uid);
       host.onChange();

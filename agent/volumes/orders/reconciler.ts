@@ -165,10 +165,14 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     });
     options.credentials.onChange(onChange);
     options.on('volumes.orders', (message) => this.#onOrders(message));
-    for (const entry of this.layout.entriesOf('scratch')) {
-      unmountOverlays(this.layout.pathOf('scratch', entry));
-      this.#inBackground(removeTree(this.layout.pathOf('scratch', entry)));
-    }
+    this.#inBackground(this.#emptyScratch());
+  }
+
+  /** It lists the entries at once. A share that does not respond keeps them until the next start. */
+  async #emptyScratch(): Promise<void> {
+    const paths = this.layout.entriesOf('scratch').map((entry) => this.layout.pathOf('scratch', entry));
+    for (const path of paths) unmountOverlays(path);
+    await Promise.all(paths.map(removeTree));
   }
 
   #createFaults(): Faults {
@@ -355,9 +359,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   /** A replica has failed, so the disks of its volumes get a test write. */
   suspect(replica: Assigned): void {
-    const roots = new Set(volumeNamesOf(replica).map((name) => this.layout.sites.ofName(name).root));
-    for (const place of [this.place, ...this.namedDisks.places.filter(({ root }) => roots.has(root))])
-      place.suspect();
+    this.#attempt(() => {
+      this.place.suspect();
+      const roots = new Set(volumeNamesOf(replica).map((name) => this.layout.sites.ofName(name).root));
+      for (const place of this.namedDisks.places) if (roots.has(place.root)) place.suspect();
+    });
   }
 
   /** Returns what the creation of a volume must wait for, if anything. Its claim may arrive before the orders that name the disk. */

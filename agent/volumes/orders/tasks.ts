@@ -12,6 +12,7 @@ import type {
   VolumeOperation,
 } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { retryAfterSilence } from '../../shares/shares.ts';
 import type { Work } from '../replication/jobs.ts';
 
 export interface Task {
@@ -77,7 +78,11 @@ export class Tasks {
       this.#onChange();
     };
     try {
-      const generations = (await run({ signal, onProgress })) ?? {};
+      const generations =
+        (await retryAfterSilence(
+          () => run({ signal, onProgress }),
+          () => !signal.aborted,
+        )) ?? {};
       const resultOf = ({ uid }: VolumeId): VolumeState['results'][number] => {
         const made = generations[uid];
         if (made === undefined) return { ...common, uid };

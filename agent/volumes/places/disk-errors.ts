@@ -2,7 +2,7 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { isErrno, messageOf } from '../../../src/lib/errors.ts';
+import { isErrno, isInconclusive, messageOf } from '../../../src/lib/errors.ts';
 import { writeWhole } from '../../files.ts';
 
 /** File systems report damage with codes that Node has no name for, so this lists the errors that have other causes. */
@@ -10,10 +10,7 @@ export const isDiskError = (error: unknown): boolean =>
   error instanceof Error &&
   'syscall' in error &&
   !isErrno(error, 'ENOENT', 'ENOTDIR', 'EISDIR', 'ELOOP', 'EACCES', 'EPERM', 'ENOSPC', 'EDQUOT') &&
-  !isShortage(error);
-
-/** The agent lacks memory or descriptors, which says nothing about the files. */
-export const isShortage = (error: unknown): boolean => isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM');
+  !isInconclusive(error);
 
 export interface DiskFailure {
   readonly message: string;
@@ -41,6 +38,7 @@ export function findFailure(directory: string, file?: string): DiskFailure | und
     if (file !== undefined) fs.closeSync(fs.openSync(file, 'r+'));
     return undefined;
   } catch (error) {
+    if (isInconclusive(error)) throw error;
     return isDiskError(error) ? failureOf(directory, error) : undefined;
   }
 }

@@ -3,12 +3,13 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
+import { isInconclusive } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { findGap, identityName, markBranches, partsOf } from '../../file-systems/branch-marks.ts';
 import { syncDirectory } from '../../file-systems/operations.ts';
 import { finishRenames } from '../../file-systems/pool-renames.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { type DiskFailure, failureOf, isDiskError, isShortage } from './disk-errors.ts';
+import { type DiskFailure, failureOf, isDiskError } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
 
 const identitySchema = z.object({ format: z.literal(1), id: z.string().min(1).max(64) });
@@ -24,7 +25,7 @@ type Identity =
 /** `gap`: why its pool does not show exactly its files. */
 export type Found = Identity & { readonly gap?: string };
 
-/** On a pool, it also marks new branches, and finishes interrupted renames. Throws only for a lack of memory or descriptors. */
+/** On a pool, it also marks new branches, and finishes interrupted renames. Throws only an inconclusive error. */
 export function findIdentity(root: string): Found {
   const found = readIdentity(root);
   const id = found.kind === 'identified' ? found.id : undefined;
@@ -36,7 +37,7 @@ export function findIdentity(root: string): Found {
     parts = partsOf(root);
     finishRenames(root, parts);
   } catch (error) {
-    if (isShortage(error)) throw error;
+    if (isInconclusive(error)) throw error;
     return { kind: 'unreadable', failure: failureOf(root, error) };
   }
   try {
@@ -54,7 +55,7 @@ function readIdentity(root: string): Identity {
     const { dev, ino } = fs.statSync(root, { bigint: true });
     return { kind: 'identified', id, stamp: `${id}.${dev}.${ino}` };
   } catch (error) {
-    if (isShortage(error)) throw error;
+    if (isInconclusive(error)) throw error;
     return isDiskError(error)
       ? { kind: 'unreadable', failure: failureOf(root, error) }
       : { kind: 'anonymous' };

@@ -7,6 +7,7 @@
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { z } from 'zod';
+import { isInconclusive } from '../../../src/lib/errors.ts';
 import { isPool } from '../../../src/platform/fs/pool-mounts.ts';
 import { failureToList, fileIdOn, onBranch, poolPathOf } from '../../file-systems/pools.ts';
 import { traitsOf } from '../../file-systems/traits.ts';
@@ -69,6 +70,7 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
         },
       ];
     } catch (error) {
+      if (isInconclusive(error)) throw error;
       if (isDiskError(error)) failures.set(path, failureOf(full, error));
       return [];
     }

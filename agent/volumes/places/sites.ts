@@ -7,12 +7,12 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isInconclusive } from '../../../src/lib/errors.ts';
 import { isWithin } from '../../../src/model/security/privileges.ts';
 import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import { readWhole } from '../../files.ts';
 import { hangsAt } from '../../shares/shares.ts';
 import { linkedDirectoryOf, markerName, volumesDirectoryOf } from '../paths.ts';
-import { isShortage } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
 
 /** A place, as the code that uses its files sees it. */
@@ -142,7 +142,7 @@ export class Sites {
     try {
       return readWhole(join(site.root, name, markerName), volumeMarkerSchema)?.uid === uid ? site : undefined;
     } catch (error) {
-      if (isShortage(error)) throw error;
+      if (isInconclusive(error)) throw error;
       return site;
     }
   }

@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { isErrno, silentCode } from '../../lib/errors.ts';
 
 /**
  * Makes `path` and the parents that it lacks, each with `mode` (default 0777, less the umask); one that exists is fine.
@@ -25,7 +26,8 @@ export function makeDirectories(path: string, mode = 0o777): void {
 export function namesIn(directory: string): string[] {
   try {
     return readdirSync(directory);
-  } catch {
+  } catch (error) {
+    if (isErrno(error, silentCode)) throw error;
     return [];
   }
 }

@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
+import { isInconclusive } from '../../lib/errors.ts';
 import { quickTool, tryRunSync } from '../process/run.ts';
 import { type FileSystem, fileSystemOf, readMountTable } from './mount-table.ts';
 
@@ -54,7 +55,8 @@ export function mountsInBranches(path: string): string[] {
 function withoutLinks(branch: string): string {
   try {
     return fs.realpathSync.native(branch);
-  } catch {
+  } catch (error) {
+    if (isInconclusive(error)) throw error;
     return branch;
   }
 }

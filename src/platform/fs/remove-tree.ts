@@ -9,7 +9,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { present } from '../../lib/assert.ts';
-import { isErrno } from '../../lib/errors.ts';
+import { isErrno, silentCode } from '../../lib/errors.ts';
 import { helperPath } from '../helper-programs.ts';
 import { bulkTool, tryRun } from '../process/run.ts';
 import { readMountTable } from './mount-table.ts';
@@ -49,6 +49,7 @@ export async function removeTree(path: string): Promise<LeftMounts> {
     await fs.promises.lstat(path);
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) return [];
+    if (isErrno(error, silentCode)) throw error; // An abandoned call may be about to move the tree.
   }
   const { stdout, error } = await tryRun(removalCommand(path), bulkTool);
   if (error !== undefined) throw new Error(`cannot remove ${path}: ${error.reason}`);

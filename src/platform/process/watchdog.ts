@@ -7,8 +7,6 @@
 // W3. The shell counts its own periods, never wall time, so a suspend or a clock jump costs at most one.
 // W4. CPU time does not count during startup: loading a large state on a slow machine must not become a crash loop.
 // W5. The shell exits when this process does, which closes its input.
-// W6. An agent that waits for a share is killed after a third of the limit, well within a long lease. The share has stopped just after
-//     its sentinel's response, and the next agent keeps off it (agent/shares/shares.ts).
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -21,22 +19,18 @@ const periodsPerLimit = 6;
 
 /** Times are in hundredths of a second, as in /proc. Heartbeats are `s` during startup, and then `r`. */
 const script = `
-pid=$1 period=$2 limit=$3 name=$4 stalled=0 blocked=0 used= running= cause=
+pid=$1 period=$2 limit=$3 name=$4 stalled=0 used= running=
 state_of() { read -r stat < "$1/stat" && set -- \${stat##*) } && state=$1 cpu=$((\${12} + \${13})); }
 is_paused() {
   for thread in /proc/$pid/task/*; do state_of "$thread" && case $state in [DTt]) return 0 ;; esac; done
-  case $wchan in *freez*) ;; *) waits_for_share ;; esac
-}
-waits_for_share() {
-  case $wchan in *fuse* | request_wait_answer | *nfs* | rpc_* | *cifs* | smb2_* | wait_for_response) ;; *) false ;; esac
+  read -r wchan < /proc/$pid/wchan
+  case $wchan in *freez* | *fuse* | request_wait_answer | *nfs* | rpc_*) return 0 ;; esac
+  return 1
 }
 while :; do
   beats=$(timeout "$period" cat)
   case $? in 124 | 143) ;; *) exit ;; esac
   case $beats in *r*) running=yes ;; esac
-  read -r wchan < /proc/$pid/wchan
-  if [ -z "$beats" ] && [ "$name" = agent ] && waits_for_share; then blocked=$((blocked + period)); else blocked=0; fi
-  if [ $((blocked * 3)) -ge "$limit" ]; then limit=$blocked cause=' on a network or FUSE file system'; break; fi
   if [ -n "$beats" ] || is_paused; then stalled=0 used=; continue; fi
   state_of /proc/$pid/task/$pid || exit
   if [ "$state" = S ]; then stalled=$((stalled + period * 100))
@@ -46,7 +40,7 @@ while :; do
   [ "$stalled" -lt $((limit * 100)) ] || break
 done
 now=$(date -u +%FT%T.000Z)
-timeout 1 echo '{"level":60,"time":"'$now'","name":"'$name'","pid":'$pid',"msg":"the main thread has hung for '$limit' s'"$cause"'; killing the process"}' >&3
+timeout 1 echo '{"level":60,"time":"'$now'","name":"'$name'","pid":'$pid',"msg":"the main thread has hung for '$limit' s; killing the process"}' >&3
 kill -KILL "$pid"
 `;
 
