@@ -100,6 +100,36 @@ test('a folder updates the service that was started from it, and no other of the
   expect([stderr, specs]).toEqual([expect.stringContaining('or replace it with --name web'), []]);
 });
 
+test.each([
+  ['starts the jobs of its app if no service is stopped', [], true],
+  ['says that they stay stopped with a service that it lacks', ['old'], false],
+])('a Compose file %s', async (_case, others, startsApp) => {
+  const file = join(await tempDirectory(), 'compose.yaml');
+  writeFileSync(file, 'name: shop\nservices:\n  web: { image: nginx }\n');
+  const owned = (name: string, spec: object = {}) => {
+    const row = service(name);
+    return { ...row, metadata: { ...row.metadata, owner: 'shop' }, spec: { ...row.spec, ...spec } };
+  };
+  const job = { ...owned('sweep'), kind: 'Job', status: { stopped: { afterRun: 0 } } };
+  const { stderr, api } = await started([file, '--name', 'shop', '--yes'], {
+    'GET /api/services': nodes([owned('shop-web'), ...others.map((name) => owned(name, { stopped: true }))]),
+    'GET /api/jobs': nodes([job]),
+    'GET /api/security': { body: { mode: 'open' } },
+    ...Object.fromEntries(
+      ['volumes', 'routes', 'secrets', 'settings', 'assignments'].map((one) => [
+        `GET /api/${one}`,
+        nodes([]),
+      ]),
+    ),
+    'POST /api/apps/shop/start': applied,
+  });
+  expect(
+    api.asked.some(({ url }) => url === '/api/apps/shop/start'),
+    stderr,
+  ).toBe(startsApp);
+  expect(stderr.includes('the jobs of shop stay stopped like old'), stderr).toBe(!startsApp);
+});
+
 test('an unrelated service is replaced only if --name names it', async () => {
   const answers = { 'GET /api/services/web': { body: service('web') } };
   expect((await started(['me/web'], answers)).specs).toEqual([]);

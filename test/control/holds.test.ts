@@ -5,6 +5,8 @@ import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { diagnose, diagnoseJob } from '../../src/views/explain/diagnosis.ts';
+import { problemsOf } from '../../src/views/model/problems.ts';
+import { World } from '../../src/views/model/world.ts';
 import { freshSeed } from '../seed.ts';
 import { asDeveloper, secure } from '../state/roles.ts';
 import { applyingApp, type Members } from './app-world.ts';
@@ -365,6 +367,11 @@ describe('the jobs of a stopped app', () => {
     world.run({ kind: 'service.start', name: 'db' });
     await world.pass(3);
     expect(attention()).toEqual([true, false]);
+    const shown = new World();
+    shown.reset([...objectsOf(world).services, ...objectsOf(world).jobs], 0);
+    expect(problemsOf(shown, world.lab.time).filter(({ ref }) => ref.kind === 'Job')).toMatchObject([
+      { ref: { name: 'cron' }, state: [{ text: 'stopped' }] },
+    ]);
     expect(world.lab.state.runsOf('cron')[0]?.status.message).toContain('of which only a part runs again');
   });
 
@@ -406,6 +413,20 @@ describe('the jobs of a stopped app', () => {
       missedCount: 0,
     });
   });
+});
+
+test('a service that a move has stopped waits for it, and is not called down', async () => {
+  const world = await runningShop();
+  world.run(operation('move', 'move'));
+  await untilStep(world, 'move', 'finishing');
+  for (const name of ['db', 'web'])
+    expect(diagnose(world.lab.service(name), { ...objectsOf(world), events: [] })).toMatchObject({
+      state: 'waiting',
+      cause: 'it waits for the move of the volume data',
+      notes: expect.arrayContaining([
+        expect.stringContaining('it gives up after 60 s without progress, or 5 min in this step'),
+      ]),
+    });
 });
 
 test('the hold is named with its step, and with what it waits for', async () => {

@@ -7,6 +7,7 @@ import type { AppView } from '../../src/protocol/api/apps.ts';
 import { partOf } from '../../src/views/apps/parts.ts';
 import { namesText } from '../../src/views/explain/loss.ts';
 import { causesOf } from '../../src/views/model/causes.ts';
+import { jobSpan } from '../../src/views/model/job-state.ts';
 import { type Ref, refOf } from '../../src/views/model/refs.ts';
 import { stateIn } from '../../src/views/model/service-state.ts';
 import { stateSpan } from '../../src/views/model/states.ts';
@@ -88,9 +89,7 @@ function Member({ member }: { readonly member: AppMember }): VNode {
         <Link to={refOf(member)} />
         <p class="dim small">{printable(facts.filter(Boolean).join(' · '))}</p>
       </div>
-      <Badge
-        {...stateSpan(kind === 'Job' ? (status.lastRun?.state ?? 'never ran') : stateIn(world, member).word)}
-      />
+      <Badge {...(kind === 'Job' ? jobSpan(member) : stateSpan(stateIn(world, member).word))} />
       {may('developer') && (
         <button class="quiet" onClick={() => editProgram(member)}>
           Edit

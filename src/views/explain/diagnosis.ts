@@ -12,7 +12,12 @@ import { conditionOf, progressingType } from '../../model/services/progress.ts';
 import { shownState, warningPrefix, lastLinesHeading } from '../../model/services/replica.ts';
 import { closest } from '../kinds/owners.ts';
 import type { Ref } from '../model/refs.ts';
-import { replicaTrouble, type ServiceState, serviceState } from '../model/service-state.ts';
+import {
+  replicaTrouble,
+  type ServiceState,
+  serviceState,
+  stoppingOperation,
+} from '../model/service-state.ts';
 import { type State, stateTones } from '../model/states.ts';
 import { plural } from '../model/wording.ts';
 import { objectOf, type World } from '../model/world.ts';
@@ -127,9 +132,14 @@ function withVolumeStep(
 function fromService(service: Service, objects: WhyObjects): Diagnosis {
   const { name } = service.metadata;
   const why = whyService(service, objects);
-  const state = serviceState(service, objects.assignments);
+  const serviceOf = (other: string): Service | undefined =>
+    objects.services.find((one) => one.metadata.name === other);
+  const operation = stoppingOperation(service, objects.volumes ?? [], serviceOf);
+  const state = serviceState(service, objects.assignments, operation);
   const subject = why.missing.length > 0 ? 'The next replica' : 'No replica lacks a node. One more';
   const usual = { ...fromState(name, state, why), placement: placementOf(subject, why.nodes) };
+  // The hints about placement do not work until the operation has ended.
+  if (state.word === 'waiting' && operation !== undefined) return fromState(name, state, why);
   switch (state.word) {
     case 'unplaced':
       return { ...usual, cause: misfitText(why.nodes) ?? state.why, next: stepToFit(why.nodes) };

@@ -80,7 +80,7 @@ export function shownHoldOn(
   return app && shownHoldOf(app, objects);
 }
 
-/** Such as `the update of the app shop is stopping the app, and waits for the end of db on pi-1`. */
+/** Such as `the update of the app shop is stopping the app, and waits for db to stop on pi-1`. */
 export const holdText = ({ title, activity, waitsFor }: ShownHold): string =>
   `${title} is ${activity}${waitsFor === undefined ? '' : `, and waits for ${waitsFor}`}`;
 
@@ -119,7 +119,7 @@ function awaitedBy(hold: Hold, app: AppMembers, objects: HoldObjects): string | 
       const isUser = ({ spec: { workload } }: Assignment): boolean =>
         'run' in hold || workload.app !== undefined || mountsVolume(workload, hold.volume.metadata.name);
       const left = replicas.find((one) => !isHeld(one) && isUser(one));
-      return left && `the end of ${left.spec.service} on ${left.spec.node}`;
+      return left && `${left.spec.service} to stop on ${left.spec.node}`;
     }
     case 'starting': {
       const late = app.services.filter(

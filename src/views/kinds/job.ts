@@ -2,6 +2,7 @@
 
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, serviceNameOf, serviceSpecOf } from '../../model/jobs/jobs.ts';
+import { isLeftStopped, runsByItself, stoppedJobText } from '../../model/jobs/stopped.ts';
 import type { Job } from '../../model/objects.ts';
 import { commitText } from '../commit-text.ts';
 import { appText } from '../explain/app-text.ts';
@@ -46,7 +47,7 @@ export const jobView: KindView<Job> = {
     },
     {
       title: 'STATE',
-      cell: ({ status }) => status.lastRun?.state ?? '',
+      cell: (one) => ((one.status.lastRun ?? one.status.stopped) === undefined ? '' : jobSpan(one).text),
       tone: (one) => jobSpan(one).tone,
       ui: { cell: (one) => [jobSpan(one)], rigid: true },
     },
@@ -93,6 +94,12 @@ export const jobView: KindView<Job> = {
   problem(one, world) {
     const [blockage] = blockagesOf(one, world.assignmentsOfService(serviceNameOf(one.metadata.name)));
     if (blockage !== undefined) return { tone: 'bad', state: [stateSpan('blocked')], why: blockage };
+    if (runsByItself(one) && isLeftStopped(one, world.services.values()))
+      return {
+        tone: 'warn',
+        state: [stateSpan('stopped')],
+        why: stoppedJobText(one, world.services.values()),
+      };
     const run = troubledRun(one, world);
     return run && { tone: 'bad', state: [runSpan(run)], why: `${run.metadata.name}: ${runReason(run)}` };
   },

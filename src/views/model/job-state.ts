@@ -9,8 +9,11 @@ import type { World } from './world.ts';
 
 export const runSpan = (run: Run): Span => stateSpan(shownRunState(run));
 
-/** The state of its newest run. */
-export const jobSpan = ({ status: { lastRun } }: Job): Span => stateSpan(lastRun?.state ?? 'never ran');
+/** The state of its newest run, unless the job is stopped. */
+export const jobSpan = ({ status: { lastRun, stopped } }: Job): Span =>
+  stateSpan(
+    stopped !== undefined && lastRun?.state !== 'running' ? 'stopped' : (lastRun?.state ?? 'never ran'),
+  );
 
 /** A run of `job` that fits no node, or its latest result if that is a failure. Only a success clears a failure. */
 export function troubledRun({ metadata }: Job, world: World): Run | undefined {

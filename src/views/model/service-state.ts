@@ -1,7 +1,7 @@
 // Summarises a service as one word, and one line about its problem or what it waits for.
 
-import { holdOfService, isSuspending } from '../../model/holds/hold.ts';
-import type { Assignment, Service } from '../../model/objects.ts';
+import { holdOfService, holdOfVolume, isSuspending, type OperationHold } from '../../model/holds/hold.ts';
+import type { Assignment, Service, Volume } from '../../model/objects.ts';
 import { spreadWarning } from '../../model/scheduling/spread.ts';
 import { dependencyFailed, dependencyMissing } from '../../model/services/dependencies.ts';
 import { isExternalModel } from '../../model/services/models.ts';
@@ -46,13 +46,40 @@ const failing = (word: State, failure: Failure): ServiceState => ({
 });
 
 export const stateIn = (world: World, service: Service): ServiceState =>
-  serviceState(service, world.assignmentsOfService(service.metadata.name));
+  serviceState(
+    service,
+    world.assignmentsOfService(service.metadata.name),
+    stoppingOperation(service, world.objects.Volume.values(), (name) => world.services.get(name)),
+  );
+
+/** The move, restore or import that has stopped `service`, which uses its volume or is in an app that does. */
+export function stoppingOperation(
+  { metadata, spec: { app } }: Service,
+  volumes: Iterable<Volume>,
+  serviceOf: (name: string) => Service | undefined,
+): OperationHold | undefined {
+  const concerns = (name: string): boolean =>
+    name === metadata.name || (app !== undefined && serviceOf(name)?.spec.app === app);
+  for (const volume of volumes) {
+    const [hold, { usedBy, operation }] = [holdOfVolume(volume), volume.status];
+    if (!isSuspending(hold)) continue;
+    const isConverted = app !== undefined && operation?.conversion?.app === app;
+    const changesVersion = operation?.version?.changes.some(({ name }) => name === metadata.name);
+    if (isConverted || changesVersion === true || usedBy.some(concerns)) return hold;
+  }
+  return undefined;
+}
 
 /** Without `replicas`, it reports only what the conditions show. */
-export function serviceState(service: Service, replicas: readonly Assignment[]): ServiceState {
+export function serviceState(
+  service: Service,
+  replicas: readonly Assignment[],
+  operation?: OperationHold,
+): ServiceState {
   if (service.spec.stopped === true) return state(service.status.running === 0 ? 'stopped' : 'stopping');
   const hold = holdOfService(service);
   if (isSuspending(hold)) return state('updating', `it waits for ${hold?.title}`);
+  if (operation !== undefined) return state('waiting', `it waits for ${operation.title}`);
   if (isExternalModel(service.spec)) return state('external');
   // A failure of an earlier revision is outdated by the rollout that replaces it, unless that is waiting.
   const isHeld = (conditionOf(service, progressingType)?.reason ?? '') in heldWords;
