@@ -1,7 +1,7 @@
 // After a restore of the cluster, an agent starts no member of an app before the leader has checked the version of its data.
 
 import { expect, test } from 'vitest';
-import type { AgentDown } from '../../src/protocol/agent/agent.ts';
+import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script } from './rig.ts';
 import { VolumeRig } from './volume-rig.ts';
 
@@ -14,14 +14,15 @@ const orders = (version: number, fields: object): AgentDown => ({
   ...fields,
 });
 
+const replicaOf = (service: string): Assigned => ({ ...assigned(service, script('')), service });
+
 test('a member without volumes waits from before the first orders until those release it', async () => {
   const rig = await VolumeRig.start();
   const { leader } = rig;
   leader.release = 5;
   await rig.restart();
-  const [web, other] = ['web', 'other'].map((id) => ({ ...assigned(id, script('')), service: id }));
   leader.broadcast({ type: 'versions.awaited', members: ['web'] });
-  leader.desire(...[web ?? [], other ?? []].flat());
+  leader.desire(replicaOf('web'), replicaOf('other'));
   await leader.status('other', ({ state }) => state === 'exited');
   const waiting = await leader.status(
     'web',

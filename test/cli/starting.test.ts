@@ -123,11 +123,8 @@ test.each([
     ),
     'POST /api/apps/shop/start': applied,
   });
-  expect(
-    api.asked.some(({ url }) => url === '/api/apps/shop/start'),
-    stderr,
-  ).toBe(startsApp);
-  expect(stderr.includes('the jobs of shop stay stopped like old'), stderr).toBe(!startsApp);
+  expect(api.asked.some(({ url }) => url === '/api/apps/shop/start')).toBe(startsApp);
+  expect(stderr.includes('the jobs of shop stay stopped like old')).toBe(!startsApp);
 });
 
 test('an unrelated service is replaced only if --name names it', async () => {

@@ -184,6 +184,17 @@ test('the app stops only once its nodes have the images, however long that takes
   expect(programs(world)).toEqual(['db:1 old', 'web:1']);
 });
 
+test('the restore of a lost volume does not depend on a registry', async () => {
+  const { world, record } = await updated();
+  world.fetchImage = async () => ({ error: 'the registry is lost, too' });
+  await world.pullPlug('n1');
+  await world.settle();
+  expect(world.run({ ...restoring(world, record), to: 'n2' } as CommandBody)).toEqual({ kind: 'done' });
+  await world.complete();
+  await world.settle();
+  expect([world.volume().node, programs(world)]).toEqual(['n2', ['db:1 old', 'web:1']]);
+});
+
 test('if the restored version cannot start, the one from before does not take its place', async () => {
   const { world, record } = await updated();
   world.nodeFault = ({ spec }) =>

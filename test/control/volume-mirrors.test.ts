@@ -400,7 +400,7 @@ test.each(['crash', 'disk error'])('a move to the mirror fails after its %s', as
     stepOfOperation(
       { ...volume.status.operation!, volumes: [volume] },
       { rows: rowsOf(world.lab.state), stateOf: (node) => world.states.current.get(node) },
-      { inStepMs: 0, sinceProgressMs: 0 },
+      { inStepMs: 0, sinceProgressMs: 0, images: 'fetched' },
     );
   expect(step()).toBeUndefined();
   if (fault === 'crash') world.says['n3'] = { isSuspect: true };

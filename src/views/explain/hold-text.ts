@@ -85,7 +85,7 @@ export const holdText = ({ title, activity, waitsFor }: ShownHold): string =>
   `${title} is ${activity}${waitsFor === undefined ? '' : `, and waits for ${waitsFor}`}`;
 
 /** Such as `it gives up after 10 min without progress`. Undefined if the step has no time limit of its own. */
-export function deadlineText({ deadline: { totalMs, silenceMs } }: ShownHold): string | undefined {
+function deadlineText({ deadline: { totalMs, silenceMs } }: ShownHold): string | undefined {
   const limits = [
     ...(silenceMs === undefined ? [] : [`${secondsText(silenceMs / 1_000)} without progress`]),
     ...(totalMs === undefined ? [] : [`${secondsText(totalMs / 1_000)} in this step`]),

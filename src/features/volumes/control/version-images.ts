@@ -65,9 +65,10 @@ export class VersionImages {
   async #fetch({ node, replica }: NeededImage): Promise<void> {
     const { fetchImage, onError } = this.#options;
     this.#isFetching = true;
-    const response = await fetchImage(node, replica, this.#closed.signal).catch(
-      (error: unknown) => void onError(error),
-    );
+    const response = await fetchImage(node, replica, this.#closed.signal).catch((error: unknown) => {
+      onError(error);
+      return undefined;
+    });
     this.#isFetching = false;
     if (response === undefined && ++this.#unanswered < unansweredMax) return;
     const { error } = response ?? { error: 'the agent did not respond' };
@@ -77,6 +78,8 @@ export class VersionImages {
     this.#onChange();
   }
 }
+
+const isJob = ({ name }: VersionChange): boolean => jobNameOf(name) !== undefined;
 
 /** None if the volumes are lost: no app runs on them, and the registry may be waiting for its own restore. */
 function neededImages({ step, volumes, to }: Running, facts: VolumeFacts): NeededImage[] {
@@ -90,7 +93,6 @@ function neededImages({ step, volumes, to }: Running, facts: VolumeFacts): Neede
     const replicas = users.has(name) ? [] : view.assignmentsOfService(name).filter(isLive);
     return replicas.length === 0 ? [to] : [...new Set(replicas.map(({ spec }) => spec.node))];
   };
-  const isJob = ({ name }: VersionChange): boolean => jobNameOf(name) !== undefined;
   // A job runs the image of the service that names the same one.
   const followsService = (job: VersionChange): boolean =>
     changes.some((one) => !isJob(one) && one.program['image'] === job.program['image']);
