@@ -244,7 +244,7 @@ test('an undo whose earlier image cannot be fetched leaves the app running on it
 
 describe('a hold that makes no progress ends', () => {
   test.each([
-    ['preparing', 'updates.try', 12],
+    ['preparing', 'updates.try', 36],
     ['keeping', 'updates.keep', 2],
   ] as const)('an update in the step %s, as `why` has said', async (step, request, hours) => {
     const world = await runningShop();

@@ -184,6 +184,20 @@ test('the app stops only once its nodes have the images, however long that takes
   expect(programs(world)).toEqual(['db:1 old', 'web:1']);
 });
 
+test('a stopped member without volumes fetches its image where it has run, and not where the data is', async () => {
+  const { world, record } = await updated();
+  const { metadata, spec } = present(world.running('web')[0], 'it runs');
+  world.run(world.lab.reporting(metadata.name, 'running', { image: { id: 'id-2', digests: [] } }));
+  world.run({ kind: 'app.stop', name: 'shop' });
+  await world.settle();
+  const asked: string[] = [];
+  world.fetchImage = async (node, { service }) => (asked.push(`${service} on ${node}`), {});
+  world.run(restoring(world, record));
+  await world.complete();
+  expect(spec.node).not.toBe('n1');
+  expect(asked).toEqual(['db on n1', `web on ${spec.node}`]);
+});
+
 test('the restore of a lost volume does not depend on a registry', async () => {
   const { world, record } = await updated();
   world.fetchImage = async () => ({ error: 'the registry is lost, too' });

@@ -105,7 +105,12 @@ export class Preparation {
     );
     const plan = group && keptAt !== undefined ? planRestore(this.#parts, group, keptAt) : undefined;
     if (typeof plan === 'object') return [plan.request.to];
-    const nodes = new Set(view.assignmentsOfService(name).map(({ spec }) => spec.node));
+    const nodes = new Set(
+      view
+        .assignmentsOfService(name)
+        .filter(isLive)
+        .map(({ spec }) => spec.node),
+    );
     return [...nodes].filter((node) => agents.supports(node, 'level4'));
   }
 

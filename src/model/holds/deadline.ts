@@ -22,11 +22,13 @@ export interface Deadline {
 }
 
 export const updateDeadlines = {
-  /** Each pull, copy and trial has a shorter limit of its own. */
+  /** For the pulls, the copies and the trial, each of which has a shorter limit of its own. */
   preparingMs: 12 * hourMs,
+  /** In addition, for the draft of each group of volumes. */
+  draftMs: 24 * hourMs,
   /** In addition to the grace periods of the services. */
   stoppingSlackMs: 2 * minuteMs,
-  /** A node may need an hour for one group of volumes. */
+  /** For each group of volumes. Its node has an hour, and may be asked twice. */
   keepingMs: 2 * hourMs,
   /** The rollouts have deadlines of their own. This ends a wait for the service of another app. */
   startingMs: 6 * hourMs,
@@ -47,9 +49,15 @@ export const deadlineOf = (hold: Hold, app: AppMembers): Deadline =>
   'run' in hold ? deadlineOfUpdate(hold.step, app) : deadlineOfOperation(hold, app);
 
 export function deadlineOfUpdate(step: UpdateRun['step'], { services, jobs }: AppMembers): Deadline {
+  // An upper bound: each member has at most one group, and members that run together share theirs.
+  const groups = new Set(
+    [...services, ...jobs].flatMap(({ metadata, spec }) =>
+      spec.volumes === undefined ? [] : (spec.app ?? metadata.uid),
+    ),
+  ).size;
   switch (step) {
     case 'preparing':
-      return { totalMs: updateDeadlines.preparingMs };
+      return { totalMs: updateDeadlines.preparingMs + groups * updateDeadlines.draftMs };
     case 'stopping': {
       const graceMs = [...services, ...jobs].reduce(
         (sum, { spec }) => sum + stopMsOf({ ports: [], ...spec }),
@@ -58,7 +66,7 @@ export function deadlineOfUpdate(step: UpdateRun['step'], { services, jobs }: Ap
       return { totalMs: graceMs + updateDeadlines.stoppingSlackMs };
     }
     case 'keeping':
-      return { totalMs: updateDeadlines.keepingMs };
+      return { totalMs: Math.max(1, groups) * updateDeadlines.keepingMs };
     case 'restoring':
       return {}; // It waits for a limited number of restores, which have their own.
     case 'starting': {

@@ -88,11 +88,7 @@ function neededImages({ step, volumes, to }: Running, facts: VolumeFacts): Neede
   if (changes.length === 0 || volumes.every((one) => one.status.phase !== 'ready' || isLost(one, facts)))
     return [];
   const users = new Set(usersOf(volumes, rowsOf(view)).map(({ metadata }) => metadata.name));
-  /** A member that no volume ties to the target resumes where it runs. */
-  const nodesOf = (name: string): readonly string[] => {
-    const replicas = users.has(name) ? [] : view.assignmentsOfService(name).filter(isLive);
-    return replicas.length === 0 ? [to] : [...new Set(replicas.map(({ spec }) => spec.node))];
-  };
+  const nodesOf = (name: string): readonly string[] => (users.has(name) ? [to] : usualNodesOf(view, name));
   // A job runs the image of the service that names the same one.
   const followsService = (job: VersionChange): boolean =>
     changes.some((one) => !isJob(one) && one.program['image'] === job.program['image']);
@@ -104,6 +100,22 @@ function neededImages({ step, volumes, to }: Running, facts: VolumeFacts): Neede
         return replica === undefined ? [] : { node, replica };
       }),
     );
+}
+
+/** For a member that no volume ties to the target: the ready nodes on which it runs, or else one on which it has run. */
+function usualNodesOf(view: View, name: string): readonly string[] {
+  const isReady = (node: string): boolean => view.nodes.get(node)?.status.state === 'ready';
+  const current = view
+    .assignmentsOfService(name)
+    .filter(isLive)
+    .map(({ spec }) => spec.node)
+    .filter(isReady);
+  if (current.length > 0) return [...new Set(current)];
+  const lastRun = view.runsOf(jobNameOf(name) ?? '').at(-1);
+  const earlier =
+    lastRun?.status.history.map(({ node }) => node) ??
+    Object.keys(view.revisionsOf(name).at(-1)?.image?.nodes ?? {});
+  return earlier.filter(isReady).slice(-1);
 }
 
 function replicaOf(view: View, change: VersionChange, node: string, to: string): Assigned | undefined {
