@@ -59,7 +59,7 @@ export function dataDependenciesOf(
     .filter((other) => other !== name);
 }
 
-export const hasData = ({ spec, status }: Service): boolean =>
+const hasData = ({ spec, status }: Service): boolean =>
   volumeNamesOf(spec).some((name) => writesVolume(spec, name)) ||
   dataMountsOf(spec).length + sharedMountsOf(spec).length > 0 ||
   status.bindings?.some((one) => usesData(spec, one)) === true;
