@@ -173,6 +173,7 @@ const spawners = new Set([
   'agent/network/proxy-process.ts',
   'agent/runtimes/static/host.ts',
   'agent/runtimes/wasm/http/wasmtime.ts',
+  'agent/shares/deputy.ts',
   'agent/shares/sentinel.ts',
   'agent/upgrades/switch-main.ts',
   'agent/volumes/copier/tracking/inotify.ts',

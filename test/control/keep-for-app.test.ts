@@ -47,7 +47,12 @@ const newestOf = (world: CopyWorld, service: string): Assignment =>
   );
 
 /** Plays the agent of `replica`. Returns the orders that owners get, and the last response. */
-async function request(world: CopyWorld, { metadata, spec }: Assignment, from = spec.node) {
+async function request(
+  world: CopyWorld,
+  { metadata, spec }: Assignment,
+  from = spec.node,
+  rollout = spec.keep?.rollout ?? '',
+) {
   const orders: (RolloutKeep & { readonly node: string })[] = [];
   const responses: KeepProgress[] = [];
   const agents = {
@@ -57,7 +62,7 @@ async function request(world: CopyWorld, { metadata, spec }: Assignment, from = 
     ),
     send: (_node: string, message: KeepProgress) => responses.push(message) > 0,
   } as unknown as Agents;
-  const asked = { assignmentId: metadata.name, rollout: spec.keep?.rollout ?? '', stage: 'final' } as const;
+  const asked = { assignmentId: metadata.name, rollout, stage: 'final' } as const;
   await new OtherGroupKeeper(world.facts, agents).onRequest(from, asked);
   return { orders, response: responses.at(-1) };
 }
@@ -81,6 +86,8 @@ test('a new image of a service without volumes has the owner keep the database, 
     orders: [{ node: world.row().status.node, volumes: [{ name: 'data' }], rollout: time, isExpiring: true }],
     response: { isDone: true },
   });
+  const { orders } = await request(world, web, web.spec.node, '2099-01-01T00:00:00.000Z');
+  expect(orders).toMatchObject([{ rollout: time }]);
   expect(await request(world, web, 'another')).toEqual({ orders: [], response: undefined });
 });
 
@@ -98,6 +105,15 @@ test('the new image waits while the node of the database is lost, and goes on af
   expect(world.failOver()).toBeUndefined();
   await world.pass(5);
   expect((await request(world, web)).orders).toMatchObject([{ node: world.row().status.node }]);
+});
+
+test('a keepBeforeRollout that a user has written counts the data from before the image of another group', async () => {
+  const volumes = [{ name: 'data', keepBeforeRollout: 3 }];
+  const world = await worldWith({ ...shop({}), volumes });
+  world.applyApp({ ...shop({ image: 'web:2' }), volumes });
+  await world.pass(2);
+  const { orders, response } = await request(world, newestOf(world, 'web'));
+  expect([orders.map(({ isExpiring }) => isExpiring), response?.isDone]).toEqual([[undefined], true]);
 });
 
 test('an edit of the database in the same apply is counted, and never taken for a mere edit', async () => {

@@ -49,8 +49,7 @@ test.each([4, 5])(
     expect(world.start().kind).toBe('done');
     expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
     expect(await world.finish()).toBe('updated');
-    const draft = level < 5 ? [] : ['updates.draft'];
-    expect(world.calls).toEqual(['images.prefetch', 'updates.try', ...draft, 'updates.keep']);
+    expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.draft', 'updates.keep']);
     expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
     expect(world.running('web')[0]?.spec.keep).toBeUndefined();
     expect(noticesOf(world)).toEqual(['update-done']);

@@ -605,7 +605,7 @@ test.each([
   [4, undefined],
   [5, 60],
 ])('at level %i, an app without a current mirror has a lease of %s s', async (level, seconds) => {
-  const leaseOf = async (says: Setup['says']): Promise<unknown[]> => {
+  const leaseOf = async (says: World['says']): Promise<unknown[]> => {
     const { onIsolation, leaseSeconds } = (await start({ level, says })).rows('db')[0]?.spec ?? {};
     return [onIsolation, leaseSeconds];
   };

@@ -71,6 +71,8 @@ export const copierLimits = {
   /** The default reserve is the smaller of these. */
   reserveBytes: 1_024 * MiB,
   reserveShare: 0.1,
+  /** Replaces `reserveBytes` for earlier full copies of kept data, which must leave room for images and the growth of apps. */
+  roomyBytes: 20_480 * MiB,
   /** Replaces `reserveBytes` for an owner, whose files are few and temporary: a volume must be able to leave a disk that fills up. */
   ownerReserveBytes: 256 * MiB,
   /** The reserve of inodes is the smaller of this and `reserveShare`. */

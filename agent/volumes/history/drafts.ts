@@ -5,9 +5,11 @@
 import * as fs from 'node:fs';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { localCopyIn, moveDurably, type VolumeLayout } from '../layout.ts';
+import { isNearlyFull } from './fullness.ts';
 
 /** The rollout may have been replaced or undone. */
 const unusedMsMax = 6 * 3_600_000;
+const lookMs = 60_000;
 
 export class Drafts {
   readonly #layout: VolumeLayout;
@@ -23,7 +25,11 @@ export class Drafts {
     const [from, entry] = [localCopyIn(directory, uid), `draft-${uid}`];
     const path = this.#layout.pathOf('scratch', entry, this.#layout.sites.around(from));
     this.#layout.move(from, 'scratch', entry);
-    const timer = setTimeout(() => void this.#discard(uid).catch(() => {}), unusedMsMax).unref();
+    const untilMs = performance.now() + unusedMsMax;
+    const look = async (): Promise<void> => {
+      if (performance.now() >= untilMs || isNearlyFull(path)) await this.#discard(uid);
+    };
+    const timer = setInterval(() => void look().catch(() => {}), lookMs).unref();
     this.#drafts.set(uid, { path, timer });
   }
 
@@ -41,7 +47,7 @@ export class Drafts {
   async #discard(uid: string): Promise<void> {
     const draft = this.#drafts.get(uid);
     if (draft === undefined) return;
-    clearTimeout(draft.timer);
+    clearInterval(draft.timer);
     this.#drafts.delete(uid);
     await this.#layout.discard(draft.path);
   }

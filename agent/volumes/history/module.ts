@@ -17,7 +17,7 @@ interface Needs {
 }
 
 export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { reconciler, tunnels }) => {
-  const { on, serve, send, directory, runtimes, records, log } = host;
+  const { on, serve, send, directory, runtimes, records, logs, log } = host;
   const removal = new KeptRemoval(reconciler, log);
   const otherGroups = new OtherGroups((request) => void send({ type: 'keep.request', ...request }));
   const keeper = new RolloutKeeper(reconciler, {
@@ -25,6 +25,7 @@ export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { r
     records,
     images: runtimes.container,
     otherGroups,
+    note: (assignmentId, text) => logs.note(assignmentId, text),
     log,
   });
   const imports = localSources({
@@ -34,7 +35,9 @@ export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { r
   });
   for (const extension of [removal, keeper, imports]) reconciler.extend(extension);
   on('keep.progress', (message) => otherGroups.onProgress(message));
-  serve(keepGroup, ({ keep, stage }, session) => keeper.keepForOther(keep, stage, session).then(() => ({})));
+  serve(keepGroup, ({ keep, stage }, session) =>
+    keeper.keepForOther(keep, stage, session).then((error) => ({ error })),
+  );
   on('volumes.forget', (message) => removal.onForget(message));
   on('volumes.export', ({ id, volume }) =>
     tunnels.onTransfer(id, (frames, signal) => exportVolume(reconciler, volume, frames, signal)),

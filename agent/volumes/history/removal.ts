@@ -8,16 +8,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
-import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
-import { copierLimits } from '../copier/limits.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { givenUpWarnings, noteGivenUp, pruneGivenUp } from '../given-up.ts';
 import type { KeptEntry, VolumeLayout } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { pendingRevertOf } from '../orders/moved-original.ts';
 import { passOn } from '../thin.ts';
+import { isGettingFull, isNearlyFull } from './fullness.ts';
 import { expiredOf, firstToGiveUp, isAging } from './retention.ts';
 
 const hourMs = 3_600_000;
@@ -51,12 +50,9 @@ function withAnotherHour(
   return aged;
 }
 
-/** Copies leave a reserve, so only other programs can have used half of it. */
-function isNearlyFull(root: string): boolean {
-  const space = unlessUnreadable(() => readDiskSpaceSync(root));
-  const { reserveBytes, reserveShare } = copierLimits;
-  return space !== undefined && space.freeBytes < Math.min(reserveBytes, space.sizeBytes * reserveShare) / 2;
-}
+/** Whether `one` is from before a later change of images of the same volume. */
+const isLaterEntry = (one: KeptEntry, { uid, rollout = '' }: KeptEntry): boolean =>
+  one.uid === uid && one.isExpiring === true && (one.rollout ?? '') > rollout;
 
 export class KeptRemoval implements VolumeExtension {
   readonly #host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>;
@@ -115,6 +111,11 @@ export class KeptRemoval implements VolumeExtension {
       this.#host.onChange();
     }
     await this.remove((kept) => this.#expired(kept));
+    await this.makeSpace();
+  }
+
+  /** Gives up expiring entries while their disk lacks space. Never rejects. */
+  async makeSpace(): Promise<void> {
     const tried = new Set<string>();
     for (let count = -1; count < tried.size;) {
       count = tried.size;
@@ -125,9 +126,13 @@ export class KeptRemoval implements VolumeExtension {
   /** Chooses at most one entry that is not in `tried`, adds it there, and warns about it. */
   #giveUpNext(kept: readonly KeptEntry[], tried: Set<string>): readonly KeptEntry[] {
     const { sites } = this.#host.layout;
-    const inTheWay = kept.filter(
-      ({ id, path, isExpiring }) => isExpiring && !tried.has(id) && isNearlyFull(sites.around(path).root),
-    );
+    const isInTheWay = (entry: KeptEntry): boolean => {
+      const { root } = sites.around(entry.path);
+      // Frequent new images must not fill the disk with full copies. The last way back stays for longer.
+      const isEarlierCopy = !entry.isThin && kept.some((one) => isLaterEntry(one, entry));
+      return isEarlierCopy ? isGettingFull(root) : isNearlyFull(root);
+    };
+    const inTheWay = kept.filter((one) => one.isExpiring && !tried.has(one.id) && isInTheWay(one));
     const entry = firstToGiveUp(inTheWay, this.#host.orders().endangered);
     if (entry === undefined) return [];
     tried.add(entry.id);

@@ -21,7 +21,7 @@ import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { KeepStage } from '../../../src/protocol/agent/keeping.ts';
+import { keepErrorCharsMax, type KeepRequest, type KeepStage } from '../../../src/protocol/agent/keeping.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { whileWanted } from '../../deadline.ts';
 import { readWhole, writeWhole } from '../../files.ts';
@@ -58,10 +58,12 @@ type Waiter = Pick<Launch, 'isWanted' | 'onProgress'>;
 type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
 
 interface Options {
-  readonly removal: Pick<KeptRemoval, 'remove'>;
+  readonly removal: Pick<KeptRemoval, 'remove' | 'makeSpace'>;
   readonly records: Pick<Records, 'hasStarted'>;
   readonly images: Pick<Runtime, 'imageOf' | 'nextImageOf'>;
   readonly otherGroups: Pick<OtherGroups, 'keep'>;
+  /** Writes to the log of a replica. */
+  readonly note: (assignmentId: string, text: string) => void;
   readonly log: Log;
 }
 
@@ -117,10 +119,11 @@ export class RolloutKeeper implements VolumeExtension {
     });
   }
 
-  /** R6. For a replica outside of the group. If a manifest requires the data, only a replica of the group fails without it. */
-  async keepForOther(keep: RolloutKeep, stage: Stage, signal: AbortSignal): Promise<void> {
+  /** R6. For a replica outside of the group. Returns why that must not start, if so (R1). */
+  async keepForOther(keep: RolloutKeep, stage: Stage, signal: AbortSignal): Promise<string | undefined> {
     const waiter = { isWanted: () => !signal.aborted, onProgress: () => {} };
-    await this.#inTurn(keep.volumes, () => this.#keep(waiter, keep, stage));
+    const failed = await this.#inTurn(keep.volumes, () => this.#keep(waiter, keep, stage));
+    return failed?.message.slice(0, keepErrorCharsMax);
   }
 
   #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
@@ -152,26 +155,41 @@ export class RolloutKeeper implements VolumeExtension {
     const own = this.#inTurn(keep.volumes, () => this.#keep(launch, keep, stage));
     const failed = await launch.waitFor('a copy of its volumes from before the rollout', own);
     if (failed !== undefined || change === undefined) return failed;
-    if (ordered.hasOtherGroups === true) {
-      const request = { assignmentId: assigned.assignmentId, rollout, stage };
-      const isPulled = assigned.workload.container?.pull === 'always' && ordered.isNewImage !== true;
-      const isUnattended = isRestart || (isPulled && stage === 'final');
-      const isKept = await this.#options.otherGroups.keep(launch, request, { isUnattended }); // R6
-      if (!isKept && launch.isWanted())
-        this.#options.log(request, 'a pulled image starts without the other volumes of its app being kept');
-    }
+    const request = { assignmentId: assigned.assignmentId, rollout, stage };
+    const error =
+      ordered.hasOtherGroups === true ? await this.#keepOthers(launch, request, isRestart) : undefined;
+    if (error !== undefined) return failure('KEEP_FAILED', error);
     if (stage === 'final' && launch.isWanted()) this.#keptBefore.set(assigned.service, change);
+    return undefined;
+  }
+
+  /** R6. Returns why the start must fail, if so. An image that only `pull: always` has brought never fails (R5). */
+  async #keepOthers(launch: Launch, request: KeepRequest, isRestart: boolean): Promise<string | undefined> {
+    const { keep, workload } = launch.replica.assigned;
+    const isPulled = isRestart || (workload.container?.pull === 'always' && keep?.isNewImage !== true);
+    const isUrgent = request.stage === 'final' && (isPulled || workload.run !== undefined);
+    const outcome = await this.#options.otherGroups.keep(launch, request, { isUrgent });
+    if (outcome === 'kept' || !launch.isWanted()) return undefined;
+    if (outcome !== 'givenUp' && !isPulled) return outcome.error;
+    this.#options.note(
+      request.assignmentId,
+      'the new image starts, although the other volumes of its app could not be kept',
+    );
     return undefined;
   }
 
   /** Identifies the change of the image that this start brings, if any. */
   async #changeOf(assigned: Assigned, keep: RolloutKeep, isRestart: boolean): Promise<string | undefined> {
-    if (!isRestart && keep.isNewImage === true) return keep.rollout;
+    const { run, image, source } = assigned.workload;
+    // Each run of a job is a rollout of its own. One that the copy has made too late must not cost the next one its start, too.
+    const occasion =
+      run === undefined ? keep.rollout : JSON.stringify([keep.rollout.slice(0, 10), image, source]);
+    if (!isRestart && keep.isNewImage === true) return occasion;
     const { images } = this.#options;
     const last = images.imageOf?.(assigned) ?? keep.lastImage;
     const next = last && (await images.nextImageOf?.(assigned));
     if (last === undefined || next === undefined || isSameImage(last, next)) return undefined;
-    return JSON.stringify([keep.rollout, last.id, next.id]);
+    return JSON.stringify([occasion, last.id, next.id]);
   }
 
   /** The group may have grown since the replica was assigned. */
@@ -314,6 +332,7 @@ export class RolloutKeeper implements VolumeExtension {
       void this.#options.removal.remove(() => earlier);
     }
     for (const { uid } of [...local, ...onHolders]) this.#warnings.delete(uid);
+    void this.#options.removal.makeSpace();
   }
 
   /** Warns that no generation was kept, and fails the start only if a manifest requires one (R1). */

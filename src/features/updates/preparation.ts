@@ -70,7 +70,7 @@ export class Preparation {
   /** Begins the slow copies of large volumes, so that the stopped app waits only for the latest changes. */
   async #draft(): Promise<Failure | undefined> {
     const { view, agents } = this.#parts;
-    for (const { node, volumes: all } of view.level < 5 ? [] : groupsOfApp(view, this.#app)) {
+    for (const { node, volumes: all } of groupsOfApp(view, this.#app)) {
       const volumes = all.filter(isKept).map(({ metadata: { name, uid } }) => ({ name, uid }));
       if (volumes.length === 0 || !agentSupports(view.nodes.get(node), 'level5')) continue;
       const { error } = await this.#ask(node, (signal) =>

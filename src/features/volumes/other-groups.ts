@@ -5,6 +5,7 @@ import { appNamed, appNameOf, volumesOfApp } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment } from '../../model/objects.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isLive } from '../../model/services/replica.ts';
 import type { VolumeGroup } from '../../model/volumes/groups.ts';
 import type { RolloutKeep } from '../../model/volumes/keep-schema.ts';
@@ -33,18 +34,27 @@ export class OtherGroupKeeper {
   }
 
   /** Responds at once, and again when the data is kept. Never rejects. */
-  async onRequest(node: string, { assignmentId, rollout, stage }: KeepRequest): Promise<void> {
+  async onRequest(node: string, request: KeepRequest): Promise<void> {
+    const { assignmentId, stage } = request;
     const { view } = this.#facts;
     const replica = view.assignments.get(assignmentId);
-    if (replica?.spec.node !== node || replica.spec.keep?.hasOtherGroups !== true) return;
-    const respond = (isDone: boolean, unavailable: string[]): void =>
+    if (replica?.spec.node !== node || replica.spec.keep?.hasOtherGroups !== true || !isLive(replica)) return;
+    // A restart may pull another image. But each new time costs a copy, with which an untrusted node could fill the disks of others.
+    const mayRestart = replica.spec.workload.container?.pull === 'always' && mayEntrust(view, node);
+    const { rollout } = mayRestart ? request : replica.spec.keep;
+    const isAlone = !view
+      .assignmentsOfService(replica.spec.service)
+      .some((one) => one !== replica && isLive(one) && one.status.state === 'running');
+    const respond = (isDone: boolean, unavailable: string[], error?: string): void =>
       void this.#agents.send(node, {
         type: 'keep.progress',
         assignmentId,
-        rollout,
+        rollout: request.rollout,
         stage,
         isDone,
         unavailable,
+        isAlone,
+        error,
       });
     const orders = otherGroupsOf(replica, rollout, view);
     const unavailable = orders.filter(({ group }) => !this.#isAvailable(group));
@@ -58,7 +68,8 @@ export class OtherGroupKeeper {
       orders.map(({ group, keep }) => this.#agents.call(group.node, keepGroup, { keep, stage })),
     );
     this.#busy.delete(assignmentId);
-    if (!results.includes(undefined)) respond(true, []);
+    if (!results.includes(undefined))
+      respond(true, [], results.find((one) => one?.error !== undefined)?.error);
   }
 
   /** A volume whose node is down may return or fail over at any time, and the new image would then reach it first. */
@@ -89,8 +100,11 @@ function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): reado
       );
       if (kept.every(isCache)) return [];
       const volumes = kept.map(({ metadata: { name, uid } }) => ({ name, uid }));
-      const expiring: RolloutKeep = { volumes, rollout, since: rollout, edits: [], isExpiring: true };
-      return { group, keep: { ...(ownOrderOf(group, rollout, view) ?? expiring), isNewImage: true } };
+      // A `keepBeforeRollout` that a user has written applies. With this `since` and no edits, the order removes nothing.
+      const order: RolloutKeep = kept.some((one) => one.spec.keepBeforeRollout !== undefined)
+        ? { volumes, rollout, since: new Date(0).toISOString(), edits: [] }
+        : { volumes, rollout, since: rollout, edits: [], isExpiring: true };
+      return { group, keep: { ...(ownOrderOf(group, rollout, view) ?? order), isNewImage: true } };
     });
 }
 

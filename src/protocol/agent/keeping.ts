@@ -5,6 +5,8 @@ import { z } from 'zod';
 import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
 import { agentCall, agentMessage } from './declare.ts';
 
+export const keepErrorCharsMax = 1_000;
+
 /** `early`: the old replica still runs. `final`: the new one starts next. */
 const stageSchema = z.enum(['early', 'final']);
 
@@ -13,11 +15,20 @@ const requestShape = { assignmentId: z.string().max(128), rollout: z.iso.datetim
 /** The replica is about to run another image. Its agent repeats this until the data is kept. */
 export const keepRequest = agentMessage({ type: 'keep.request', capability: 'level5', body: requestShape });
 
-/** The response to each request. `unavailable`: the names of the volumes that cannot be read now. */
+/** Why data was not kept although a manifest requires it. */
+const errorSchema = z.string().max(keepErrorCharsMax).optional();
+
+/** The response to each request. `unavailable`: the names of the volumes that cannot be read now. `isAlone`: no other replica of its service runs. */
 export const keepProgress = agentMessage({
   type: 'keep.progress',
   capability: 'level5',
-  body: { ...requestShape, isDone: z.boolean(), unavailable: z.array(z.string()) },
+  body: {
+    ...requestShape,
+    isDone: z.boolean(),
+    unavailable: z.array(z.string()),
+    isAlone: z.boolean(),
+    error: errorSchema,
+  },
 });
 
 /** Keeps the data of one group for such a replica. A failure is a warning of the volumes. Doing it twice is harmless. */
@@ -26,7 +37,7 @@ export const keepGroup = agentCall({
   response: 'keep.ended',
   capability: 'level5',
   body: { keep: rolloutKeepSchema, stage: stageSchema },
-  result: {},
+  result: { error: errorSchema },
   timeoutMs: 24 * 3_600_000,
 });
 

@@ -64,10 +64,11 @@ function largeVolume() {
       onChange: () => {},
     },
     {
-      removal: { remove: async () => {} },
+      removal: { remove: async () => {}, makeSpace: async () => {} },
       records: { hasStarted: () => false },
       images: {},
-      otherGroups: { keep: async () => true },
+      otherGroups: { keep: async () => 'kept' },
+      note: () => {},
       log: () => {},
     },
   );

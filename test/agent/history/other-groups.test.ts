@@ -15,18 +15,19 @@ const launch = {
 test.each<[string, Partial<KeepProgress> | undefined, boolean, boolean]>([
   ['a new tag waits for a leader', undefined, false, true],
   ['a new tag waits for an unavailable volume', { unavailable: ['db'] }, false, true],
-  ['a pull waits for a long copy', {}, true, true],
-  ['a pull goes on without a leader', undefined, true, false],
-  ['a pull goes on without an unavailable volume', { unavailable: ['db'] }, true, false],
+  ['a new tag goes on if no old version runs', { unavailable: ['db'], isAlone: true }, false, false],
+  ['an urgent start waits for a long copy', {}, true, true],
+  ['an urgent start goes on without a leader', undefined, true, false],
+  ['an urgent start goes on without an unavailable volume', { unavailable: ['db'] }, true, false],
   ['the end of the early stage releases no start', { stage: 'early', isDone: true }, false, true],
-])('%s', async (_, response, isUnattended, waits) => {
+])('%s', async (_, response, isUrgent, waits) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const respond = (more: Partial<KeepProgress>): void =>
-    groups.onProgress({ ...request, isDone: false, unavailable: [], ...more });
+    groups.onProgress({ ...request, isDone: false, unavailable: [], isAlone: false, ...more });
   const groups = new OtherGroups(() => response && respond(response));
-  const kept = groups.keep(launch, request, { isUnattended });
+  const kept = groups.keep(launch, request, { isUrgent });
   await vi.advanceTimersByTimeAsync(600_000);
   respond({ isDone: true });
-  expect([await kept, vi.getTimerCount()]).toEqual([waits, 0]);
+  expect([await kept, vi.getTimerCount()]).toEqual([waits ? 'kept' : 'givenUp', 0]);
 });

@@ -89,6 +89,31 @@ test('a disk that is nearly full gives up only expiring data, with a warning', a
   ]);
 });
 
+test('on a disk that is getting full, only the latest full copy of a volume stays', async () => {
+  const layout = new VolumeLayout(temporaryDirectory());
+  const rollouts = ['01', '02', '03'].map((day) => `2026-01-${day}T00:00:00.000Z`);
+  for (const rollout of rollouts) {
+    const directory = layout.prepare('scratch', 'entry');
+    fs.mkdirSync(join(directory, 'data'), { recursive: true });
+    layout.keep(directory, { ...volume, reason: 'rollout', time: rollout, rollout, isExpiring: true });
+  }
+  const removal = new KeptRemoval(
+    { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+    () => {},
+  );
+  const limits = { ...copierLimits };
+  removal.close();
+  onTestFinished(() => void Object.assign(copierLimits, limits));
+  const leftWith = async (roomyBytes: number): Promise<unknown[]> => {
+    Object.assign(copierLimits, { roomyBytes, reserveBytes: 0, reserveShare: 4 });
+    await removal.makeSpace();
+    return layout.kept().map(({ rollout }) => rollout);
+  };
+  expect(await leftWith(0)).toHaveLength(3);
+  expect(await leftWith(Infinity)).toEqual([rollouts[2]]);
+  expect(givenUpWarnings(layout.pathOf('kept'))).toHaveLength(2);
+});
+
 test.each([undefined, 'hdd'])(
   'the week of a collapse on the disk %s is counted across restarts, and no jump of the clock shortens it',
   (disk) => {

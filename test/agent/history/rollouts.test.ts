@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Failure, Launch } from '../../../agent/replicas/step.ts';
+import type { Outcome } from '../../../agent/volumes/history/other-groups.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { RolloutKeeper } from '../../../agent/volumes/history/rollouts.ts';
 import { VolumeLayout } from '../../../agent/volumes/layout.ts';
@@ -36,6 +37,10 @@ class Rig {
   onCopy: (work: Work) => unknown = () => {};
   /** The stages at which the leader was asked for the other groups. */
   readonly requests: string[] = [];
+  outcome: Outcome = 'kept';
+  /** The lines for the log of the replica. */
+  readonly notes: string[] = [];
+  workload: object = { container: { pull: 'always' } };
   /** Whether a holder keeps the volume. */
   isOnHolder = false;
   keeper: RolloutKeeper;
@@ -72,13 +77,14 @@ class Rig {
     removal.close();
     const remove: KeptRemoval['remove'] = async (choose) => void this.#removals.push(removal.remove(choose));
     return new RolloutKeeper(host, {
-      removal: { remove },
+      removal: { remove, makeSpace: async () => {} },
       records: { hasStarted: () => this.images.last !== undefined },
       images: {
         imageOf: () => (this.images.last === undefined ? undefined : image(this.images.last)),
         nextImageOf: async () => image(this.images.next),
       },
-      otherGroups: { keep: async (_launch, { stage }) => this.requests.push(stage) > 0 },
+      otherGroups: { keep: async (_launch, { stage }) => (this.requests.push(stage), this.outcome) },
+      note: (_id, text) => this.notes.push(text),
       log: () => {},
     });
   }
@@ -88,7 +94,7 @@ class Rig {
     const assigned = {
       held: true,
       keep: { volumes: [volume], rollout: dateOf(day), since: dateOf(day - 1), ...this.keep },
-      workload: { container: { pull: 'always' } },
+      workload: this.workload,
     };
     const launch = {
       replica: { assigned },
@@ -204,6 +210,36 @@ test('no later agent has a holder replace the data from before the image of anot
   for (const keeper of [rig.keeper, rig.keeper, rig.newKeeper()])
     await keeper.keepForOther(keep, 'final', new AbortController().signal);
   expect(rig.copies).toBe(1);
+});
+
+test('a required keep of another group fails a new tag, and only warns after a pull', async () => {
+  const [owner, rig] = [new Rig(), new Rig()];
+  owner.rule = { keepBeforeRollout: 1, isKeepRequired: true };
+  owner.onCopy = () => Promise.reject(full);
+  const keep = { volumes: [volume], rollout: dateOf(2), since: dateOf(1) };
+  const error = (await owner.keeper.keepForOther(keep, 'final', new AbortController().signal)) ?? '';
+  expect(error).toContain('not enough space');
+  rig.outcome = { error };
+  rig.keep = { isNewImage: true, hasOtherGroups: true };
+  expect([await rig.run('step'), rig.notes]).toMatchObject([{ reason: 'KEEP_FAILED', message: error }, []]);
+  rig.keep = { edits: [], lastImage: image('v0'), hasOtherGroups: true };
+  expect([await rig.run('step', 3), rig.notes]).toEqual([
+    undefined,
+    [expect.stringContaining('not be kept')],
+  ]);
+});
+
+test('the runs of a job that miss their start share one copy', async () => {
+  const rig = new Rig();
+  const runAt = (minute: number, name: string): Promise<unknown> => {
+    rig.workload = { image: name, run: {} };
+    rig.keep = { rollout: `2026-01-02T00:0${minute}:00.000Z`, isExpiring: true, isNewImage: true };
+    return rig.run('step');
+  };
+  for (const minute of [1, 2, 3]) await runAt(minute, 'migrate:2');
+  expect(rig.copies).toBe(1);
+  await runAt(4, 'migrate:3');
+  expect(rig.copies).toBe(2);
 });
 
 test('by default a full disk causes a warning, and no second attempt during the downtime', async () => {
