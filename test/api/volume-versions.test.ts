@@ -72,6 +72,18 @@ test('the history shows the versions, and an unknown one is restored only withou
   expect(changesIn(world)).toEqual(['db']);
 });
 
+test.each([
+  [restoreApp, path],
+  ['post /api/volumes/{name}/restore', { name: 'data' }],
+])('%s without the version notes the services whose version differs', async (route, subject) => {
+  const { world, ask } = await updated({ db: mounting('data') });
+  await ask(route, '202', { path: subject, body: {} });
+  expect(world.row('data').status.operation?.otherVersion).toMatchObject({
+    entry: '22222222',
+    services: [{ name: 'db' }],
+  });
+});
+
 test('one volume does not take its version to the present data of its group', async () => {
   const { world, ask } = await updated({ db: mounting('data', 'files') });
   await ask('post /api/volumes/{name}/restore', '409 CONFLICT', { body: { withVersion: true } });

@@ -14,6 +14,7 @@ import type { RecordedMember, VersionRecord } from '../../src/model/volumes/vers
 import { membersAfterStart, parseRecord, recordTextOf, summaryOf } from '../../src/model/volumes/versions.ts';
 import { redact } from '../../src/server/api/resources/visible.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
+import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import { asDeveloper, secure } from '../state/roles.ts';
 import type { Members } from './app-world.ts';
 import { secret } from './backup-world.ts';
@@ -308,4 +309,44 @@ test('a member keeps its recorded version until its new one has started', async 
     'web:2',
     'web:1',
   ]);
+});
+
+/** `db` crashes on the data of version 1, which was restored without that version. */
+async function crashingOnRestored(entry?: string): Promise<{ world: OperationWorld; record: VersionRecord }> {
+  const { world, record } = await updated();
+  const sources = { data: { kind: 'kept', volume: 'data', id: 'entry' } } as const;
+  const otherVersion = { services: ['db'], ...(entry !== undefined && { entry }) };
+  world.begin({ operation: 'restore', name: 'data', to: 'n1', sources, otherVersion });
+  world.crashes = () => true;
+  await world.complete();
+  await world.complete();
+  return { world, record };
+}
+
+function nextStep({ lab }: OperationWorld, name: string, laterMs = 0): string | undefined {
+  const { state } = lab;
+  return diagnose(lab.service(name), {
+    services: [...state.services.values()],
+    jobs: [],
+    nodes: [...state.nodes.values()],
+    assignments: [...state.assignments.values()],
+    volumes: [...state.table('volume').values()],
+    events: [],
+    wallMs: lab.time + laterMs,
+  }).next;
+}
+
+test('a failure on the data of another version names the restore with that version, for a week', async () => {
+  const { world, record } = await crashingOnRestored('entry');
+  expect(nextStep(world, 'db')).toContain('`orion volume restore app/shop --at entry --with-version`');
+  expect(nextStep(world, 'db', 8 * 24 * 3_600_000)).toBeUndefined();
+  expect(world.run(restoring(world, record))).toEqual({ kind: 'done' });
+  await world.complete();
+  await world.complete();
+  expect([world.volume().epoch, world.volume().otherVersion]).toEqual([3, undefined]);
+});
+
+test('a failure on a restored copy of another version names the history, since the copy does not last', async () => {
+  const { world } = await crashingOnRestored();
+  expect(nextStep(world, 'db')).toContain('`orion volume history app/shop`');
 });

@@ -27,7 +27,7 @@ import {
   withoutSource,
 } from './history.ts';
 import { beginOperation } from './operation-routes.ts';
-import { versionToRestore, withVersions } from './versions/entries.ts';
+import { versionLeftOut, versionToRestore, withVersions } from './versions/entries.ts';
 
 type Groups = readonly (readonly Volume[])[];
 
@@ -129,7 +129,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
       ...(emptied.length > 0 && { emptied }),
       ...originOfEntries(view, restored),
-      ...version,
+      ...(version || versionLeftOut(view, lead)),
     });
     const work = namesOf(volumes).map((volume) => ({ volume, id }));
     return sendJson(reply, 202, { work, skipped: moment.lacks, moment });

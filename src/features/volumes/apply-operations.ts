@@ -40,6 +40,7 @@ import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { switchToVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
+import { planOtherVersion, withOtherVersion } from './apply-other-version.ts';
 import { withRoleOf } from './apply-protection.ts';
 import { withResult } from './apply-tasks.ts';
 import {
@@ -98,6 +99,8 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   );
   const result = begin(overlay, intent, { id, ...outage }, sources);
   planVersionChanges(overlay, name, changes);
+  if (overlay.level >= 5 && command.operation === 'restore' && command.otherVersion !== undefined)
+    planOtherVersion(overlay, id, command.otherVersion);
   return result;
 }
 
@@ -286,7 +289,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
         return stale(`volume "${name}" has no final copy`);
       origin = { kind: 'copy', generation };
     }
-    commitEpoch(overlay, volume, { node: to, origin });
+    commitEpoch(overlay, withOtherVersion(volume), { node: to, origin });
     const where = kind === 'move' ? `from ${volume.status.node} to ${to}` : `on ${to}`;
     report(overlay, volume, {
       type: 'Normal',

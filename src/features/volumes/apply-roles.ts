@@ -32,6 +32,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     to: 'developer',
     isOwnerOutdated: 'developer',
     isOfEarlier: 'developer',
+    otherVersion: 'developer',
     version: (command, privileges) =>
       'version' in command ? reasonForVersion(command.version ?? [], privileges) : undefined,
     emptied: (command, privileges) =>

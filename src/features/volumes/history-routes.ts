@@ -32,7 +32,7 @@ import {
 } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
-import { versionToRestore, withVersions } from './versions/entries.ts';
+import { versionLeftOut, versionToRestore, withVersions } from './versions/entries.ts';
 
 export interface HistoryParts {
   readonly states: VolumeStates;
@@ -129,7 +129,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       sources: { [name]: entry.source },
       ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
       ...originOfEntries(view, [{ volume, entry }]),
-      ...version,
+      ...(version || (as === undefined && versionLeftOut(view, shown))),
     });
     return sendJson(reply, 202, { id, volume: name, entry: withoutSource(shown) });
   }),

@@ -16,6 +16,12 @@ export const moveBodySchema = z.strictObject({
     ),
 });
 
+/** The services that keep their version although the restored data is of another, and the id that restores it again. */
+export interface OtherVersionRequest {
+  readonly services: readonly string[];
+  readonly entry?: string;
+}
+
 export type OperationRequest = {
   readonly name: string;
   readonly to: string;
@@ -31,6 +37,8 @@ export type OperationRequest = {
       readonly isOfEarlier?: true;
       /** Level 5. The services and jobs that get the version of the data. */
       readonly version?: readonly VersionChange[];
+      /** Level 5. Instead of `version`. */
+      readonly otherVersion?: OtherVersionRequest;
     }
 );
 

@@ -130,6 +130,23 @@ const dataSourceSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
+/** A restore that leaves services with another version than that of the restored data. */
+const otherVersionSchema = z.strictObject({
+  time: time.describe('When the restore began.'),
+  entry: z
+    .string()
+    .optional()
+    .describe('The id of the data in the history. Absent: it was a copy, which the next one replaces.'),
+  services: z
+    .array(
+      z.strictObject({
+        name: z.string().describe('Its name.'),
+        image: z.string().optional().describe('The id of the image that it had then.'),
+      }),
+    )
+    .describe('The services whose version differed from that of the data.'),
+});
+
 /** All volumes of a group have the same id, kind, node and step. It ends with the commit of a new epoch, or changes nothing. */
 export const operationSchema = z.strictObject({
   id: z.string().describe('Its id.'),
@@ -171,6 +188,9 @@ export const operationSchema = z.strictObject({
     })
     .optional()
     .describe('On one volume of a restore that also restores the version of the data.'),
+  otherVersion: otherVersionSchema
+    .optional()
+    .describe('Of a restore of the data of another version, without that version.'),
 });
 
 const taskKindSchema = z.enum(['copy', 'verify', 'backup', 'test']);
@@ -331,6 +351,9 @@ export const storedStatusShape = {
     .describe(
       'After a restore of the cluster: the id of the cluster that has compared the version of its data with its services.',
     ),
+  otherVersion: otherVersionSchema
+    .optional()
+    .describe('Its last restore has brought the data of another version, without that version.'),
   operation: operationSchema.optional().describe('The move, restore or import in progress.'),
   tasks: z.array(taskSchema).optional().describe('Requested work, at most one task of each kind.'),
   results: z.array(resultSchema).optional().describe('How the last task or operation of each kind ended.'),

@@ -25,6 +25,7 @@ import { withLocalTimes } from '../time.ts';
 import { failureLine, failureOf, parseFailure } from './failure.ts';
 import { holdTextWithDeadline } from './hold-text.ts';
 import { stepAfter, stepAfterUpdate, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
+import { stepAfterRestore } from './restore-step.ts';
 import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
 import { type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
@@ -77,8 +78,18 @@ export const diagnose = (object: Service | Assignment, objects: WhyObjects): Dia
   object.kind === 'Service' ? diagnoseService(object, objects) : diagnoseReplica(object, objects);
 
 function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
-  const diagnosis = withFallback(fromService(service, objects), service, objects);
+  const own = withRestoreStep(fromService(service, objects), service, objects);
+  const diagnosis = withFallback(own, service, objects);
   return diagnosis.state === 'stopped' ? diagnosis : withVolumeStep(diagnosis, service, objects);
+}
+
+const failingStates: ReadonlySet<State> = new Set(['crashing', 'failed', 'unready']);
+
+function withRestoreStep(diagnosis: Diagnosis, service: Service, objects: WhyObjects): Diagnosis {
+  const step = failingStates.has(diagnosis.state) ? stepAfterRestore(service, objects) : undefined;
+  return step === undefined
+    ? diagnosis
+    : { ...diagnosis, next: [readable(step), diagnosis.next ?? []].flat().join(' ') };
 }
 
 function withFallback(diagnosis: Diagnosis, service: Service, { assignments }: WhyObjects): Diagnosis {

@@ -95,4 +95,10 @@ export const lifeMutations: readonly Mutation[] = [
     file: 'src/model/services/replaced-images.ts',
     edits: [{ find: ' || updatedVia.includes(name)', replace: '' }],
   },
+  {
+    name: 'why names no command after a restore of the data of a later version',
+    source,
+    file: 'src/views/explain/diagnosis.ts',
+    edits: [{ find: 'failingStates.has(diagnosis.state)', replace: 'false' }],
+  },
 ];

@@ -10,8 +10,10 @@ import {
   serviceNameOfMember,
   volumesOfApp,
 } from '../../../model/apps.ts';
+import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
+import type { OtherVersionRequest } from '../../../model/volumes/operation-commands.ts';
 import { usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
 import { isExpendable } from '../../../model/volumes/policy.ts';
 import {
@@ -69,6 +71,18 @@ export async function withVersions(
     const summary = entry.summary ?? summaries.get(entry.versionId ?? '');
     return summary === undefined ? entry : { ...entry, version: compare(summary) };
   });
+}
+
+/** The field of a restore that leaves the version as it is, if that of `entry` differs. `entry` is from {@link withVersions}. */
+export function versionLeftOut(
+  { level }: View,
+  { id, kind, version }: Pick<Restorable, 'id' | 'kind' | 'version'>,
+): { readonly otherVersion?: OtherVersionRequest } {
+  const services = (version?.differences ?? [])
+    .filter(({ name, stays }) => stays !== true && jobNameOf(name) === undefined)
+    .map(({ name }) => name);
+  if (level < 5 || services.length === 0) return {};
+  return { otherVersion: { services, ...(kind !== 'copy' && { entry: id }) } };
 }
 
 interface Restored {
