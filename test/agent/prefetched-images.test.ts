@@ -20,10 +20,10 @@ const unanswered = { message: 'no such host' };
 const notServed = { message: 'there is no such image', isNotServed: true };
 
 /** A node whose images are named by the year in which they were built. */
-function nodeWith(stored: Map<string, string>, digests: readonly string[] = []) {
+function nodeWith(stored: Map<string, string>, digests: readonly string[] = [], isPodman = false) {
   const pulled = { hasTagged: () => false };
   const images = new Images(
-    { isPodman: async () => false } as never,
+    { isPodman: async () => isPodman, ask: async () => ({}) } as never,
     {} as never,
     pulled as never,
     {} as never,
@@ -86,8 +86,6 @@ test('with data, only a build of its own replaces a pinned image that no registr
   pull.mockResolvedValue(notServed);
   expect(await start('a', { workload: withData.workload, pin: removed })).toBe('2019');
   expect(await start('b', { ...withData, pin: removed })).toEqual(waits);
-  const neverPulls = { ...workload, container: { pull: 'never' } } as const;
-  expect(await start('c', { ...withData, pin: removed, workload: neverPulls })).toBe('2019');
   expect(await start('d', { ...withData, pin: built })).toBe('2019');
 
   // A user has built an image under the name of one that the registry serves.
@@ -99,6 +97,26 @@ test('with data, only a build of its own replaces a pinned image that no registr
   stored.clear();
   pull.mockImplementation(async () => void stored.set('2020', '2020'));
   expect(await start('g', { ...withData, pin: built })).toBe('2020');
+});
+
+test.for<[string, boolean, string[], boolean]>([
+  ['a build without digests', false, [], false],
+  ['a build in the store of containerd', false, ['0'], false],
+  ['a build of Podman', true, ['1'], false],
+  ['an image that Docker has pulled', false, ['1'], true],
+  ['an image that Podman has pulled', true, ['1', '2'], true],
+])('with data and `pull: never`, a node that lacks %s', async ([, isPodman, hashes, waits]) => {
+  const hashOf = (digit: string): string => `sha256:${digit.repeat(64)}`;
+  const { pull, start } = nodeWith(new Map([['dns:1', '2019']]), [], isPodman);
+  const fields = {
+    workload: { ...workload, container: { pull: 'never' } },
+    pin: { id: hashOf('0'), digests: hashes.map((digit) => `docker.io/library/dns@${hashOf(digit)}`) },
+  } as const;
+  expect(await start('a', fields)).toBe('2019');
+  expect(await start('b', { ...fields, needsExactImage: true })).toMatch(
+    waits ? /^this node does not have/ : /^2019$/,
+  );
+  expect(pull).not.toHaveBeenCalled();
 });
 
 test('a prefetch without an engine is inconclusive', async () => {

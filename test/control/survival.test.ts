@@ -161,6 +161,22 @@ test('an image that no registry has must be on the other node', async () => {
   expect(survivalLine(shopWith())).toContain(`orion image push ${image}`);
 });
 
+test('with data and `pull: never`, the other node must have the same image of a registry', async () => {
+  const [image, digest] = ['app:latest', 'app@sha256:1'];
+  const services = { db: { ...db, image, container: { pull: 'never' } } };
+  const world = await worldWith({ services, volumes: [automatic] });
+  world.lab.raiseLevel(5);
+  const id = world.rows('db')[0]?.metadata.name ?? '';
+  world.run(world.lab.reporting(id, 'running', { image: { id: 'id', digests: [digest] } }));
+  async function verdictWith(...stored: string[]): Promise<string> {
+    const find = imageFinder(world.lab.state, async (_node, sought) => ({
+      images: sought.filter((name) => stored.includes(name)),
+    }));
+    return summaryOf(shopIn(world, await find()));
+  }
+  expect([await verdictWith(image), await verdictWith(image, digest)]).toEqual(['no: no-node', 'yes:']);
+});
+
 test('nodes are asked once, and only for the images of the app; an image beyond the limit is unknown', async () => {
   const image = 'localhost/shop:1';
   const world = await worldWith({ services: { db: { ...db, image } }, volumes: [automatic] });

@@ -5,6 +5,7 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
+import { stepAfterUpdate } from '../../src/views/explain/next-step.ts';
 import { applyingApp, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { UpdateWorld, versionOf } from './update-world.ts';
@@ -96,6 +97,31 @@ test('the hint of a failed update still goes back after an edit', async () => {
   world.run({ kind: 'update.undo', id: 'undo', name: 'shop', revision: Number(revision) });
   expect([await world.finish(), world.versions(), world.schema]).toEqual(['undone', [1], 1]);
 });
+
+test.for(['web', 'db'])(
+  'a failed restart of %s does not offer the undo of an update that was fixed',
+  async (name) => {
+    const published = { ports: [{ ...sql, publish: 5432 }] };
+    const world = await prepared(await UpdateWorld.running(shop(published)));
+    world.start();
+    await world.finish();
+    world.run({ kind: 'service.restart', name: 'db' });
+    await world.pass(10);
+    world.nodeFault = () => undefined;
+    world.run(applyingApp(shop(published, { env: { FIXED: 'yes' } })));
+    expect(world.update().result?.outcome).toBe('failed');
+    await world.pass(15);
+    expect(world.versions()).toEqual([2]);
+
+    world.nodeFault = ({ spec }) =>
+      spec.service === name ? { reason: 'CRASH_LOOP', message: 'no space' } : undefined;
+    world.run({ kind: 'service.restart', name });
+    await world.pass(10);
+    const service = world.lab.service(name);
+    const { state, undoWithData } = rolloutOf(service, []);
+    expect([state, undoWithData, stepAfterUpdate(service)]).toEqual(['failed', undefined, undefined]);
+  },
+);
 
 test('a pull that fails after an earlier update, and a restart after a failed update, offer the undo with data', async () => {
   const published = { ports: [{ ...sql, publish: 5432 }] };

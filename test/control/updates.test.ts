@@ -3,9 +3,12 @@
 import { describe, expect, test } from 'vitest';
 import { findUpdates } from '../../src/features/alerts/find-updates.ts';
 import type { Facts } from '../../src/features/alerts/finding.ts';
+import { repositoryBodySchema } from '../../src/features/git/schema.ts';
+import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { listUpdates } from '../../src/model/services/updates.ts';
-import { applyingApp, type Members } from './app-world.ts';
+import { applyingApp, appText, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 import { ableAgent, synchronous } from './mirror-world.ts';
@@ -397,6 +400,32 @@ test.each(tagsAndLevels)(
   },
 );
 
+test('the deployment of a commit notes that an update overrides its tag', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.start(2, { tag: '2', skipsTrial: true });
+  expect(await world.finish()).toBe('updated');
+  const spec = repositoryBodySchema.parse({ url: '/srv/git/shop' });
+  expect(world.run({ kind: 'repository.put', name: 'shop', spec })).not.toHaveProperty('code');
+  const repository = () => present(world.lab.state.table('repository').get('shop'), 'it is followed');
+  const { uid, generation } = repository().metadata;
+  const commit = { id: 'a'.repeat(40), author: 'Ada', message: 'Go back' };
+  const manifests = parseManifests(appText(shop()), 'json');
+  const result = world.run({
+    kind: 'deployment.start',
+    fence: world.lab.fence,
+    name: 'shop',
+    uid,
+    generation,
+    target: { branch: 'main', owner: 'shop', commit },
+    content: { manifests, secrets: [], settings: [], notes: ['another note'] },
+  });
+  expect(result).toMatchObject({ kind: 'applied' });
+  expect(repository().status.deployments[0]?.notes).toEqual([
+    expect.stringContaining('"web" runs web:2, with which an update has replaced web:1'),
+    'another note',
+  ]);
+});
+
 describe('after several updates', () => {
   const naming = (tag: string): CommandBody => applyingApp(shop({ image: `web:${tag}`, env: { A: tag } }));
   const deleteApp: CommandBody = { kind: 'app.delete', name: 'shop' };
@@ -408,6 +437,7 @@ describe('after several updates', () => {
       world.start(version, { tag: String(version), skipsTrial: true });
       expect(await world.finish()).toBe('updated');
     }
+    crashes(world, ({ spec }) => spec.workload.image === 'web:4');
     for (const command of commands) {
       world.schema = 1; // This world's nodes find version 1 under every tag.
       expect(world.run(command)).not.toHaveProperty('code');
@@ -421,11 +451,34 @@ describe('after several updates', () => {
   test.for<[string, CommandBody[]]>([
     ['a tag from the middle', [naming('2')]],
     ['that tag after a deletion', [deleteApp, naming('1'), deleteApp, naming('2')]],
-    ['its first tag after another one', [naming('4'), naming('1')]],
-    ['its first tag after another one and a deletion', [naming('4'), deleteApp, naming('1')]],
+    ['its first tag after one that has failed', [naming('4'), naming('1')]],
+    ['its first tag after one that has failed and a deletion', [naming('4'), deleteApp, naming('1')]],
   ])('a file with %s keeps the updated image', async ([, commands]) => {
     expect(await imageAfter(...commands)).toBe('web:3');
   });
+
+  test.for<[string, CommandBody[], boolean]>([
+    ['1', [], true],
+    ['2', [], true],
+    ['1', [deleteApp], false],
+  ])(
+    'the updated tag %s is pulled again once another image has run well (%#)',
+    async ([tag, between, hasFallback]) => {
+      const world = await UpdateWorld.running(shop());
+      world.start(2, { tag });
+      expect(await world.finish()).toBe('updated');
+      for (const command of [naming('4'), ...between, naming('1')]) {
+        world.schema = 1; // This world's nodes find version 1 under every tag.
+        expect(world.run(command)).not.toHaveProperty('code');
+        await world.pass(15);
+      }
+      const { workload, pin, pullsImage, fallbackImage } = world.running('web')[0]?.spec ?? {};
+      expect([workload?.image, pin, pullsImage]).toEqual([`web:${tag}`, undefined, true]);
+      expect(fallbackImage?.digests).toEqual(
+        hasFallback ? [expect.stringContaining(digestOf(2))] : undefined,
+      );
+    },
+  );
 
   test.for<[string, CommandBody[]]>([
     ['it has named the updated image', [naming('3')]],

@@ -9,6 +9,7 @@ import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
+import { registryDigestsOf } from '../../../src/model/services/same-image.ts';
 import { engineNameOf, type StoredImage } from '../../../src/model/services/stored-image.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import {
@@ -264,10 +265,16 @@ export class Images {
   ): Promise<boolean> {
     const { workload, needsExactImage } = replica.assigned;
     if (pin.hasRunHere === true) return false;
-    if (workload.container?.pull === 'never') return true;
+    if (workload.container?.pull === 'never')
+      return needsExactImage !== true || !(await this.#wasPulled(pin));
     return needsExactImage === true
       ? failures.length === 0 && this.#isLocalBuild(replica, failures)
       : failures.length === 0 || this.#isLocalBuild(replica, failures);
+  }
+
+  /** Whether its digests show that `image` is no local build, without asking a registry. Podman lists one digest for a build. */
+  async #wasPulled(image: ImageId): Promise<boolean> {
+    return registryDigestsOf(image).length > ((await this.#engine.isPodman()) ? 1 : 0);
   }
 
   /**

@@ -1,10 +1,12 @@
 // Applies a commit, and records how its deployment ends (G1, G5 of schema.ts).
 
 import { present } from '../../lib/assert.ts';
-import type { ApplyResult, CommitContent, ObjectChange } from '../../model/command.ts';
+import type { ApplyResult, CommitContent, Manifest, ObjectChange } from '../../model/command.ts';
 import { obstacleInHolds } from '../../model/holds/admission.ts';
 import { scopeOfAppNamed } from '../../model/holds/scope.ts';
 import { ownedManifest } from '../../model/manifest/owned.ts';
+import { overriddenImageText } from '../../model/services/replaced-images.ts';
+import { versionLevel } from '../../model/services/same-image.ts';
 import { secretBytesOf } from '../../protocol/api/secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { Import } from '../../server/state/apply/kept-values.ts';
@@ -24,7 +26,7 @@ import {
 import { refusedPreview } from './apply-preview.ts';
 import { gitLimits } from './limits.ts';
 import type { Deployment, Report, Repository } from './schema.ts';
-import { deploymentOf, reportsStatuses, resultOf, wasTried } from './state/deployments.ts';
+import { boundedMessage, deploymentOf, reportsStatuses, resultOf, wasTried } from './state/deployments.ts';
 
 export function startDeployment(
   overlay: Overlay,
@@ -42,7 +44,7 @@ export function startDeployment(
     putValues(overlay, { owner, manifests }, content) ??
     (preview ? refusedPreview(overlay, owner, manifests) : undefined);
   if (refusal !== undefined) return refusal;
-  const { candidates = [], fileKeys = [], notes, files } = content;
+  const { candidates = [], fileKeys = [], files } = content;
   const prune = preview || repository.spec.prune;
   const result = applyManifests(
     overlay,
@@ -52,6 +54,7 @@ export function startDeployment(
   if (result.kind !== 'applied') return result;
   if (deploymentOf(repository, owner)?.retry === true) restartFailed(overlay, result.changes);
   if (preview) markPreview(overlay, repository, target);
+  const notes = notesOf(overlay, manifests, content);
   record(overlay, repository, {
     ...target,
     state: 'deploying',
@@ -61,6 +64,21 @@ export function startDeployment(
     ...(files && { files: [...files] }),
   });
   return result;
+}
+
+/** From level 5 on, they begin with the images in `manifests` that an update overrides. */
+function notesOf(
+  overlay: Overlay,
+  manifests: readonly Manifest[],
+  { notes }: CommitContent,
+): readonly string[] {
+  if (overlay.level < versionLevel) return notes;
+  const overridden = manifests
+    .flatMap(({ services }) => services)
+    .flatMap((written) => overriddenImageText(written, overlay.revisionsOf(written.name).at(-1)) ?? []);
+  return boundedMessage([...overridden, ...notes].join('\n'))
+    .split('\n')
+    .filter((line) => line !== '');
 }
 
 /** Returns the first refusal. */

@@ -13,6 +13,7 @@ import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { planUndo } from '../app-actions/state/undo-plan.ts';
 import { noteEdits } from './apply-edits.ts';
+import { forgetFailedUpdates } from './apply-recovery.ts';
 import { changeRun, putUpdate } from './apply-run.ts';
 import { advance, fail, refusedReturn, stopApp } from './apply-steps.ts';
 import type { UpdateCommand } from './schema.ts';
@@ -33,6 +34,7 @@ export const updateState = {
   afterCommand: (overlay) => {
     noteEdits(overlay);
     recordServing(overlay);
+    forgetFailedUpdates(overlay);
   },
 } satisfies FeatureState<UpdateCommand>;
 

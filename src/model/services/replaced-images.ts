@@ -1,7 +1,9 @@
 // The image names that updates have replaced. A manifest that names one of them stands for the updated image. Loads without zod.
 
+import type { ManifestService } from '../command.ts';
 import type { RevisionRow } from '../records.ts';
-import { originOf } from './revert.ts';
+import { isGood, originOf } from './revert.ts';
+import { changesImage } from './same-image.ts';
 
 /** The length of `updatedVia`. The name in the manifest is remembered apart from it, however many updates follow. */
 export const updatedViaMax = 16;
@@ -13,6 +15,16 @@ export interface ReplacedImages {
 
 export const hasReplaced = ({ updatedFrom, updatedVia = [] }: ReplacedImages, name: string): boolean =>
   name === updatedFrom || updatedVia.includes(name);
+
+/** The warning if a service runs another image than its manifest names. `row`: its revision after the apply. */
+export function overriddenImageText(
+  { name, spec: { image } }: ManifestService,
+  row: RevisionRow | undefined,
+): string | undefined {
+  if (image === undefined || row === undefined || row.spec.image === image || !hasReplaced(row, image))
+    return undefined;
+  return `service "${name}" runs ${row.spec.image}, with which an update has replaced ${image}: to run the earlier image, undo the update or name its digest`;
+}
 
 /** Only these fields of `source`, without undefined ones. */
 export const replacedImagesOf = ({ updatedFrom, updatedVia }: ReplacedImages = {}): Pick<
@@ -29,6 +41,12 @@ export function afterUpdate(row: ReplacedImages | undefined, name: string): Repl
   const names = [...new Set([...updatedVia, name])].filter((one) => one !== updatedFrom);
   return { updatedFrom, updatedVia: names.length === 0 ? undefined : names.slice(-updatedViaMax) };
 }
+
+/** Whether another image has run well since `row`. Its pin may then be older than the data, and so may the tag on a node. */
+export const isOutlived = (row: RevisionRow, rows: readonly RevisionRow[]): boolean =>
+  rows.some(
+    (one) => one.revision > row.revision && isGood(one) && one.image !== undefined && changesImage(row, one),
+  );
 
 /**
  * The last revision with an updated image, even if the manifest has named other tags since. It does not count once a user has gone back,

@@ -20,6 +20,13 @@ const hashesOf = ({ id, digests, nodes = {} }: Known): readonly string[] => [
   ...digests.map((digest) => digest.replace(/^.*@/, '')),
 ];
 
+/**
+ * The digests that suggest that an image has come from a registry. The image store of containerd lists the id as a digest, also for
+ * a local build.
+ */
+export const registryDigestsOf = ({ id, digests }: ImageId): readonly string[] =>
+  digests.filter((digest) => !digest.endsWith(`@${id}`));
+
 /** Whether `row` runs another image than the earlier revision `before`. Also true while its image is unknown. False for a process. */
 export function changesImage(before: RevisionRow, row: RevisionRow): boolean {
   if (row.spec.runtime !== 'container') return false;

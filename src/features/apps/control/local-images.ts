@@ -3,8 +3,11 @@
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
+import { registryDigestsOf } from '../../../model/services/same-image.ts';
 import { soughtImagesMax } from '../../../protocol/agent/images.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
+import { exactImageFor } from '../../../server/state/later-images.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { pending } from './hints.ts';
@@ -24,6 +27,21 @@ function localImageOf(member: Service, view: View): string | undefined {
   return isLocal ? image : undefined;
 }
 
+/** The id and digests of the pinned image of `member`, if it never pulls, and its data may let no other image run in place of that. */
+function exactNamesOf(member: Service, view: View): readonly string[] {
+  const pin = pinOf(member, view);
+  if (pin === undefined || member.spec.container?.pull !== 'never') return [];
+  const digests = registryDigestsOf(pin);
+  const isExact = digests.length > 0 && exactImageFor(member, rowsOf(view)).needsExactImage === true;
+  return isExact ? [pin.id, ...digests] : [];
+}
+
+/** The names under which the nodes are asked for the image of `member`. */
+function soughtNamesOf(member: Service, view: View): readonly string[] {
+  const image = localImageOf(member, view);
+  return image === undefined ? [] : [image, ...exactNamesOf(member, view)];
+}
+
 /** The local images of all apps, or of the units of `app`. */
 function localImagesIn(view: View, app: string | undefined): readonly string[] {
   const all = membersIn(view);
@@ -31,7 +49,7 @@ function localImagesIn(view: View, app: string | undefined): readonly string[] {
     app === undefined
       ? all
       : all.flatMap((one) => (appOfMember(one) === app ? unitOf(one, view).members : []));
-  return [...new Set(members.flatMap((member) => localImageOf(member, view) ?? []))];
+  return [...new Set(members.flatMap((member) => soughtNamesOf(member, view)))];
 }
 
 export type ImageFinder = (app?: string) => Promise<Pick<SurvivalFacts, 'images' | 'unaskedImages'>>;
@@ -70,15 +88,22 @@ export function imageObstacle(member: Service, node: string, facts: SurvivalFact
   const { view, images } = facts;
   const image = localImageOf(member, view);
   if (image === undefined) return undefined;
-  const isUnasked = facts.unaskedImages?.has(image) === true;
+  const hasRunThere = pinOf(member, view)?.nodes[node] !== undefined;
+  const mustBeExact = !hasRunThere && agentSupports(view.nodes.get(node), 'level5');
+  const exactNames = mustBeExact ? exactNamesOf(member, view) : [];
+  const names = exactNames.length === 0 ? [image] : exactNames;
+  const isUnasked = names.some((name) => facts.unaskedImages?.has(name));
   const found = isUnasked ? undefined : images.get(node);
-  if (found?.has(image) ?? pinOf(member, view)?.nodes[node] !== undefined) return undefined;
+  if (found === undefined ? hasRunThere : names.some((name) => found.has(name))) return undefined;
   if (isUnasked) return pending(`only \`orion get app ${appOfMember(member)}\` looks for the image ${image}`);
   if (!images.has(node) && agentSupports(view.nodes.get(node), 'level4'))
     return pending(`${node} has not reported its images yet`);
   return {
     kind: 'no-node',
-    message: `the image ${image} is in no registry, and not on ${node}`,
+    message:
+      exactNames.length === 0
+        ? `the image ${image} is in no registry, and not on ${node}`
+        : `${node} does not have ${exactNames.at(-1)}, and container.pull is never`,
     hint: `run \`orion image push ${image}\` on a machine that has it, then \`orion restart ${member.metadata.name} --pull\``,
   };
 }

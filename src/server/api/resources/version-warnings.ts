@@ -1,9 +1,9 @@
 // Warns when a manifest that was applied does not decide what runs, because of an update, an undo or a restore.
 
-import type { Manifest, ManifestService } from '../../../model/command.ts';
+import type { Manifest } from '../../../model/command.ts';
 import { holdOfService, holdOfVolume } from '../../../model/holds/hold.ts';
 import type { Service } from '../../../model/objects.ts';
-import { hasReplaced } from '../../../model/services/replaced-images.ts';
+import { overriddenImageText } from '../../../model/services/replaced-images.ts';
 import { versionChangesOf } from '../../../model/volumes/version-changes.ts';
 import type { View } from '../../state/view.ts';
 
@@ -13,16 +13,13 @@ export function versionWarnings(view: View, manifests: readonly Manifest[]): rea
     .flatMap(({ services }) => services)
     .flatMap((written) => {
       const service = view.services.get(written.name);
-      return service === undefined ? [] : (pendingReturn(view, service) ?? keptUpdate(view, written) ?? []);
+      return service === undefined
+        ? []
+        : (pendingReturn(view, service) ??
+            overriddenImageText(written, view.revisionsOf(written.name).at(-1)) ??
+            []);
     });
   return [...new Set(warnings)];
-}
-
-function keptUpdate(view: View, { name, spec: { image } }: ManifestService): string | undefined {
-  const row = view.revisionsOf(name).at(-1);
-  if (image === undefined || row === undefined || row.spec.image === image || !hasReplaced(row, image))
-    return undefined;
-  return `service "${name}" keeps ${row.spec.image}, with which an update has replaced ${image}: to run the earlier image, undo the update or name its digest`;
 }
 
 /** An undo keeps only the fields that an apply has changed, and a restore of the version goes on only if it has changed none. */

@@ -10,6 +10,7 @@ import type { Assignment, Service, ServiceSpec } from '../../../model/objects.ts
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
 import { hasImageOn, prefetchedLevel } from '../../../model/services/prefetched.ts';
+import { lastUpdatedRow } from '../../../model/services/replaced-images.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
@@ -113,10 +114,12 @@ const fallbackTo = (image: ImageId | undefined): Pick<Assignment['spec'], 'fallb
 /** If the pull of `row` fails, the service keeps its image. The tag on its node may be an earlier one. */
 function imageBeforePull(overlay: Overlay, row: RevisionRow): ImageId | undefined {
   if (overlay.level < versionLevel || (row.pullsImage !== true && !pullsAlways(row))) return undefined;
+  const rows = overlay.revisionsOf(row.service);
+  const updated = lastUpdatedRow(rows.filter((one) => one.image !== undefined));
   const { image } =
-    sinceLastGood(overlay.revisionsOf(row.service)).findLast(
-      (one) => one.image !== undefined && one.spec.image === row.spec.image,
-    ) ?? {};
+    [updated ?? [], sinceLastGood(rows)]
+      .flat()
+      .findLast((one) => one.image !== undefined && one.spec.image === row.spec.image) ?? {};
   return image?.digests.length === 0 ? undefined : image;
 }
 

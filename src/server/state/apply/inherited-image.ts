@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { fullImageName } from '../../../model/services/image-name.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
-import { lastUpdatedRow } from '../../../model/services/replaced-images.ts';
+import { isOutlived, lastUpdatedRow } from '../../../model/services/replaced-images.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { provenImageOf, pullsAlways, sinceLastGood } from './image-pin.ts';
@@ -29,14 +29,14 @@ export function imageForEdit(overlay: Overlay, name: string, spec: ServiceSpec):
   const { image } = spec;
   if (image === undefined || pullsAlways({ spec }) || findPushed(overlay, image) !== undefined) return {};
   const recent = sinceLastGood(rows);
-  // An update moves no tag on the nodes, so its image counts even if others have followed.
+  // An update moves no tag on the nodes, so its image counts even if others have followed, until one of them has run well.
   const candidates = [lastUpdatedRow(rows) ?? [], recent].flat();
   // A revision without an image has not run, such as one with a mistyped tag.
   const known = candidates.findLast((row) => row.image !== undefined && namesImageOf(row, image));
   const awaitsPull = recent.some(
     (row) => row.revision > (known?.revision ?? 0) && row.pullsImage === true && row.spec.image === image,
   );
-  if (awaitsPull) return { pullsImage: true };
+  if (awaitsPull || (known !== undefined && isOutlived(known, rows))) return { pullsImage: true };
   if (known === undefined || known.pushed !== undefined) return {};
   return { image: withKnownTags(known), followsTag: true };
 }

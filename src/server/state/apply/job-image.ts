@@ -30,7 +30,7 @@ function withPin(overlay: Overlay, job: Job, spec: Assignment['spec']): Assignme
   const { lastImage } = job.status;
   if (lastImage === undefined) {
     const left = leftUpdatesOf(overlay, job.metadata.owner ?? '').findLast(
-      (one) => one.image === job.spec.image,
+      (one) => one.image === job.spec.image && one.pin !== undefined,
     );
     return left?.pin === undefined ? spec : { ...spec, pin: left.pin };
   }

@@ -6,7 +6,7 @@ import type { Job, Node, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { sharedMountsOf } from '../../../model/services/binding.ts';
 import type { LeftUpdate } from '../../../model/services/image-pin.ts';
-import { lastUpdatedRow } from '../../../model/services/replaced-images.ts';
+import { isOutlived, lastUpdatedRow } from '../../../model/services/replaced-images.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
@@ -68,11 +68,15 @@ function recordsOfService(overlay: Overlay, service: Service): readonly LeftUpda
   const known = rows.findLast((row) => row.image !== undefined);
   const updated = lastUpdatedRow(rows);
   const isKnown = updated !== undefined && updated.spec.image === known?.spec.image;
+  const ofUpdate = recordOfRevision(service, updated);
+  const isStale = updated !== undefined && isOutlived(updated, rows);
   const records = isKnown
     ? [recordOfRevision(service, known, updated)]
-    : [recordOfRevision(service, updated), recordOfRevision(service, known)];
+    : [isStale && ofUpdate ? withoutPin(ofUpdate) : ofUpdate, recordOfRevision(service, known)];
   return records.filter((one) => one !== undefined);
 }
+
+const withoutPin = ({ pin: _pin, tags: _tags, ...names }: LeftUpdate): LeftUpdate => names;
 
 /** `updated` has the names that the image of `row` has replaced. */
 function recordOfRevision(

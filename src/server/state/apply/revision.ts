@@ -76,7 +76,7 @@ export function beginRevision(
 ): void {
   const { metadata } = service;
   const wakes = revision > 1 && isAsleep(service.spec); // R7
-  const isRepeated = (repeats ?? pullsImage) !== undefined;
+  const isRepeated = revision > 1 && (repeats ?? pullsImage) !== undefined;
   const asked =
     isRepeated && predatesLevel4(overlay, service, repeats) ? withStopFirst(service) : service.spec;
   const spec = wakes ? { ...asked, replicas: 1 } : asked;

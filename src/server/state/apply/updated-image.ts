@@ -2,7 +2,7 @@
 // tag. Either would start on data that the later version has migrated.
 // U1. A manifest that names an image which updates have replaced stands for the updated one, until it has named that one itself.
 //     At level 4, only its own name counts, and only until it names any other.
-// U2. A new revision with the same image name inherits the pin (inherited-image.ts).
+// U2. A new revision with the same image name inherits the pin, or pulls the tag if another image has run well since (inherited-image.ts).
 // U3. A job or a new service of the app that names the same image runs the updated one, too.
 // U4. So does a service that is created again after its deletion, as long as the app has data (left-updates.ts).
 //
@@ -153,6 +153,8 @@ function imageOfRecord(
   const replaced = isUpdated
     ? replacedFor(spec.image, name, { updatedFrom: from, updatedVia: via })
     : undefined;
-  const isPinned = image !== undefined && sharesImage(overlay, spec);
-  return { name, replaced, ...(isPinned && { image: { tags: {}, ...image }, followsTag: true }) };
+  if (!sharesImage(overlay, spec)) return { name, replaced };
+  // The tag on a node may be from before the update.
+  if (image === undefined) return { name, replaced, pullsImage: true };
+  return { name, replaced, image: { tags: {}, ...image }, followsTag: true };
 }
