@@ -363,11 +363,13 @@ export class Volumes implements Lifecycle {
   async #remove(volume: VolumeId): Promise<boolean> {
     const fields = { volume: volume.name, uid: volume.uid };
     try {
+      const endRemoval = this.#options.orders.beginRemoval();
       await this.#options.orders.synchronous.remove(volume.uid);
       await this.#turns.take([volume.name], () => this.#directories.retire(volume));
       const mounts = await this.#directories.purge(volume);
       if (mounts.length > 0) this.#options.log({ ...fields, mounts }, 'left the mounts in a deleted volume');
       await this.#options.orders.remove(volume);
+      endRemoval();
       this.#options.log(fields, 'volume removed');
       return true;
     } catch (error) {

@@ -61,6 +61,8 @@ export interface VolumeExtension {
   tasks?(group: GroupOrder): readonly Task[];
   /** Called with each order of a leader. */
   onOrders?(orders: VolumeOrders): void;
+  /** Precedes the removal of a deleted volume. The result is called after it. */
+  onRemoval?(): () => void;
   /** Added to the node's report. */
   state?(): ExtensionState;
   close?(): void;

@@ -411,6 +411,12 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     );
   }
 
+  /** Call it before any data of a deleted volume is removed, and call the result afterwards. */
+  beginRemoval(): () => void {
+    const endings = this.#extensions.flatMap((one) => one.onRemoval?.() ?? []);
+    return () => endings.forEach((end) => end());
+  }
+
   /** Removes all that this node has of a deleted volume, other than its directory. */
   async remove(volume: VolumeId): Promise<void> {
     const { layout, place } = this;

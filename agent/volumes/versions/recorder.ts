@@ -87,6 +87,16 @@ export class VersionRecorder implements VolumeExtension {
     }
   }
 
+  /** A record has the variables of an app, so it goes with the app's last data. */
+  onRemoval(): () => void {
+    const { sites, versions } = this.#options.host.layout;
+    const before = this.#usedIds();
+    return () => {
+      // Data on a missing disk may name it, too.
+      if (sites.present().length > sites.disks.length) versions.removeReleased(before, this.#usedIds());
+    };
+  }
+
   #awaitsCheck({ service }: Assigned): boolean {
     return (this.#awaited ?? this.#options.host.orders().awaitingVersion)?.includes(service) === true;
   }

@@ -61,6 +61,21 @@ export class VersionStore {
     for (const { path } of unused.slice(sparedMax)) fs.rmSync(path, { force: true });
   }
 
+  /** Removes the records of the services and jobs that `releasedIds` name, unless one of `usedIds` names them, too. */
+  removeReleased(
+    releasedIds: readonly (string | undefined)[],
+    usedIds: readonly (string | undefined)[],
+  ): void {
+    const membersOf = (id: string | undefined): string[] =>
+      parseRecord(this.read(id) ?? '')?.members.map(({ name }) => name) ?? [];
+    const [released, used] = [new Set(releasedIds.flatMap(membersOf)), new Set(usedIds.flatMap(membersOf))];
+    for (const id of entriesIn(this.#directory)) {
+      const members = membersOf(id);
+      if (members.some((name) => released.has(name)) && !members.some((name) => used.has(name)))
+        fs.rmSync(join(this.#directory, id), { force: true });
+    }
+  }
+
   /** Throws if the place is missing. Reading gives it no identity, so that a disk can still be mounted on an unused node. */
   get #directory(): string {
     const obstacle = this.#site.obstacle();
