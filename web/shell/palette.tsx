@@ -12,7 +12,7 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { appPath, logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { closeDialog } from '../ui/modal.tsx';
 import { commandsOf, mayOpen, sections } from './sections.ts';
 
 const shownMax = 9;
@@ -86,15 +86,13 @@ function search(text: string): readonly Entry[] {
   ];
 }
 
-export const openPalette = (): void => openDialog('Search or run a command', () => <Palette />);
-
 function choose(entry: Entry | undefined): void {
   if (entry === undefined) return;
   closeDialog();
   entry.run();
 }
 
-function Palette(): VNode {
+export function Palette(): VNode {
   const [{ text, index }, setState] = useState({ text: '', index: 0 });
   const entries = useMemo(() => search(text), [text]); // the list must not move under the user's hand
   useLayoutEffect(() => {

@@ -9,7 +9,6 @@ import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
 import type { AppView } from '../../protocol/api/apps.ts';
-import { type ShownHold, shownHoldIn } from '../explain/hold-text.ts';
 import { type Span, span, type Tone } from '../model/cells.ts';
 import { stateIn } from '../model/service-state.ts';
 import type { State } from '../model/states.ts';
@@ -22,8 +21,6 @@ export interface App {
   readonly services: readonly string[];
   /** That of its first service, or else of its first job. An app that an update has stopped is `updating`. */
   readonly state: State;
-  /** The procedure that holds it, if any. */
-  readonly hold?: ShownHold | undefined;
   readonly urls: readonly string[];
   /** The copies and backups that exist, as in the output of 0.3.0. */
   readonly protection: Span;
@@ -66,7 +63,6 @@ export function appsOf(
         world,
       );
       const view = views.get(name);
-      const hold = shownHoldIn(world, { name, services, jobs: jobs.get(name) ?? [] });
       return {
         name,
         services: ranked.map((one) => one.name),
@@ -74,7 +70,6 @@ export function appsOf(
           (services.some(isHeldByUpdate) ? 'updating' : ranked[0]?.word) ??
           jobs.get(name)?.[0]?.status.lastRun?.state ??
           'never ran',
-        hold,
         urls: endpoints.of(...services),
         protection,
         data: view === undefined ? explained(protection) : backupOf(view, world),

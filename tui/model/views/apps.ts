@@ -1,10 +1,11 @@
 // Apps: whether each survives the loss of its machine. It is a text, so that reasons and hints wrap on a narrow terminal.
 
+import { appNamed } from '../../../src/model/apps.ts';
 import type { AppView } from '../../../src/protocol/api/apps.ts';
 import { type App, appsOf } from '../../../src/views/apps/apps.ts';
 import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
 import { survivalText, survivalTone } from '../../../src/views/apps/survival.ts';
-import { holdText } from '../../../src/views/explain/hold-text.ts';
+import { holdText, shownHoldIn } from '../../../src/views/explain/hold-text.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { valueOf } from '../../../src/views/model/response.ts';
@@ -31,7 +32,7 @@ function linesOf({ world }: ViewContext): readonly Line[] {
     ...(response !== undefined && 'error' in response ? [[span(` ${response.error}`, 'bad')]] : []),
     [span(` ${'NAME'.padEnd(width)}${'STATE'.padEnd(11)}${'SURVIVES'.padEnd(verdictWidth)}DATA`, 'title')],
     ...apps.flatMap((app) =>
-      [rowOf(app, { width, verdictWidth })].concat(holdLines(app), obstacleLines(app.view)),
+      [rowOf(app, { width, verdictWidth })].concat(holdLines(app, world), obstacleLines(app.view)),
     ),
   ];
 }
@@ -52,8 +53,11 @@ const rowOf = (
   ),
 ];
 
-const holdLines = ({ hold }: App): readonly Line[] =>
-  hold === undefined ? [] : [[span(`   ${holdText(hold)}`, 'warn')]];
+function holdLines({ name }: App, world: ViewContext['world']): readonly Line[] {
+  const members = appNamed(name, [...world.services.values(), ...world.objects.Job.values()]);
+  const hold = members && shownHoldIn(world, members);
+  return hold === undefined ? [] : [[span(`   ${holdText(hold)}`, 'warn')]];
+}
 
 /** Consecutive obstacles with the same hint show it once. */
 const obstacleLines = (view: AppView | undefined): readonly Line[] =>
