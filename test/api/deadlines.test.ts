@@ -84,6 +84,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'updates.draft': [],
   'updates.keep': [],
   'updates.try': [],
+  'updates.tryRunning': [],
   'upgrade.order': ['POST /api/upgrades'],
   'usage.read': ['GET /api/services/{name}/usage', 'GET /api/nodes/{name}/usage'],
   'versions.read': backupRoutes,

@@ -9,7 +9,7 @@ import { isLive } from '../../model/services/replica.ts';
 import { isGood } from '../../model/services/revert.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
-import { isAnchored, isCache } from '../../model/volumes/policy.ts';
+import { isAnchored } from '../../model/volumes/policy.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
 import { draftForUpdate, keepForUpdate, tryUpdate } from '../../protocol/agent/updates.ts';
@@ -25,7 +25,7 @@ import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
 import { isKept } from './state/facts.ts';
 import { pinOfUpdate } from './state/replicas.ts';
-import { obstacleToTrial, trialNodes, trialOn } from './trial-plan.ts';
+import { obstacleToTrial, trialNodes, trialOn, triedGroups } from './trial-plan.ts';
 
 export interface PreparationParts extends VolumeFacts {
   readonly agents: Pick<Agents, 'call' | 'supports'>;
@@ -223,7 +223,7 @@ export class Preparation {
       services: trialOn(view, this.#app, node).map((one) =>
         Object.assign(one, { service: withSecrets(node, one.service) }),
       ),
-      groups: groups.map(triedVolumesOf).filter((volumes) => volumes.length > 0),
+      groups: triedGroups(view, this.#app),
     };
     const result = await agents.call(node, tryUpdate, body, { signal: this.#signal });
     this.#signal.throwIfAborted();
@@ -294,7 +294,3 @@ function keepHint({ volumes }: VolumeGroup): string {
     ? 'give each of its volumes a copy'
     : `give ${anchored} a copy or \`cache: true\`, or set \`keepBeforeRollout: 1\` for the other volumes, so that their node keeps them, too`;
 }
-
-/** A cache starts empty. */
-const triedVolumesOf = ({ volumes }: VolumeGroup): { name: string; uid: string }[] =>
-  volumes.filter((one) => !isCache(one)).map(({ metadata: { name, uid } }) => ({ name, uid }));

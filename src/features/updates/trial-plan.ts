@@ -9,6 +9,7 @@ import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
+import type { VolumeId } from '../../model/services/volume-schema.ts';
 import type { VolumeGroup } from '../../model/volumes/groups.ts';
 import { isCache } from '../../model/volumes/policy.ts';
 import type { TrialService } from '../../protocol/agent/backup-orders.ts';
@@ -26,7 +27,7 @@ const isOn = ({ spec }: Service): boolean =>
   spec.stopped !== true && (spec.replicas > 0 || (spec.everyNode ?? spec.scale) !== undefined);
 
 /** The services that a trial starts, in the order of their dependencies (T1). */
-function triedServices({ services }: AppMembers): readonly Service[] {
+export function triedServices({ services }: AppMembers): readonly Service[] {
   return inStartOrder(
     withoutOutsiders(services.filter((one) => one.spec.runtime === 'container' && isOn(one))),
   );
@@ -76,17 +77,28 @@ export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string
     .sort((a, b) => rank(a) - rank(b));
 }
 
-/** Describes the services for `node`, without their secrets. Those without a new image have the one that they run. */
+/** The volumes whose data a trial gets, by group. A cache starts empty. */
+export const triedGroups = (view: View, app: AppMembers): VolumeId[][] =>
+  groupsOfApp(view, app)
+    .map(({ volumes }) => volumes.filter((one) => !isCache(one)))
+    .filter((volumes) => volumes.length > 0)
+    .map((volumes) => volumes.map(({ metadata: { name, uid } }) => ({ name, uid })));
+
+/** Describes the services for `node`, with the images that they run, and without their secrets. */
+export const controlOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
+  trialOf(view, triedServices(app), node).map((one) =>
+    Object.assign(one, {
+      service: { ...pinFor(view.revisionsOf(one.service.service).at(-1), node), ...one.service },
+    }),
+  );
+
+/** As {@link controlOn}, with the images of the update. */
 export const trialOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
-  trialOf(view, triedServices(app), node).map((one) => {
-    const { service: name, workload } = one.service;
-    const member = view.services.get(name);
+  controlOn(view, app, node).map((one) => {
+    const member = view.services.get(one.service.service);
     const exact = member && activeUpdate(member)?.image;
-    if (exact === undefined)
-      return Object.assign(one, {
-        service: { ...pinFor(view.revisionsOf(name).at(-1), node), ...one.service },
-      });
+    if (exact === undefined) return one;
     const { name: repository, tag } = partsOfImage(exact);
-    const own = { workload: { ...workload, image: `${repository}:${tag}` }, pin: pinOfUpdate(exact) };
-    return Object.assign(one, { service: { ...one.service, ...own } });
+    const workload = { ...one.service.workload, image: `${repository}:${tag}` };
+    return Object.assign(one, { service: { ...one.service, workload, pin: pinOfUpdate(exact) } });
   });

@@ -26,7 +26,7 @@ import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { surveyOriginals } from './survey.ts';
 import { tunnelOrder } from './tunnel.ts';
-import { checkRegistry, draftForUpdate, keepForUpdate, tryUpdate } from './updates.ts';
+import { checkRegistry, draftForUpdate, keepForUpdate, tryRunning, tryUpdate } from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
 import {
@@ -58,6 +58,7 @@ export const calls = [
   prefetchImage,
   checkRegistry,
   tryUpdate,
+  tryRunning,
   draftForUpdate,
   keepForUpdate,
   keepGroup,

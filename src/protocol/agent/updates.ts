@@ -41,15 +41,29 @@ export const checkRegistry = agentCall({
   timeoutMs: 120_000,
 });
 
-/** Starts `services` in isolation, on the data that the node has of each group of volumes. Without a message, they have passed. */
+const trialBody = { services: z.array(trialServiceSchema), groups: z.array(z.array(volumeIdSchema)) };
+/** `failure`: a service did not work. `obstacle`: the trial could not run. Without either, the services have passed. */
+const trialResult = { failure: messageSchema, obstacle: messageSchema };
+const trialMs = 4 * 3_600_000;
+
+/** Starts `services` in isolation, on the data that the node has of each group of volumes. */
 export const tryUpdate = agentCall({
   request: 'updates.try',
   response: 'updates.tried',
   capability: 'level4',
-  body: { services: z.array(trialServiceSchema), groups: z.array(z.array(volumeIdSchema)) },
-  /** `failure`: a service did not work. `obstacle`: the trial could not run. */
-  result: { failure: messageSchema, obstacle: messageSchema },
-  timeoutMs: 4 * 3_600_000,
+  body: trialBody,
+  result: trialResult,
+  timeoutMs: trialMs,
+});
+
+/** As {@link tryUpdate}, for the images that run now. It asks no registry, and gives way to any other trial. */
+export const tryRunning = agentCall({
+  request: 'updates.tryRunning',
+  response: 'updates.triedRunning',
+  capability: 'level5',
+  body: trialBody,
+  result: trialResult,
+  timeoutMs: trialMs,
 });
 
 /** Does the slow part of {@link keepForUpdate} while the services run. `error`: that call would fail. */
