@@ -17,7 +17,7 @@ const flushPatienceMs = 8_000;
 
 /** These do not follow a link at the end of a path. */
 const direct = 'lchown link lstat lutimes mkdir mkdtemp readlink rename rm rmdir symlink unlink'.split(' ');
-const withTwoPaths = ['copyFile', 'link', 'rename'];
+const withTwoPaths = new Set(['copyFile', 'link', 'rename']);
 
 interface Route {
   readonly deputy: Deputy;
@@ -45,7 +45,7 @@ export const delegateShareCalls =
 
 /** The positions of the arguments that name files. */
 const targetsOf = (name: string): readonly number[] =>
-  name === 'symlink' ? [1] : withTwoPaths.includes(name) ? [0, 1] : [0];
+  name === 'symlink' ? [1] : withTwoPaths.has(name) ? [0, 1] : [0];
 
 function findRoute(name: string, args: readonly unknown[], agentDirectory: string): Route | undefined {
   const targets = targetsOf(name).map((at) => args[at]);

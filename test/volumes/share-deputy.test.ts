@@ -120,7 +120,7 @@ describe.skipIf(!canMount('mergerfs'))('with deputies', () => {
       ];
     };
     await look();
-    const original = Deputy.prototype.ask;
+    const original = Reflect.get(Deputy.prototype, 'ask');
     const ask = spyOnDeputies();
     const expected = await look();
     const calls = ask.mock.calls.length;
