@@ -1,12 +1,13 @@
 // A start of a service on other data, for a trial (../trials/trial.ts, `Runtime.isolate`).
 //
-// I1. It has no devices and no mounts of the node, and can change only the volumes that it is given. Alone, it has no network but its
-//     own loopback. The containers of an app share a network that leads nowhere else, not even to the node.
+// I1. It can change only the volumes that it is given. Of its node, it has only its read-only mounts and /dev/net/tun. Containers
+//     share a network that leads nowhere else, not even to the node. A process has only its own loopback.
 // I2. It ends with `stop`, and at the latest when the next agent starts. The supervisor, the proxy and the cluster never see it.
 // I3. If the node cannot isolate it, it does not start.
 
 import { joinedServiceOf, namespaceOptions } from '../../src/model/services/container-options.ts';
 import type { ContainerOptions } from '../../src/model/services/container-schema.ts';
+import { isEngineSocket, tunDevice, usesTun } from '../../src/model/services/node-mounts.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 /** The app of isolated containers. The name is fixed, so the next agent can clean up. No real app or assignment has a dot in its name. */
@@ -14,28 +15,54 @@ export const isolatedApp = 'restore.test';
 
 export const isIsolatedId = (assignmentId: string): boolean => assignmentId.startsWith(isolatedApp);
 
-/** I1. `position`: its place among the containers of an app; absent for a service that starts alone. */
-export function forIsolation(assigned: Assigned, position?: number): Assigned {
-  const { service, revision, workload, health, secrets, pin, storedImage, urls } = assigned;
-  const { app: _app, mounts: _mounts, devices: _devices, container = {}, ...rest } = workload;
-  const alone =
-    workload.runtime === 'container'
-      ? { container: { ...pick(container, keptOptions), network: 'none' } }
-      : {};
-  const placed = position === undefined ? alone : { app: isolatedApp, container: inApp(container) };
+/** I3. The node cannot provide the network of isolated containers. */
+export class NoIsolatedNetwork extends Error {}
+
+/** The engine cannot start the program of an image, which no other attempt would change. */
+export class ImageFault extends Error {}
+
+/** I1. `position`: its place among the services of the trial. */
+export function forIsolation(assigned: Assigned, position: number): Assigned {
+  const {
+    service,
+    revision,
+    workload,
+    health,
+    secrets,
+    pin,
+    needsExactImage,
+    storedImage,
+    urls,
+    mountRules,
+  } = assigned;
+  const { app: _app, mounts: all = [], devices: _devices, container = {}, ...rest } = workload;
+  const mounts = all.filter((one) => one.readOnly === true && !isEngineSocket(one));
+  const placed = workload.runtime === 'container' && {
+    app: isolatedApp,
+    container: inApp(container),
+    ...(usesTun(workload) && { devices: [{ source: tunDevice }] }),
+  };
   return {
-    assignmentId: position === undefined ? isolatedApp : `${isolatedApp}.${position}`,
+    assignmentId: `${isolatedApp}.${position}`,
     service,
     index: 0,
     revision,
     desired: 'running',
-    workload: { ...rest, ...placed },
+    workload: { ...rest, ...placed, ...(mounts.length > 0 && { mounts }) },
     ...(health !== undefined && { health }),
     ...(secrets !== undefined && { secrets }),
     ...(pin !== undefined && { pin }),
+    ...(needsExactImage !== undefined && { needsExactImage }),
     ...(storedImage !== undefined && { storedImage }),
-    ...(position !== undefined && urls !== undefined && { urls }),
+    ...(urls !== undefined && { urls }),
+    ...(mountRules !== undefined && { mountRules }),
   };
+}
+
+/** An isolated container with only its own loopback, for one that starts alone on a node without that network. */
+export function withoutNetwork({ workload: { app: _app, ...workload }, ...assigned }: Assigned): Assigned {
+  const container = { ...pick(workload.container ?? {}, [...keptOptions, 'stdin']), network: 'none' };
+  return { ...assigned, workload: { ...workload, container } };
 }
 
 /** It shares namespaces with other containers as before, but none with the node. */

@@ -193,6 +193,10 @@ export interface Isolated {
   readonly pid: number;
   /** The HEALTHCHECK of its image. */
   readonly check: ImageCheck | undefined;
+  /** The TCP ports that its image names. */
+  readonly exposedPorts: readonly number[];
+  /** Sends its stop signal, and resolves with the number of that. Absent if only `stop` can end it. */
+  askToStop?(): Promise<number>;
   /** The tail of its output so far. Absent if only `endOf` has that. */
   output?(): Promise<string>;
   /** Like `Runtime.runBeside`. */

@@ -1,13 +1,13 @@
-// Decides whether an isolated service works.
+// Decides whether an isolated service works. Each function returns the problem, which may have its output, and so its secrets.
 //
-// K1. The check is the test's command, else the service's health check, else that of its image, else a connection to its first port.
-//     Without any, the program must keep running for a few seconds.
-// K2. A failed check is repeated until the service's `health.startSeconds` have passed, or its program has ended. A command
-//     that fails after the health check has passed is not repeated: the service has started by then.
+// K1. Its check is that of its manifest, or else that of its image. Without one, it is enough that it listens, or keeps running.
+// K2. A failed check or command is repeated until it is too late, or the program has ended. A command that fails after the check
+//     has passed is not repeated: the service has started by then.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Check, startSecondsDefault } from '../../src/model/services/health.ts';
+import { type Check, checkDefaults, startSecondsDefault } from '../../src/model/services/health.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { runProgram } from '../runtimes/process/program.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../runtimes/runtime.ts';
@@ -25,56 +25,105 @@ interface Attempt {
   readonly start: (onEnd: (end: BesideEnd) => void) => () => void;
 }
 
+interface Repetition {
+  readonly attempt: Attempt | undefined;
+  /** Once it succeeds, `attempt` gets one more chance. */
+  readonly readiness?: Attempt | undefined;
+  readonly isLate: () => boolean;
+}
+
+interface PortWait {
+  readonly ports: readonly number[];
+  /** False: it counts as ready once it is late. */
+  readonly isRequired: boolean;
+  readonly isLate: () => boolean;
+}
+
 const retryMs = 500;
 const uncheckedMs = 5_000;
 /** A test's command may read all the data. */
 const commandMs = 30 * 60_000;
 const healthCheckMsMin = 15_000;
+const toleranceMsMax = 60_000;
 
-/** How long the service may take to pass its check. */
+/** Its start period. */
 export const startMsOf = ({ health }: Assigned, { check }: Pick<Isolated, 'check'>): number =>
   (health?.startSeconds ?? Math.max(startSecondsDefault, check?.startSeconds ?? 0)) * 1_000;
 
-/** Returns why the service does not work. The text may have its output, and so its secrets. */
-export async function checkService(
+/** K1. */
+export const checkOf = (isolated: Isolated, { health }: Assigned): Check | undefined =>
+  [health?.ready, health?.live, isolated.check?.check].find((one) => one && one.message === undefined);
+
+/** How long `check` may fail before a replica counts as unready. A single failure may be due to a busy machine. */
+export function toleranceMsOf(check: Check): number {
+  const { failures = checkDefaults.failures, everySeconds = checkDefaults.everySeconds } = check;
+  return Math.min(toleranceMsMax, Math.max(1, failures - 1) * everySeconds * 1_000);
+}
+
+export const awaitCheck = (
   isolated: Isolated,
   options: IsolateOptions,
-  command: readonly string[] | undefined,
+  isLate: () => boolean,
+): Promise<string | undefined> =>
+  repeat(isolated, options, { attempt: healthAttempt(isolated, options), isLate });
+
+export const awaitCommand = (
+  isolated: Isolated,
+  options: IsolateOptions,
+  command: readonly string[],
+  isLate: () => boolean,
+): Promise<string | undefined> =>
+  repeat(isolated, options, {
+    attempt: commandAttempt(isolated, command, commandMs),
+    readiness: healthAttempt(isolated, options),
+    isLate,
+  });
+
+/** K2. */
+async function repeat(
+  isolated: Isolated,
+  { assigned, signal }: IsolateOptions,
+  { attempt, readiness, isLate }: Repetition,
 ): Promise<string | undefined> {
-  const { assigned, signal } = options;
-  const declared = declaredCheckOf(isolated, assigned);
-  const health = healthAttempt(isolated, options, declared ?? {}); // K1
-  const attempt = command === undefined ? health : commandAttempt(isolated, command, commandMs);
-  const readiness = command && declared && health;
-  const endMs = performance.now() + startMsOf(assigned, isolated);
-  if (attempt === undefined) await sleep(uncheckedMs, undefined, { signal });
   for (;;) {
     const hasStarted = readiness !== undefined && (await runOnce(readiness, signal)).hasSucceeded;
     const end = attempt && (await runOnce(attempt, signal));
-    const exit = await isolated.endOf();
-    if (exit !== undefined) return describeEnd(`the service ${assigned.service}`, exit);
-    if (attempt === undefined || end?.hasSucceeded !== false) return undefined;
+    const exit = await exitOf(isolated, assigned);
+    if (exit !== undefined || attempt === undefined || end?.hasSucceeded !== false) return exit;
     const problem = describeEnd(`${attempt.subject} of ${assigned.service}`, end);
-    if (hasStarted || performance.now() > endMs) return withOutput(problem, assigned, isolated); // K2
+    if (hasStarted || isLate()) return withOutput(problem, assigned, isolated);
     await sleep(retryMs, undefined, { signal });
   }
 }
 
-/** Runs the health check of a service that was ready. Returns why it has failed, as {@link checkService} does. */
-export async function checkOnce(isolated: Isolated, options: IsolateOptions): Promise<string | undefined> {
-  const { assigned, signal } = options;
-  const attempt = healthAttempt(isolated, options, declaredCheckOf(isolated, assigned) ?? {});
-  const end = attempt && (await runOnce(attempt, signal));
-  if (end?.hasSucceeded !== false) return undefined;
-  return withOutput(
-    describeEnd(`${assigned.service} was ready, and then its health check`, end),
-    assigned,
-    isolated,
-  );
+/** Waits until it listens on one of `ports`. Without any, it must keep running for a few seconds. */
+export async function awaitPort(
+  isolated: Isolated,
+  { assigned, signal }: IsolateOptions,
+  { ports, isRequired, isLate }: PortWait,
+): Promise<string | undefined> {
+  if (ports.length === 0) await sleep(uncheckedMs, undefined, { signal });
+  for (;;) {
+    const isOpen = ports.length === 0 || listeningOf(isolated).some((port) => ports.includes(port));
+    const exit = await exitOf(isolated, assigned);
+    if (exit !== undefined || isOpen) return exit;
+    if (isLate()) break;
+    await sleep(retryMs, undefined, { signal });
+  }
+  const problem = `${assigned.service} does not listen on port ${ports.join(' or ')}, as the running version does`;
+  return isRequired ? withOutput(problem, assigned, isolated) : undefined;
 }
 
-const declaredCheckOf = (isolated: Isolated, { health }: Assigned): Check | undefined =>
-  [health?.ready, health?.live, isolated.check?.check].find((one) => one && one.message === undefined);
+/** The TCP ports that are open in its network namespace. */
+export function listeningOf({ pid }: Isolated): readonly number[] {
+  const sockets = readOr(`/proc/${pid}/net/tcp`) + readOr(`/proc/${pid}/net/tcp6`);
+  return Array.from(sockets.matchAll(/:(\w{4}) 0+:0000 0A /g), ([, port = '']) => Number.parseInt(port, 16));
+}
+
+async function exitOf(isolated: Isolated, { service }: Assigned): Promise<string | undefined> {
+  const exit = await isolated.endOf();
+  return exit && describeEnd(`the service ${service}`, exit);
+}
 
 export const describeEnd = (subject: string, { words, output }: BesideEnd): string =>
   `${subject} ${words}${output === '' ? '' : `:\n${output}`}`;
@@ -95,14 +144,12 @@ const commandAttempt = (isolated: Isolated, argv: readonly string[], timeoutMs: 
   start: (onEnd) => isolated.run(argv, onEnd),
 });
 
-function healthAttempt(
-  isolated: Isolated,
-  { assigned: { workload }, ports }: IsolateOptions,
-  check: Check,
-): Attempt | undefined {
+function healthAttempt(isolated: Isolated, { assigned, ports }: IsolateOptions): Attempt | undefined {
+  const check = checkOf(isolated, assigned);
+  if (check === undefined) return undefined;
   const timeoutMs = Math.max(healthCheckMsMin, (check.timeoutSeconds ?? 0) * 1_000);
   if (check.command !== undefined) return commandAttempt(isolated, check.command, timeoutMs);
-  const asked = check.tcp ?? check.port ?? workload.ports[0]?.name ?? '';
+  const asked = check.tcp ?? check.port ?? assigned.workload.ports[0]?.name ?? '';
   const port = typeof asked === 'number' ? asked : ports[asked];
   if (port === undefined) return undefined;
   const probe: PortCheck = { port, path: check.http, headers: check.headers ?? {} };

@@ -2,12 +2,22 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 import { quickTool, tryRun, tryRunSync } from '../../src/platform/process/run.ts';
 import { traitsOf } from '../file-systems/traits.ts';
 import { mountsWithin } from '../mounts/mount-points.ts';
 
 /** With these, a renamed directory and a change of owners copy no file. */
 const cheapChanges = ',redirect_dir=on,metacopy=on';
+/** The changes need not survive a crash, so the overlay skips syncs. From Linux 5.10 on. */
+const noSyncs = ',volatile';
+
+/**
+ * False in a user namespace, such as an unprivileged LXC guest. An overlay there must keep its marks in user attributes, or it mounts but
+ * cannot remove a directory. It then lacks `cheapChanges`, and refuses to rename a directory of the original.
+ */
+export const hasFullOverlays = (): boolean =>
+  /^\s*0\s+0\s+4294967295\s*$|^$/.test(readOr('/proc/self/uid_map'));
 
 /** `data`: a result of `placeVolume`. Returns false, and leaves it absent, without root or on a file system that cannot be used. */
 export async function mountOverlay(lower: string, data: string): Promise<boolean> {
@@ -20,7 +30,10 @@ export async function mountOverlay(lower: string, data: string): Promise<boolean
   fs.chownSync(upper, uid, gid);
   fs.chmodSync(upper, mode);
   fs.symlinkSync(lower, join(cwd, 'lower')); // The options cannot name every path.
-  for (const more of [cheapChanges, '']) {
+  const choices = hasFullOverlays()
+    ? [cheapChanges + noSyncs, cheapChanges, '']
+    : [`,userxattr${noSyncs}`, ',userxattr'];
+  for (const more of choices) {
     const options = `lowerdir=lower,upperdir=upper,workdir=work,nodev${more}`;
     const { error } = await tryRun(['mount', '-t', 'overlay', '-o', options, 'overlay', data], {
       ...quickTool,

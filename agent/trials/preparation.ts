@@ -3,14 +3,20 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
+import { EngineError, EngineGone } from '../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import { withFilePaths } from '../llm/paths.ts';
+import { filesDirectoryOf, withFilePaths } from '../llm/paths.ts';
 import type { SharedParts } from '../shared-parts.ts';
 import type { Sources } from '../sources/sources.ts';
 import { placed } from '../sources/versions.ts';
 import { isEmpty } from '../volumes/directories.ts';
 import { dataName, volumesDirectoryOf } from '../volumes/paths.ts';
 import { copyImage } from '../volumes/seeding.ts';
+import { TrialFailure } from './failure.ts';
+import { withUsableMounts } from './node-paths.ts';
+
+/** A trial asks about new images, about restored data, or about its node. */
+export type Purpose = 'update' | 'restore' | 'rehearsal';
 
 export interface TrialParts extends Pick<SharedParts, 'directory' | 'runtimes' | 'masking'> {
   readonly sources: Pick<Sources, 'prepare'>;
@@ -26,24 +32,59 @@ export function placeVolume(directory: string, name: string): string {
   return join(volumes, name, dataName);
 }
 
-/** Returns `isolated` with the paths of this node. */
+/** Returns `isolated` with the paths of this node. Throws a TrialFailure if the service could not start here when live, either. */
 export async function prepareService(
-  { directory, runtimes, sources, masking }: TrialParts,
+  parts: TrialParts,
   isolated: Assigned,
-  signal: AbortSignal,
+  { purpose, signal }: { readonly purpose: Purpose; readonly signal: AbortSignal },
 ): Promise<Assigned> {
-  const assigned = withFilePaths(directory, placed(directory, isolated));
+  const { directory, sources, masking } = parts;
+  const { service } = isolated;
+  const { assigned: mounted, problems } = await withUsableMounts(directory, isolated);
+  // A restore test also starts the services of other nodes, which have the paths.
+  const missing = (purpose === 'restore' ? undefined : problems[0]) ?? missingDeviceOf(isolated);
+  if (missing !== undefined) throw new TrialFailure(`the service ${service} cannot start: ${missing}`);
+  const assigned = withFilePaths(directory, placed(directory, mounted));
   const problem =
+    missingFileOf(directory, assigned) ??
     (await sources.prepare(assigned, () => !signal.aborted)) ??
-    (await runtimes[assigned.workload.runtime]
-      .obtainIsolated?.(assigned, signal)
-      .then(() => undefined, messageOf));
+    (await obtainImage(parts, assigned, { purpose, signal }));
   signal.throwIfAborted();
   if (problem !== undefined)
     throw new Error(
-      `the service ${assigned.service} could not be prepared: ${await masking.message(problem, assigned)}`,
+      `the service ${service} could not be prepared: ${await masking.message(problem, assigned)}`,
     );
   return assigned;
+}
+
+function missingDeviceOf({ workload: { devices = [] } }: Assigned): string | undefined {
+  const missing = devices.find(({ source }) => !fs.existsSync(source));
+  return missing && `this node has no device ${missing.source}`;
+}
+
+function missingFileOf(directory: string, { workload: { namedFiles = [] } }: Assigned): string | undefined {
+  const missing = namedFiles.find(({ sha256 }) => !fs.existsSync(join(filesDirectoryOf(directory), sha256)));
+  return missing && `this node has not downloaded its file ${missing.name}`;
+}
+
+/** Returns why that failed. A rehearsal asks no registry, since a failover must work without one. */
+async function obtainImage(
+  { runtimes }: TrialParts,
+  assigned: Assigned,
+  { purpose, signal }: { readonly purpose: Purpose; readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  const { service, workload, storedImage } = assigned;
+  const isOffline = purpose === 'rehearsal' && storedImage === undefined;
+  const container = { ...workload.container, pull: 'never' } as const;
+  const asked = isOffline ? { ...assigned, workload: { ...workload, container } } : assigned;
+  try {
+    await runtimes[workload.runtime].obtainIsolated?.(asked, signal);
+    return undefined;
+  } catch (error) {
+    if (!isOffline || error instanceof EngineGone || error instanceof EngineError) return messageOf(error);
+    const problem = `this node does not have the version of the image ${workload.image} that it runs`;
+    throw new TrialFailure(`the service ${service} cannot start without a registry: ${problem}`);
+  }
 }
 
 /** A volume without data starts like a new one: while it is empty, the image of each container may fill it. */

@@ -1,10 +1,12 @@
 // Serves the leader's calls about updates. Their code is loaded with the first one.
 
 import { messageOf } from '../../src/lib/errors.ts';
+import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
 import {
   checkRegistry,
   draftForUpdate,
   keepForUpdate,
+  tryRunning,
   tryUpdate,
   updateMessageCharsMax,
 } from '../../src/protocol/agent/updates.ts';
@@ -33,16 +35,22 @@ export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sou
     );
   });
 
-  serve(tryUpdate, async (request, session) => {
+  const attempt = async (
+    purpose: 'update' | 'rehearsal',
+    request: BodyOf<typeof tryUpdate>,
+    session: AbortSignal,
+  ): Promise<ResultOf<typeof tryUpdate>> => {
     const { tryImages } = await import('./trial.ts');
     const parts = { directory, runtimes, masking, sources, host: reconciler };
     return within(session, tryUpdate.timeoutMs, 'it took too long', (signal) =>
-      tryImages(parts, request, signal),
+      tryImages(parts, { ...request, purpose }, signal),
     ).then(
       (failure) => ({ failure: failure && describeError(failure) }),
       (error: unknown) => ({ obstacle: describeError(error) }),
     );
-  });
+  };
+  serve(tryUpdate, (request, session) => attempt('update', request, session));
+  serve(tryRunning, (request, session) => attempt('rehearsal', request, session));
 
   serve(draftForUpdate, ({ volumes }, session) =>
     within(session, draftForUpdate.timeoutMs, 'it took too long', (signal) =>

@@ -1,104 +1,89 @@
-// Tries the new images of an app on its data (../trials/trial.ts): a holder's pinned copy, or a local generation of the owner. Neither
-// is changed, and large data is not copied.
+// Tries the images of an app (../trials/trial.ts) on its data (trial-data.ts), within the free space of the disk.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import type { VolumeId } from '../../src/model/services/volume-schema.ts';
-import { readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
 import type { BodyOf } from '../../src/protocol/agent/declare.ts';
 import type { tryUpdate } from '../../src/protocol/agent/updates.ts';
 import { whileWanted } from '../deadline.ts';
-import { mountOverlay, unmountOverlays } from '../trials/overlays.ts';
-import { placeVolume, type TrialParts } from '../trials/preparation.ts';
-import { runTrial, TrialFailure } from '../trials/trial.ts';
-import type { HeldGeneration, VolumeHost } from '../volumes/orders/extension.ts';
-import type { Work } from '../volumes/replication/jobs.ts';
+import { TrialFailure } from '../trials/failure.ts';
+import { hasFullOverlays, unmountOverlays } from '../trials/overlays.ts';
+import type { TrialParts } from '../trials/preparation.ts';
+import { runTrial, type Trial } from '../trials/trial.ts';
+import { type DataHost, type Place, provideData, siteFor, spareBytesIn, withData } from './trial-data.ts';
 
 export interface UpdateParts extends TrialParts {
-  readonly host: Pick<VolumeHost, 'layout' | 'liveOf' | 'run' | 'withGenerations'>;
+  readonly host: DataHost;
 }
 
+type Request = BodyOf<typeof tryUpdate> & Pick<Trial, 'purpose'>;
+
 const steadyMs = 10_000;
-/** The free space that a trial leaves: this share of its disk, up to `reserveBytesMax`. */
-const reserveShare = 0.1;
-const reserveBytesMax = 1024 ** 3;
+/** A slow disk copies this much. */
+const copiedBytesPerMs = 10_000;
 
 /** Returns why a service does not work, if one does not. Rejects if the trial cannot run. */
 export async function tryImages(
   parts: UpdateParts,
-  { services, groups }: BodyOf<typeof tryUpdate>,
+  request: Request,
   outer: AbortSignal,
 ): Promise<TrialFailure | undefined> {
   const { host } = parts;
   // An error loses its class on its way through the copier.
   let failure: TrialFailure | undefined;
-  await withData(host, groups, outer, (held, released) =>
-    host.layout.withScratch((directory) =>
-      whileWanted(
-        () => hasSpace(directory),
-        async (full) => {
-          const signal = AbortSignal.any([released, full]);
-          try {
-            for (const one of held)
-              await provide(host, one, placeVolume(directory, one.name), workOf(signal));
-            await runTrial(parts, { services, directory, signal, steadyMs, onActivity: () => {} });
-          } catch (error) {
-            if (full.aborted) throw new Error('its disk has too little free space', { cause: error });
-            if (released.aborted) throw new Error(messageOf(released.reason), { cause: error });
-            if (!(error instanceof TrialFailure)) throw error;
-            failure = error;
-          } finally {
-            unmountOverlays(directory);
-          }
-        },
-      ),
+  await withData(host, request.groups, outer, (held, released) =>
+    host.layout.withScratch(
+      async (directory) => {
+        try {
+          await withinSpace(directory, (full) =>
+            tryIn(parts, request, { held, directory, signal: AbortSignal.any([released, full]) }),
+          );
+        } catch (error) {
+          if (released.aborted) throw new Error(messageOf(released.reason), { cause: error });
+          if (!(error instanceof TrialFailure)) throw error;
+          failure = error;
+        } finally {
+          unmountOverlays(directory);
+        }
+      },
+      siteFor(host, held),
     ),
   );
   return failure;
 }
 
-const workOf = (signal: AbortSignal): Work => ({ signal, onProgress: () => {} });
-
-function hasSpace(directory: string): boolean {
-  try {
-    const { freeBytes, sizeBytes } = readDiskSpaceSync(directory);
-    return freeBytes >= Math.min(reserveBytesMax, sizeBytes * reserveShare);
-  } catch {
-    return false;
-  }
-}
-
-/** Runs `use` with a generation of each group. */
-async function withData(
-  host: UpdateParts['host'],
-  [volumes, ...rest]: readonly (readonly VolumeId[])[],
-  signal: AbortSignal,
-  use: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<void>,
-): Promise<void> {
-  if (volumes === undefined) return use([], signal);
-  const trees = volumes.flatMap((volume) => host.liveOf(volume) ?? []);
-  const isCheap = (directory: string): Promise<boolean> =>
-    host.run('isCheapToCopy', { trees, directory }, workOf(signal));
-  if (trees.length > 0 && !(await host.layout.withScratch(isCheap)))
-    throw new Error('the data is too large for a full copy, and its file system has no reflinks');
-  return host.withGenerations(volumes, workOf(signal), (held, released) =>
-    withData(host, rest, AbortSignal.any([signal, released]), (others, all) =>
-      use([...held, ...others], all),
-    ),
+/** A service that fails on a full disk is not at fault. */
+function withinSpace(directory: string, work: (full: AbortSignal) => Promise<void>): Promise<void> {
+  const hasSpace = (): boolean => spareBytesIn(directory) >= 0;
+  return whileWanted(hasSpace, (full) =>
+    work(full).catch((error: unknown) => {
+      if (!full.aborted && hasSpace()) throw error;
+      const problem = 'its disk has too little free space for the files that the app changes';
+      throw new Error(`${problem}: free some space`, { cause: error });
+    }),
   );
 }
 
-async function provide(
-  host: UpdateParts['host'],
-  { name, data: from }: HeldGeneration,
-  to: string,
-  work: Work,
-): Promise<void> {
-  if (await mountOverlay(from, to)) return;
-  const isCheap = (directory: string): Promise<boolean> =>
-    host.run('isCheapToCopy', { trees: [{ data: from }], directory }, work);
-  if (!(await host.layout.withScratch(isCheap)))
-    throw new Error(
-      `${name} is too large for a full copy, and an overlay needs root and a local file system`,
-    );
-  await host.run('copyTree', { from, to }, work);
+async function tryIn(parts: UpdateParts, { services, purpose }: Request, place: Place): Promise<void> {
+  const { directory, signal } = place;
+  const { hasOverlays } = await provideData(parts.host, place);
+  // A program waits while an overlay copies a file that it opens for writing. The used space shows how much that was.
+  const spareBytes = spareBytesIn(directory);
+  const excusedMs = (): number =>
+    hasOverlays ? Math.max(0, spareBytes - spareBytesIn(directory)) / copiedBytesPerMs : 0;
+  try {
+    await runTrial(parts, {
+      purpose,
+      services,
+      directory,
+      signal,
+      steadyMs,
+      excusedMs,
+      onActivity: () => {},
+    });
+  } catch (error) {
+    const message = messageOf(error);
+    if (!hasOverlays || hasFullOverlays() || !/EXDEV|cross-device link/i.test(message)) throw error;
+    throw new Error(`an overlay in a system container cannot rename a directory: ${message}`, {
+      cause: error,
+    });
+  }
 }

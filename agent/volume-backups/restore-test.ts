@@ -47,14 +47,20 @@ export async function testRestore(parts: TestParts, order: TestOrder, work: Work
   await layout.withScratch(
     async (directory) => {
       await inResticSlot('background', work, () => restoreInto(directory));
-      await runTrial(parts, { services: servicesOf(order), directory, signal, onActivity });
+      await runTrial(parts, {
+        purpose: 'restore',
+        services: servicesOf(order),
+        directory,
+        signal,
+        onActivity,
+      });
     },
     layout.sites.present().find((site) => site.disk === disk),
   );
 }
 
-const servicesOf = ({ app, service, command }: TestOrder): readonly TrialService[] =>
-  app ?? [{ service, after: [], commands: command === undefined ? [] : [command] }];
+const servicesOf = ({ app, service, command, deadlineSeconds }: TestOrder): readonly TrialService[] =>
+  app ?? [{ service, deadlineSeconds, after: [], commands: command === undefined ? [] : [command] }];
 
 /** Some volumes may have later backups than the others. Those go back to the set of the oldest, if they are part of it. */
 async function atOneMoment(last: readonly Source[], signal: AbortSignal): Promise<readonly Source[]> {

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { forIsolation } from '../../agent/runtimes/isolated.ts';
+import { forIsolation, isolatedApp } from '../../agent/runtimes/isolated.ts';
 import type { Isolated } from '../../agent/runtimes/runtime.ts';
-import { checkService } from '../../agent/trials/check.ts';
+import { awaitCheck, awaitCommand } from '../../agent/trials/check.ts';
 import { withinMemory } from '../../agent/trials/memory.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Health } from '../../src/model/services/health.ts';
@@ -21,19 +21,24 @@ const assignedOf = (workload: Partial<Workload>, health?: Health): Assigned => (
   ...(health && { health }),
 });
 
-test('an isolated container keeps its volumes, and nothing that leads to its node or its app', () => {
+test('an isolated container keeps its volumes, read-only mounts and /dev/net/tun, and nothing that leads to its node or its app', () => {
   const volumes = [{ volume: 'db', target: '/data' }];
-  const { workload } = forIsolation(
-    assignedOf({
-      app: 'shop',
-      volumes,
-      mounts: [{ source: '/srv', target: '/srv' }],
-      devices: [{ source: '/dev/sda' }],
-      container: { user: '7', privileged: true, network: 'host', pid: 'host', labels: { a: 'b' } },
-    }),
-  );
-  expect([workload.app, workload.mounts, workload.devices]).toEqual([undefined, undefined, undefined]);
-  expect([workload.volumes, workload.container]).toEqual([volumes, { user: '7', network: 'none' }]);
+  const readOnly = (source: string) => ({ source, target: source, readOnly: true }) as const;
+  const live = assignedOf({
+    app: 'shop',
+    volumes,
+    mounts: [{ source: '/srv', target: '/srv' }, readOnly('/etc/db.conf'), readOnly('/run/docker.sock')],
+    devices: [{ source: '/dev/sda' }, { source: '/dev/net/tun' }],
+    container: { user: '7', privileged: true, network: 'host', pid: 'host', labels: { a: 'b' } },
+  });
+  const mountRules = { directories: ['/srv'] };
+  const { workload, ...isolated } = forIsolation({ ...live, mountRules }, 0);
+  expect([workload.mounts, workload.devices]).toEqual([
+    [readOnly('/etc/db.conf')],
+    [{ source: '/dev/net/tun' }],
+  ]);
+  expect([workload.app, workload.volumes, workload.container]).toEqual([isolatedApp, volumes, { user: '7' }]);
+  expect(isolated.mountRules).toEqual(mountRules);
 });
 
 test('in an app, it keeps its names and the namespaces of other containers, but none of the node', () => {
@@ -95,6 +100,7 @@ test.each<[string, { health?: Health; command?: string[]; hasExited?: true }, bo
   const isolated: Isolated = {
     pid: 0,
     check: undefined,
+    exposedPorts: [],
     run: (argv, onEnd) => {
       onEnd({ ...failure, hasSucceeded: outcomes[runs.length] === true });
       runs.push(...argv);
@@ -105,6 +111,10 @@ test.each<[string, { health?: Health; command?: string[]; hasExited?: true }, bo
   };
   const { signal } = new AbortController();
   const options = { assigned: assignedOf({}, health), directory: '', ports: {}, signal };
-  expect(await checkService(isolated, options, command)).toEqual(problem);
+  const isLate = (): boolean => health?.startSeconds === 0;
+  const found = command
+    ? awaitCommand(isolated, options, command, isLate)
+    : awaitCheck(isolated, options, isLate);
+  expect(await found).toEqual(problem);
   expect(runs).toEqual(expectedRuns);
 });

@@ -235,6 +235,13 @@ test('the test of an app starts its services in order, once for all volumes, and
           dependsOn: ['db'],
           labels: { 'orion/skip-restore-test': 'true' },
         },
+        {
+          name: 'vpn',
+          image: 'vpn:1',
+          dependsOn: ['db'],
+          devices: ['/dev/net/tun'],
+          rollout: { deadlineSeconds: 20 },
+        },
         { name: 'behind', image: 'behind:1', dependsOn: ['db', 'tunnel'] },
       ],
       volumes: ['data', 'files'].map((name) => ({ name, backup: backup(name) })),
@@ -250,7 +257,9 @@ test('the test of an app starts its services in order, once for all volumes, and
   backups.request('test', 'files');
   expect(backups.orders('n1')?.tests[0]?.app).toMatchObject([
     { service: { service: 'db' }, after: [], commands: [['data'], ['files']] },
-    { service: { service: 'api' }, after: ['db'], commands: [] },
+    { service: { service: 'api' }, after: ['db'], commands: [], deadlineSeconds: 300 },
+    { service: { service: 'behind' }, after: ['db'] },
+    { service: { service: 'vpn' }, deadlineSeconds: 20 },
   ]);
   world.run(secret('token'));
   world.run(app({ env: { TOKEN: '${secrets.token}' }, placement: { labels: { site: 'elsewhere' } } }));

@@ -8,6 +8,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { listUpdates } from '../../src/model/services/updates.ts';
+import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 import { applyingApp, appText, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -63,9 +64,32 @@ test.each([4, 5])(
   },
 );
 
+test.each([{}, { container: { pull: 'always' } }])(
+  'with %j, the control of a trial is the image that runs',
+  async (web) => {
+    const world = await UpdateWorld.running(shop(web));
+    let tried: readonly TrialService[] = [];
+    world.responders['updates.try'] = ({ services }: { services: TrialService[] }) => {
+      tried = services;
+      return { obstacle: 'the running version does not work' };
+    };
+    world.start();
+    expect([await world.finish(), world.update().rejected]).toEqual(['unchanged', undefined]);
+    expect(tried.map(({ running, service }) => [running?.pin?.id, service.pin?.id])).toEqual([
+      [undefined, 'id-1'],
+      ['id-1', digestOf(2)],
+    ]);
+  },
+);
+
 test.each([
   ['updates.try', { failure: 'no such table' }, 'rejected', /failed the trial.*no such table/],
-  ['updates.try', { obstacle: 'too little memory' }, 'unchanged', /on n1, too little memory.*--no-trial/],
+  [
+    'updates.try',
+    { obstacle: 'too little memory' },
+    'unchanged',
+    /cannot be tried .on n1, too little memory.*--no-trial/,
+  ],
   ['updates.try', undefined, 'unchanged', /does not respond/],
   ['images.prefetch', { error: 'not found' }, 'unchanged', /n1 could not fetch/],
 ])('after %s gives %j, the app has never stopped', async (request, response, outcome, message) => {

@@ -10,9 +10,9 @@ import { systemRestic } from '../volumes/backup-tools.ts';
 const image = 'localhost/postgres:1';
 const psql = ['psql', '-U', 'postgres', '-At', '-v', 'ON_ERROR_STOP=1', '-c'];
 
-/** Succeeds only on the backup, with loopback as the only interface, and without the host mount. */
-const check = `[ "$(${psql.join(' ')} 'select sum(n) from rows')" = 5050 ] && [ "$(ls /sys/class/net)" = lo ] &&
-  [ ! -e /host/file ] && ${psql.join(' ')} 'drop table rows'`;
+/** Succeeds only on the backup, with a network that has no default route, and with the file of the host. */
+const check = `[ "$(${psql.join(' ')} 'select sum(n) from rows')" = 5050 ] && [ -e /sys/class/net/eth0 ] &&
+  ! grep -q '^eth0.00000000' /proc/net/route && [ -e /host/file ] && ${psql.join(' ')} 'drop table rows'`;
 
 test.skipIf(!canRunApps || !postgresImage.isAvailable || systemRestic === undefined)(
   'a restore test starts PostgreSQL on its backup alone, and a restore brings its rows back',

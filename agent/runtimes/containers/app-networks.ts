@@ -10,7 +10,7 @@ import { statSync } from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
-import { isolatedApp } from '../isolated.ts';
+import { isolatedApp, NoIsolatedNetwork } from '../isolated.ts';
 import type { AddressBook } from './address-book.ts';
 import { closeBridges, forgetBridge, sealBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
@@ -93,7 +93,8 @@ export class AppNetworks {
         throw new Error('that needs an agent that runs as root');
       await sealBridge(this.#bridgeOf(isolatedApp), isPodman);
     } catch (error) {
-      throw new Error(`its network cannot be isolated on this node: ${messageOf(error)}`, { cause: error });
+      const message = `its network cannot be isolated on this node: ${messageOf(error)}`;
+      throw new NoIsolatedNetwork(message, { cause: error });
     }
   }
 
@@ -150,7 +151,8 @@ export class AppNetworks {
       const hint = /address pool|free subnet/.test(message)
         ? ': neither orion nor the engine has an address range left. Remove unused networks, or set smaller "default-address-pools" in /etc/docker/daemon.json, such as [{"base": "10.200.0.0/16", "size": 24}] (Podman: default_subnet_pools in containers.conf)'
         : '';
-      throw new Error(`the network of the app ${app} cannot be created${hint} (${message})`, {
+      const Failure = isIsolated ? NoIsolatedNetwork : Error;
+      throw new Failure(`the network of the app ${app} cannot be created${hint} (${message})`, {
         cause: error,
       });
     }

@@ -16,6 +16,7 @@ import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
+import { isWithin } from '../../../src/model/security/privileges.ts';
 import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
 import type { ImageId, ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import { describeOomKill } from '../../../src/model/services/oom.ts';
@@ -56,7 +57,7 @@ import { Containers } from './containers.ts';
 import { EngineChoice } from './engine-choice.ts';
 import { EngineNetworks } from './engine-networks.ts';
 import { attachInContainer, outputOf, runInContainer } from './exec.ts';
-import { imageCheckOf } from './image-defaults.ts';
+import { exposedPortsOf, imageCheckOf, stopSignalOf } from './image-defaults.ts';
 import type { ImageDisk } from './image-disk.ts';
 import type { ImageCopy } from './image-files.ts';
 import { ImageVolumes } from './image-volumes.ts';
@@ -377,8 +378,10 @@ export class ContainerRuntime implements Runtime {
 
   async isolate({ assigned: plain, directory, ports }: IsolateOptions): Promise<Isolated> {
     const assigned = withVolumePaths(directory, plain);
-    for (const { source } of assigned.workload.mounts ?? [])
-      if (!fs.existsSync(source)) await this.createMountSource(assigned, source);
+    const { workload } = assigned;
+    for (const { source } of workload.mounts ?? [])
+      if (isWithin(source, [directory]) && !fs.existsSync(source))
+        await this.createMountSource(assigned, source);
     const { container, facts, remove } = await this.#containers.runIsolated(assigned, ports);
     const { engine } = this;
     const stateOf = async (): Promise<ContainerState['State']> =>
@@ -393,7 +396,19 @@ export class ContainerRuntime implements Runtime {
     try {
       return {
         pid: (await stateOf()).Pid,
-        check: imageCheckOf(assigned.workload, facts),
+        check: imageCheckOf(workload, facts),
+        exposedPorts: exposedPortsOf(facts),
+        askToStop: async () => {
+          const number = stopSignalOf(workload, facts) ?? constants.signals[workload.stop.signal];
+          const kill = engine.perform({
+            method: 'POST',
+            path: `/containers/${container}/kill?signal=${number}`,
+          });
+          await kill.catch(async (error: unknown) => {
+            if ((await stateOf()).Running) throw error;
+          });
+          return number;
+        },
         output,
         run: (argv, onEnd) => runInContainer({ engine, container, argv }, onEnd),
         endOf,

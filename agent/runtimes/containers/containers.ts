@@ -24,7 +24,7 @@ import { Updater } from '../../network/updater.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
 import { diskRootsOf } from '../../volumes/places/disk-records.ts';
-import { isIsolatedId, isolatedApp } from '../isolated.ts';
+import { ImageFault, isIsolatedId, isolatedApp } from '../isolated.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
@@ -771,9 +771,8 @@ function explain(error: unknown, { workload }: Assigned): unknown {
       message,
     ) ?? [];
   const program = ofRunc ?? ofCrun;
-  return new Error(
-    program === undefined
-      ? `the container engine cannot start it: ${message}`
-      : `the program ${program} was not found in the image ${workload.image} (${message})`,
-  );
+  if (program !== undefined)
+    return new ImageFault(`the program ${program} was not found in the image ${workload.image} (${message})`);
+  const isOfImage = /\bexec(ve)?[: ]|executable|unable to find (user|group)|no command/i.test(message);
+  return new (isOfImage ? ImageFault : Error)(`the container engine cannot start it: ${message}`);
 }

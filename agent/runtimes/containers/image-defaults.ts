@@ -18,6 +18,7 @@ export interface ImageFacts {
     readonly Env?: readonly string[] | null;
     readonly User?: string;
     readonly Volumes?: Readonly<Record<string, unknown>> | null;
+    readonly ExposedPorts?: Readonly<Record<string, unknown>> | null;
     readonly StopSignal?: string;
     readonly OnBuild?: readonly string[] | null;
     readonly Shell?: readonly string[] | null;
@@ -48,6 +49,11 @@ export function stopSignalOf(workload: Workload, { Config }: ImageFacts): number
       : (constants.signals[`SIG${name}` as NodeJS.Signals] ?? Number(name));
   return Number.isInteger(number) && number >= 1 && number <= realTime.RTMAX ? number : undefined;
 }
+
+export const exposedPortsOf = ({ Config }: ImageFacts): readonly number[] =>
+  Object.keys(Config?.ExposedPorts ?? {})
+    .filter((port) => /^\d+(\/tcp)?$/.test(port))
+    .map((port) => Number.parseInt(port, 10));
 
 /** Docker's defaults. */
 const defaults = { intervalSeconds: 30, timeoutSeconds: 30, retries: 3 };

@@ -280,6 +280,7 @@ export class ProcessRuntime implements Runtime {
     return {
       pid: sandbox.pid,
       check: undefined,
+      exposedPorts: [],
       run: (argv, onEnd) => run(argv, 'again', onEnd),
       endOf: () => Promise.resolve(end),
       stop,

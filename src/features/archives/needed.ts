@@ -1,15 +1,19 @@
 // The archives that the work of one node needs. Its agent can list and download no others.
 
+import { appNamed, appNamesOf } from '../../model/apps.ts';
 import { upgradeName } from '../../model/level.ts';
 import { archivesOf } from '../../model/services/mounted-files.ts';
 import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts';
+import { activeUpdate } from '../../model/services/updates.ts';
+import { volumeNamesOf } from '../../model/services/volumes.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { View } from '../../server/state/view.ts';
 import { isWaiting } from '../builds/controller.ts';
 import { planPrefetches } from '../prefetch/control/plan.ts';
+import { triedServices } from '../updates/trial-plan.ts';
 import { isRunning } from '../upgrades/schema.ts';
-import { replicaOf, testedServices } from '../volume-backups/tested.ts';
+import { obstacleInTrust, replicaOf, testedServices } from '../volume-backups/tested.ts';
 
 /** Their digests. */
 export function archivesNeededBy(view: View, node: string): ReadonlySet<string> {
@@ -17,6 +21,7 @@ export function archivesNeededBy(view: View, node: string): ReadonlySet<string> 
     ...view.assignmentsOfNode(node).flatMap(({ spec }) => ofReplica(spec)),
     ...ofBuilds(view, node),
     ...ofRestoreTests(view, node),
+    ...ofTrials(view, node),
     ...planPrefetches(view).flatMap((one) => (one.node === node ? ofReplica(one.replica) : [])),
     ...ofUpgrade(view, node),
   ];
@@ -54,6 +59,21 @@ const ofRestoreTests = (view: View, node: string): readonly ArchiveName[] =>
     .filter(({ status }) => status.tasks?.some((task) => task.kind === 'test' && task.node === node))
     .flatMap((volume) => testedServices(view, volume, node))
     .flatMap((service) => ofReplica(replicaOf(view, service, node)));
+
+/** Any trusted node may get the trial of an update. One with a copy of an app's data may get its rehearsal at any time. */
+function ofTrials(view: View, node: string): readonly ArchiveName[] {
+  const members = [...view.services.values(), ...view.table('job').values()];
+  const hasData = (name: string): boolean =>
+    view.table('volume').get(name)?.status.holders?.includes(node) === true;
+  const tried = [...view.services.values()].filter(
+    (one) => activeUpdate(one)?.step === 'preparing' || volumeNamesOf(one.spec).some(hasData),
+  );
+  return appNamesOf(tried)
+    .flatMap((name) => appNamed(name, members) ?? [])
+    .map((app) => triedServices(app))
+    .filter((services) => obstacleInTrust(view, services, node) === undefined)
+    .flatMap((services) => services.flatMap((service) => ofReplica(replicaOf(view, service, node))));
+}
 
 function ofUpgrade(view: View, node: string): readonly ArchiveName[] {
   const upgrade = view.table('upgrade').get(upgradeName);

@@ -39,7 +39,7 @@ export const archiveRoutes = (archives: Archives): readonly Handler[] => [
       if (!findAccess(context, request)(digest))
         throw new OrionError(
           'FORBIDDEN',
-          'No replica, build, restore test or upgrade of this node needs this archive.',
+          'No replica, build, trial, restore test or upgrade of this node needs this archive.',
         );
     }
     reply.header('content-type', 'application/x-tar');

@@ -221,7 +221,10 @@ export class Preparation {
     if (obstacle !== undefined) return { obstacle };
     const body = {
       services: trialOn(view, this.#app, node).map((one) =>
-        Object.assign(one, { service: withSecrets(node, one.service) }),
+        Object.assign(one, {
+          service: withSecrets(node, one.service),
+          ...(one.running && { running: withSecrets(node, one.running) }),
+        }),
       ),
       groups: triedGroups(view, this.#app),
     };
@@ -279,7 +282,7 @@ export class Preparation {
 }
 
 const untried = (obstacle: string): Failure => ({
-  message: `the trial could not run (${obstacle}); --no-trial updates without it`,
+  message: `it cannot be tried (${obstacle}); --no-trial updates without a trial`,
 });
 
 const anchoredIn = (volumes: readonly Volume[]): string =>

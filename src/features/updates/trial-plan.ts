@@ -1,6 +1,6 @@
 // Decides which services the trial of an update starts, and on which nodes it may run. Pure.
 //
-// T1. It starts the containers of the app. Those that need a device or the engine are left out, with their dependents.
+// T1. It starts the containers of the app. Those that cannot work in isolation are left out (E4 of ../volume-backups/tested.ts).
 // T2. It cannot run if that leaves out a service with a new image.
 // T3. A node needs the data of each group. A holder comes first: it has the data without a copy, and does not run the live app.
 
@@ -8,15 +8,23 @@ import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
+import { isTun } from '../../model/services/node-mounts.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
 import type { VolumeGroup } from '../../model/volumes/groups.ts';
 import { isCache } from '../../model/volumes/policy.ts';
+import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { TrialService } from '../../protocol/agent/backup-orders.ts';
 import { pinFor } from '../../server/state/apply/image-pin.ts';
 import type { View } from '../../server/state/view.ts';
 import { backupLimits } from '../volume-backups/limits.ts';
-import { inStartOrder, obstacleInTrust, trialOf, withoutOutsiders } from '../volume-backups/tested.ts';
+import {
+  type Agents,
+  inStartOrder,
+  obstacleInTrust,
+  trialOf,
+  withoutOutsiders,
+} from '../volume-backups/tested.ts';
 import { isCopied, isServed, type VolumeFacts } from '../volumes/control/copies.ts';
 import { currentHoldersOf } from '../volumes/control/keepers.ts';
 import { groupsOfApp } from './control/way-back.ts';
@@ -27,10 +35,9 @@ const isOn = ({ spec }: Service): boolean =>
   spec.stopped !== true && (spec.replicas > 0 || (spec.everyNode ?? spec.scale) !== undefined);
 
 /** The services that a trial starts, in the order of their dependencies (T1). */
-export function triedServices({ services }: AppMembers): readonly Service[] {
-  return inStartOrder(
-    withoutOutsiders(services.filter((one) => one.spec.runtime === 'container' && isOn(one))),
-  );
+export function triedServices({ services }: AppMembers, agents: Agents = 'current'): readonly Service[] {
+  const members = services.filter((one) => one.spec.runtime === 'container' && isOn(one));
+  return inStartOrder(withoutOutsiders(members, { agents }));
 }
 
 /** T2. `targets`: the names of the services with a new image. */
@@ -40,7 +47,7 @@ export function obstacleToTrial(app: AppMembers, targets: readonly string[]): st
     return `the app has more than ${backupLimits.testedServicesMax} services`;
   const left = app.services.find(({ metadata: { name } }) => targets.includes(name) && !tried.includes(name));
   if (left === undefined) return undefined;
-  return left.spec.devices === undefined
+  return (left.spec.devices ?? []).every(isTun)
     ? `${left.metadata.name} has no replica, or cannot run in isolation`
     : `${left.metadata.name} needs a device`;
 }
@@ -68,8 +75,9 @@ export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string
     groups.length > 0
       ? groups.filter((group) => group.node === node).length
       : Number(running.every(({ spec }) => spec.node !== node));
+  const capability = triedServices(app, 'older').length === services.length ? 'level4' : 'level5';
   return [...view.nodes.values()]
-    .filter((node) => agentSupports(node, 'level4') && node.status.runtimes.includes('container'))
+    .filter((node) => agentSupports(node, capability) && node.status.runtimes.includes('container'))
     .filter(({ status }) => status.state === 'ready')
     .map(({ metadata }) => metadata.name)
     .filter((node) => groups.every((group) => hasData(group, node)))
@@ -87,18 +95,33 @@ export const triedGroups = (view: View, app: AppMembers): VolumeId[][] =>
 /** Describes the services for `node`, with the images that they run, and without their secrets. */
 export const controlOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
   trialOf(view, triedServices(app), node).map((one) =>
-    Object.assign(one, {
-      service: { ...pinFor(view.revisionsOf(one.service.service).at(-1), node), ...one.service },
-    }),
+    Object.assign(one, { service: { ...runningImageOf(view, one.service, node), ...one.service } }),
   );
+
+/** Also of a service that pulls its tag at each start, since the tag may have a new image by now. */
+function runningImageOf(
+  view: View,
+  { service, workload }: Assigned,
+  node: string,
+): Pick<Assigned, 'pin' | 'needsExactImage'> {
+  const row = view.revisionsOf(service).at(-1);
+  if (row?.image === undefined) return {};
+  const { pin = { id: row.image.id, digests: row.image.digests } } = pinFor(row, node);
+  const isExact = workload.volumes !== undefined && agentSupports(view.nodes.get(node), 'level5');
+  return { pin, ...(isExact && { needsExactImage: true }) };
+}
 
 /** As {@link controlOn}, with the images of the update. */
 export const trialOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
   controlOn(view, app, node).map((one) => {
-    const member = view.services.get(one.service.service);
+    const { service: running } = one;
+    const member = view.services.get(running.service);
     const exact = member && activeUpdate(member)?.image;
     if (exact === undefined) return one;
     const { name: repository, tag } = partsOfImage(exact);
-    const workload = { ...one.service.workload, image: `${repository}:${tag}` };
-    return Object.assign(one, { service: { ...one.service, workload, pin: pinOfUpdate(exact) } });
+    const workload = { ...running.workload, image: `${repository}:${tag}` };
+    return Object.assign(one, {
+      service: { ...running, workload, pin: pinOfUpdate(exact) },
+      ...(agentSupports(view.nodes.get(node), 'level5') && { running }),
+    });
   });

@@ -18,7 +18,14 @@ import { groupIn } from '../volumes/control/groups.ts';
 import { backupLimits } from './limits.ts';
 import { sealedRepository, verifiesTargets } from './repositories.ts';
 import type { BackupTargets } from './targets.ts';
-import { obstacleInTrust, replicaOf, testedServices, trialOf, volumesOfServices } from './tested.ts';
+import {
+  deadlineOn,
+  obstacleInTrust,
+  replicaOf,
+  testedServices,
+  trialOf,
+  volumesOfServices,
+} from './tested.ts';
 
 export interface BackupFacts {
   readonly view: View;
@@ -140,7 +147,8 @@ export function testOrderOf(
   const withSecrets = (replica: Assigned): Assigned => secretDelivery(deliver)(node, replica);
   const order = { id, volume: { name, uid }, service: withSecrets(replicaOf(view, service, node)), sources };
   const command = backup.test?.command;
-  if (!isApp) return { ...order, ...(command !== undefined && { command }) };
+  if (!isApp)
+    return { ...order, ...deadlineOn(view, service, node), ...(command !== undefined && { command }) };
   const app = trialOf(view, services, node).map((one) =>
     Object.assign(one, { service: withSecrets(one.service) }),
   );

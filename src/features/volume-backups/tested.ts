@@ -4,23 +4,29 @@
 //     with `together`, and otherwise those of its manifest that `dependsOn` or a volume connects with it.
 // E2. Services that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
 // E3. A node gets the secrets and the data of services that run elsewhere only if it is trusted.
-// E4. Other services that cannot work in isolation are left out, with those that depend on them: they have a device, the engine's
-//     socket or `skipLabel`. A service that would lack a container whose namespace it joins starts alone.
+// E4. Other services that cannot work in isolation are left out, with those that depend on them: they have the engine's socket, or a
+//     device other than /dev/net/tun. One with `skipLabel` is left out alone. A service that would lack a container whose namespace
+//     it joins gets one of its own.
+// E5. An agent of 0.4.0 provides neither /dev/net/tun nor that namespace. There, all three are left out with their dependents.
 
 import { appNameOf } from '../../model/apps.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import { dependenciesOf, isStep } from '../../model/services/dependencies.ts';
 import { keptSecret, keptSetting } from '../../model/services/kept-values.ts';
-import { isEngineSocket } from '../../model/services/node-mounts.ts';
+import { isEngineSocket, isTun } from '../../model/services/node-mounts.ts';
 import { workloadWith } from '../../model/services/references.ts';
+import { rolloutRules } from '../../model/services/rollout-policy.ts';
 import { mountsVolume, sharesVolume, volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import { trialPortOf } from '../../model/volumes/backups.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { TrialService } from '../../protocol/agent/backup-orders.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
 import { builtImageName, withBuiltImage } from '../../server/state/apply/built-images.ts';
+import { mountRulesFor } from '../../server/state/apply/privileges.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import { verifiesTargets } from './repositories.ts';
 
@@ -36,20 +42,30 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
     .filter((one) => one === own || !isOff(one) || isOff(own)); // E2
-  const candidates = withoutOutsiders(members, own);
+  const agents = agentSupports(view.nodes.get(node), 'level5') ? 'current' : 'older';
+  const candidates = withoutOutsiders(members, { own, agents });
   const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
-  if (dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name))) return [own];
+  const lacksNamespace = dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name));
+  if (lacksNamespace && agents === 'older') return [own];
   const tested = new Set([own]);
   for (const member of tested) for (const other of candidates) if (areTied(member, other)) tested.add(other);
   return inStartOrder([...tested]);
 }
 
+/** E5. */
+export type Agents = 'current' | 'older';
+
 /** E4. `own` stays in any case. */
-export function withoutOutsiders(members: readonly Service[], own?: Service): readonly Service[] {
-  const excluded = new Set(members.filter((one) => one !== own && needsOutside(one)));
-  for (const one of excluded)
-    for (const other of members) if (other !== own && dependsOn(other, one)) excluded.add(other);
-  return members.filter((one) => !excluded.has(one));
+export function withoutOutsiders(
+  members: readonly Service[],
+  { own, agents }: { readonly own?: Service; readonly agents: Agents },
+): readonly Service[] {
+  const others = members.filter((one) => one !== own);
+  const isOutsider = (one: Service): boolean =>
+    needsNode(one) || (agents === 'older' && (one.spec.devices !== undefined || isSkipped(one)));
+  const excluded = new Set(others.filter(isOutsider));
+  for (const one of excluded) for (const other of others) if (dependsOn(other, one)) excluded.add(other);
+  return members.filter((one) => one === own || !(excluded.has(one) || isSkipped(one)));
 }
 
 /** The first by name that writes to the volume, else the first that reads it. */
@@ -60,8 +76,10 @@ const userOf = ({ metadata: { name } }: Volume, services: readonly Service[]): S
 const isOff = ({ spec }: Service): boolean =>
   spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
 
-const needsOutside = ({ metadata, spec: { devices = [], mounts = [] } }: Service): boolean =>
-  devices.length > 0 || mounts.some(isEngineSocket) || Object.hasOwn(metadata.labels, skipLabel);
+const needsNode = ({ spec: { devices = [], mounts = [] } }: Service): boolean =>
+  !devices.every(isTun) || mounts.some(isEngineSocket);
+
+const isSkipped = ({ metadata }: Service): boolean => Object.hasOwn(metadata.labels, skipLabel);
 
 const dependsOn = ({ spec }: Service, other: Service): boolean =>
   dependenciesOf(spec).some(({ name }) => name === other.metadata.name);
@@ -135,6 +153,7 @@ export function trialOf(view: View, services: readonly Service[], node: string):
     );
     return {
       service: { ...replicaOf(view, service, node), urls: Object.fromEntries(after.flatMap(urlOf)) },
+      ...deadlineOn(view, service, node),
       after: after.map(({ metadata }) => metadata.name),
       ...(isStep(spec) && { isStep: true }),
       commands: volumes
@@ -146,6 +165,15 @@ export function trialOf(view: View, services: readonly Service[], node: string):
   });
 }
 
+export const deadlineOn = (
+  view: View,
+  { spec }: Service,
+  node: string,
+): Pick<TrialService, 'deadlineSeconds'> =>
+  agentSupports(view.nodes.get(node), 'level5')
+    ? { deadlineSeconds: rolloutRules(spec, view.level).deadlineSeconds }
+    : {};
+
 /** The value of ORION_URL_<SERVICE> on the isolated network. */
 function urlOf({ metadata: { name }, spec }: Service): readonly (readonly [string, string])[] {
   const [first] = spec.ports;
@@ -153,7 +181,9 @@ function urlOf({ metadata: { name }, spec }: Service): readonly (readonly [strin
 }
 
 /** A replica that runs has the pinned image and the revision that wrote the data. */
-export function replicaOf(view: View, { metadata: { name }, spec, status }: Service, node: string): Assigned {
+export function replicaOf(view: View, service: Service, node: string): Assigned {
+  const { metadata, spec, status } = service;
+  const { name } = metadata;
   const running = view
     .assignmentsOfService(name)
     .filter((one) => one.status.state === 'running' && one.spec.node === node);
@@ -178,5 +208,6 @@ export function replicaOf(view: View, { metadata: { name }, spec, status }: Serv
     workload: withBuiltImage(workload),
     ...(health && { health }),
     ...(storedImage && { storedImage }),
+    ...mountRulesFor(rowsOf(view), service),
   };
 }

@@ -14,6 +14,15 @@ export const isEngineSocket = ({ source }: Mount): boolean => engineSockets.has(
 export const isSupplied = (mount: Mount): boolean =>
   mount.remote !== true && (isEngineSocket(mount) || timeZoneFiles.has(normalPath(mount.source)));
 
+/** The device of VPNs. It creates interfaces only in the network of the container that opens it. */
+export const tunDevice = '/dev/net/tun';
+
+export const isTun = ({ source }: Pick<Mount, 'source'>): boolean => normalPath(source) === tunDevice;
+
+/** Compose files name it as a device or as a mount. */
+export const usesTun = ({ devices = [], mounts = [] }: Pick<ServiceSpec, 'devices' | 'mounts'>): boolean =>
+  [...devices, ...mounts].some(isTun);
+
 /** A missing socket or device belongs to a daemon or driver that is not up yet. A directory in its place would block it. */
 const specialPath = /^\/(dev|proc|sys|run|var\/run)\/(?!media\/|shm\/)|\.sock(et)?$/;
 

@@ -99,6 +99,10 @@ const backupOrderSchema = z.strictObject({
 export const trialServiceSchema = z.strictObject({
   /** A replica as the leader would assign it. The agent isolates it. */
   service: assignedSchema,
+  /** Only to agents with `level5`: the same with the image that runs now, if `service` has a new one. */
+  running: assignedSchema.optional(),
+  /** Only to agents with `level5`: that of its rollouts. */
+  deadlineSeconds: z.number().optional(),
   /** The services that must be ready before it starts. */
   after: z.array(z.string()),
   /** It counts as ready once it has exited with status 0. */
@@ -115,6 +119,7 @@ const testOrderSchema = z.strictObject({
   /** A replica as the leader would assign it. The agent isolates it. */
   service: assignedSchema,
   command: z.array(z.string()).optional(),
+  ...trialServiceSchema.pick({ deadlineSeconds: true }).shape,
   /** Only to agents with `level4`. It takes the place of `service` and `command`. Each follows those that it starts after. */
   app: z.array(trialServiceSchema).optional(),
   /** The volumes of the services that have a backup. Their others start like new ones. */

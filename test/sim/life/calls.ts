@@ -2,8 +2,15 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseImageName } from '../../../src/model/services/image-name.ts';
-import { type AgentCall, type AgentDown, type AgentUp, calls } from '../../../src/protocol/agent/agent.ts';
+import {
+  type AgentCall,
+  type AgentDown,
+  type AgentUp,
+  type Assigned,
+  calls,
+} from '../../../src/protocol/agent/agent.ts';
 import type { RequestOf, ResultOf } from '../../../src/protocol/agent/declare.ts';
+import type { tryUpdate } from '../../../src/protocol/agent/updates.ts';
 import { noData, startOn } from '../../life/app.ts';
 import { keepForRollout } from './keeping.ts';
 import type { Node } from './node.ts';
@@ -18,6 +25,22 @@ type Responders = {
     request: RequestOf<Call>,
   ) => Promise<ResultOf<Call>>;
 };
+
+/** One run of a trial. */
+async function tryOn(
+  { box, disk }: Node,
+  replicas: readonly Assigned[],
+): Promise<ResultOf<typeof tryUpdate>> {
+  await sleep(trialMs);
+  for (const replica of replicas) {
+    const name = replica.workload.volumes?.[0]?.volume ?? '';
+    const { data = noData } = disk.directories.get(name) ?? disk.copies.get(name) ?? {};
+    const { version } = (await box.resolve(replica)) ?? {};
+    if (version === undefined) return { obstacle: 'no such image' };
+    if (!startOn(data, version).serves) return { failure: `${replica.service} has exited with status 1` };
+  }
+  return {};
+}
 
 const responders: Responders = {
   'images.find': async ({ box }, { images }) => {
@@ -34,16 +57,14 @@ const responders: Responders = {
     if (digest === undefined) return { error: `the registry has no tag ${tag}` };
     return { found: { tag, digest, isCurrent: question.current.includes(digest) } };
   },
-  'updates.try': async ({ box, disk }, { services }) => {
-    await sleep(trialMs);
-    for (const { service } of services) {
-      const name = service.workload.volumes?.[0]?.volume ?? '';
-      const { data = noData } = disk.directories.get(name) ?? disk.copies.get(name) ?? {};
-      const { version } = (await box.resolve(service)) ?? {};
-      if (version === undefined) return { obstacle: 'no such image' };
-      if (!startOn(data, version).serves) return { failure: `${service.service} has exited with status 1` };
-    }
-    return {};
+  'updates.try': async (node, { services }) => {
+    const running = services.map((one) => one.running ?? one.service);
+    const { failure, obstacle } = await tryOn(node, running);
+    if ((failure ?? obstacle) !== undefined) return { obstacle: failure ?? obstacle };
+    return tryOn(
+      node,
+      services.map(({ service }) => service),
+    );
   },
   'updates.draft': async () => ({}),
   'updates.keep': async (node, { keep }) => {

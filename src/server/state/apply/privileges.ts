@@ -15,16 +15,19 @@ import {
 } from '../../../model/security/privileges.ts';
 import type { MountRules } from '../../../model/services/container-schema.ts';
 import type { Overlay } from '../overlay.ts';
+import type { Rows } from '../rows.ts';
+
+type RuleRows = Pick<Rows, 'level' | 'security' | 'get'>;
 
 /** The mount rules for a new replica of `owner`. */
-export function mountRulesFor(overlay: Overlay, owner: Service | Job): { readonly mountRules?: MountRules } {
+export function mountRulesFor(rows: RuleRows, owner: Service | Job): { readonly mountRules?: MountRules } {
   if (
-    overlay.level < 3 ||
+    rows.level < 3 ||
     (owner.spec.mounts ?? owner.spec.volumes) === undefined ||
-    overlay.security.cluster?.mode !== 'locked'
+    rows.security.cluster?.mode !== 'locked'
   )
     return {};
-  const mountRules = mountRulesOf(owner, directoriesIn(overlay));
+  const mountRules = mountRulesOf(owner, directoriesIn(rows));
   return mountRules === undefined ? {} : { mountRules };
 }
 
@@ -65,5 +68,5 @@ const annotated = (metadata: Metadata, inheritance: Inheritance): Metadata => ({
   annotations: { ...metadata.annotations, [inheritedAnnotation]: JSON.stringify(inheritance) },
 });
 
-const directoriesIn = (overlay: Overlay): readonly string[] =>
-  permittedDirectories(overlay.get('setting', mountsSetting)?.spec.data);
+const directoriesIn = (rows: RuleRows): readonly string[] =>
+  permittedDirectories(rows.get('setting', mountsSetting)?.spec.data);

@@ -1,0 +1,50 @@
+// Decides which of its read-only mounts of the node an isolated service gets (I1 of ../runtimes/isolated.ts).
+//
+// A read-only mount does not keep a program from using a socket or a pipe in it, which may lead to the live app.
+
+import { normalPath } from '../../src/model/services/binding.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
+import { isSupplied } from '../../src/model/services/node-mounts.ts';
+import { quickTool, tryRun } from '../../src/platform/process/run.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { findUnreachable, prepareMounts } from '../mounts/directories.ts';
+import { findUnmounted } from '../mounts/expected-mounts.ts';
+
+/** They lead to the devices, processes or sockets of the whole node. */
+const systemPath = /^\/(dev|proc)(\/|$)|^\/(run|tmp|var|var\/lib|var\/run)?$/;
+/** A library may have millions of files further down. */
+const socketDepthMax = 2;
+
+/** Returns `assigned` with the mounts that it gets, and why the node cannot provide those that are missing. */
+export async function withUsableMounts(
+  directory: string,
+  assigned: Assigned,
+): Promise<{ readonly assigned: Assigned; readonly problems: readonly string[] }> {
+  const { mounts: wanted, ...workload } = assigned.workload;
+  const mounts: Mount[] = [];
+  const problems: string[] = [];
+  for (const mount of wanted ?? []) {
+    if (isSupplied(mount)) mounts.push(mount);
+    else if (!systemPath.test(normalPath(mount.source))) {
+      const problem = await problemOf(directory, { ...assigned, workload: { ...workload, mounts: [mount] } });
+      if (problem !== undefined) problems.push(problem);
+      else if (!(await mayHaveSocket(mount))) mounts.push(mount);
+    }
+  }
+  return {
+    assigned: { ...assigned, workload: { ...workload, ...(mounts.length > 0 && { mounts }) } },
+    problems,
+  };
+}
+
+/** As for a replica. A read-only source is never created. */
+const problemOf = async (directory: string, assigned: Assigned): Promise<string | undefined> =>
+  (await findUnreachable(assigned)) ??
+  (await prepareMounts(assigned, { hasStarted: true, create: async () => {} })) ??
+  (await findUnmounted(directory, assigned.workload));
+
+async function mayHaveSocket({ source }: Mount): Promise<boolean> {
+  const tests = ['-maxdepth', String(socketDepthMax), '(', '-type', 's', '-o', '-type', 'p', ')'];
+  const { stdout } = await tryRun(['find', '-H', source, ...tests, '-print', '-quit'], quickTool);
+  return stdout !== '';
+}

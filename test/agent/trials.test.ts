@@ -1,0 +1,240 @@
+// The runs of a trial, and whom it blames. A scripted runtime stands in for the engine.
+
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { ImageFault, NoIsolatedNetwork } from '../../agent/runtimes/isolated.ts';
+import type { BesideEnd, Isolated, IsolateOptions } from '../../agent/runtimes/runtime.ts';
+import { findDatabases } from '../../agent/trials/copy-up.ts';
+import { TrialFailure } from '../../agent/trials/failure.ts';
+import type { Purpose, TrialParts } from '../../agent/trials/preparation.ts';
+import { runTrial } from '../../agent/trials/trial.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Workload } from '../../src/model/objects.ts';
+import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
+import { spec } from '../state/lab.ts';
+
+interface Conduct {
+  /** It exits at once, with this output. */
+  readonly exits?: string;
+  /** So many checks fail. */
+  readonly failedChecks?: number;
+  readonly outlastsGrace?: true;
+  readonly refusal?: Error;
+  readonly isAbsent?: true;
+}
+
+function scratch(): string {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'orion-trial-'));
+  onTestFinished(() => fs.rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+/** Its image is `NAME:1`. */
+function service(
+  name: string,
+  workload: Partial<Workload> = {},
+  more: Partial<TrialService> = {},
+): TrialService {
+  const base = spec({ runtime: 'container', image: `${name}:1`, ports: [] });
+  return {
+    service: {
+      assignmentId: name,
+      service: name,
+      index: 0,
+      revision: 1,
+      desired: 'running',
+      workload: { ...base, files: [], stop: { signal: 'SIGTERM', graceSeconds: 0.1 }, ...workload },
+      health: { ready: { command: ['check'] }, startSeconds: 0 },
+    },
+    deadlineSeconds: 0,
+    after: [],
+    commands: [],
+    ...more,
+  };
+}
+
+const updated = ({ service: running, ...rest }: TrialService): TrialService => ({
+  ...rest,
+  running,
+  service: { ...running, workload: { ...running.workload, image: `${running.service}:2` } },
+});
+
+const volumes = [{ volume: 'data', target: '/data' }];
+const db = service('db', { volumes });
+
+class Bench {
+  readonly events: string[] = [];
+  readonly started: Workload[] = [];
+  readonly #conducts: Readonly<Record<string, Conduct>>;
+
+  /** By image. */
+  constructor(conducts: Readonly<Record<string, Conduct>> = {}) {
+    this.#conducts = conducts;
+  }
+
+  async outcomeOf(purpose: Purpose, services: readonly TrialService[]): Promise<string> {
+    const keep = async (text: string): Promise<string> => text;
+    const container = {
+      isolate: async (options: IsolateOptions) => this.#isolate(options),
+      obtainIsolated: async ({ workload: { image = '', container: own } }: IsolateOptions['assigned']) => {
+        if (this.#conducts[image]?.isAbsent && own?.pull === 'never') throw new Error('absent');
+      },
+    };
+    const directory = scratch();
+    const parts = {
+      directory,
+      runtimes: { container },
+      masking: { message: keep, output: keep },
+      sources: { prepare: async () => undefined },
+    } as unknown as TrialParts;
+    const { signal } = new AbortController();
+    return runTrial(parts, { purpose, services, directory, signal, onActivity: () => {} }).then(
+      () => 'passed',
+      (error: unknown) => `${error instanceof TrialFailure ? 'failed' : 'impossible'}: ${messageOf(error)}`,
+    );
+  }
+
+  #isolate({ assigned: { workload } }: IsolateOptions): Isolated {
+    const { image = '' } = workload;
+    const { exits, failedChecks = 0, outlastsGrace, refusal } = this.#conducts[image] ?? {};
+    if (refusal !== undefined && workload.container?.network !== 'none') throw refusal;
+    const failure = { words: 'exited with code 1', hasSucceeded: false, output: exits ?? '' };
+    let end: BesideEnd | undefined = exits === undefined ? undefined : failure;
+    let checks = 0;
+    this.events.push(`start ${image}`);
+    this.started.push(workload);
+    return {
+      pid: process.pid,
+      check: undefined,
+      exposedPorts: [],
+      run: (_argv, onEnd) => {
+        onEnd({ ...failure, hasSucceeded: ++checks > failedChecks });
+        return () => {};
+      },
+      askToStop: async () => {
+        this.events.push(`signal ${image}`);
+        if (outlastsGrace === undefined) end = { ...failure, hasSucceeded: true };
+        return 10; // Node handles SIGUSR1.
+      },
+      endOf: async () => end,
+      stop: async () => {},
+    };
+  }
+}
+
+test('the running images start first, and stop in reverse order before a new one starts', async () => {
+  const bench = new Bench();
+  const web = service('web', { volumes }, { after: ['db'] });
+  expect(await bench.outcomeOf('update', [updated(db), web])).toBe('passed');
+  expect(bench.events.join(', ')).toBe(
+    'start db:1, start web:1, signal web:1, signal db:1, start db:2, start web:1',
+  );
+});
+
+test.each<[string, Record<string, Conduct>, RegExp]>([
+  ['the new image exits', { 'db:2': { exits: 'too old' } }, /^failed: .*db exited[^]*too old/],
+  ['it misses its deadline', { 'db:2': { failedChecks: 9 } }, /^failed: the command check of db/],
+  ['it has no program', { 'db:2': { refusal: new ImageFault('no program') } }, /^failed: .*no program/],
+  ['the engine fails', { 'db:2': { refusal: new Error('no engine') } }, /^impossible: .*no engine/],
+  [
+    'the running image exits',
+    { 'db:1': { exits: 'no file' } },
+    /^impossible: the running version[^]*no file/,
+  ],
+  [
+    'the running image was killed while it stopped',
+    { 'db:1': { outlastsGrace: true }, 'db:2': { exits: 'crashed' } },
+    /^impossible: .*did not stop within[^]*crashed/,
+  ],
+  ['the new image copes with that', { 'db:1': { outlastsGrace: true } }, /^passed/],
+])('the outcome of an update if %s', async (_name, conducts, outcome) => {
+  expect(await new Bench(conducts).outcomeOf('update', [updated(db)])).toMatch(outcome);
+});
+
+test('a check may fail beyond the start period, until the deadline of a rollout', async () => {
+  const bench = new Bench({ 'db:2': { failedChecks: 2 } });
+  expect(await bench.outcomeOf('update', [updated({ ...db, deadlineSeconds: 300 })])).toBe('passed');
+});
+
+test.each<[Purpose, string, Partial<Workload>, string]>([
+  ['update', 'bye', {}, 'passed'],
+  ['update', 'bye', { ports: [{ name: 'http', target: 80 }] }, 'impossible'],
+  ['restore', 'lookup example.com: no such host', {}, 'passed'],
+  ['restore', 'no such table', {}, 'failed'],
+  ['restore', 'Network is unreachable', { volumes }, 'failed'],
+  ['rehearsal', 'Network is unreachable', {}, 'passed'],
+  ['rehearsal', 'Illegal instruction', {}, 'failed'],
+])(
+  'in a trial for %s, a second service that exits with "%s" and has %j',
+  async (purpose, exits, own, outcome) => {
+    const services = [purpose === 'update' ? updated(db) : db, service('side', own, { after: ['db'] })];
+    expect(await new Bench({ 'side:1': { exits } }).outcomeOf(purpose, services)).toMatch(
+      new RegExp(`^${outcome}`),
+    );
+  },
+);
+
+test.skipIf(!fs.existsSync('/dev/net/tun'))(
+  'services behind a tunnel that fails get a network of their own',
+  async () => {
+    const bench = new Bench({ 'vpn:1': { exits: 'bye' } });
+    const behind = (name: string): TrialService =>
+      service(name, { volumes, container: { network: 'service:vpn' } }, { after: ['vpn'] });
+    const vpn = service('vpn', { volumes, devices: [{ source: '/dev/net/tun' }] });
+    expect(await bench.outcomeOf('rehearsal', [vpn, behind('a'), behind('b')])).toBe('passed');
+    expect(bench.started.map(({ image, container }) => [image, container?.network])).toEqual([
+      ['vpn:1', undefined],
+      ['a:1', undefined],
+      ['b:1', 'service:a'],
+    ]);
+  },
+);
+
+test('a single container does without a network if the node cannot isolate one, and an app does not', async () => {
+  const bench = new Bench({ 'db:1': { refusal: new NoIsolatedNetwork('no nft') } });
+  expect(await bench.outcomeOf('restore', [db])).toBe('passed');
+  expect(await bench.outcomeOf('restore', [db, service('web')])).toMatch(/^impossible: .*no nft/);
+});
+
+test('a service gets its read-only paths, but none with a socket, and only a restore test does without a missing one', async () => {
+  const directory = scratch();
+  const [file, run, missing] = [join(directory, 'conf'), join(directory, 'run'), join(directory, 'missing')];
+  fs.writeFileSync(file, '');
+  fs.mkdirSync(run);
+  const server = createServer().listen(join(run, 'live'));
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const mounts = [file, run, missing, '/'].map(
+    (source) => ({ source, target: source, readOnly: true }) as const,
+  );
+  const bench = new Bench();
+  expect(await bench.outcomeOf('restore', [service('db', { mounts })])).toBe('passed');
+  expect(bench.started[0]?.mounts?.map(({ source }) => source)).toEqual([file]);
+  expect(await bench.outcomeOf('rehearsal', [service('db', { mounts })])).toMatch(
+    /^failed: .*missing does not exist/,
+  );
+});
+
+test('a rehearsal pulls no image, and gives way to another trial', async () => {
+  const bench = new Bench({ 'db:1': { isAbsent: true }, 'slow:1': { failedChecks: Infinity } });
+  expect(await bench.outcomeOf('rehearsal', [db])).toMatch(/^failed: .*does not have .* db:1/);
+  const rehearsal = bench.outcomeOf('rehearsal', [service('slow', {}, { deadlineSeconds: 300 })]);
+  await expect.poll(() => bench.events).toContain('start slow:1');
+  expect(await bench.outcomeOf('restore', [db])).toBe('passed');
+  expect(await rehearsal).toMatch(/^impossible: it gave way/);
+});
+
+test('all files of a PostgreSQL count towards the space of a trial, and no others', async () => {
+  const data = scratch();
+  const files = ['18/docker/global/pg_control', '18/docker/base/1/2', 'photos/1'];
+  for (const file of files) {
+    fs.mkdirSync(join(data, file, '..'), { recursive: true });
+    fs.writeFileSync(join(data, file), '12345');
+  }
+  const found = await findDatabases(data, new AbortController().signal);
+  expect([found.files.toSorted(), found.bytes]).toEqual([files.slice(0, 2).toSorted(), 10]);
+});
