@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { parseImageName } from '../../src/model/services/image-name.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
@@ -43,7 +44,8 @@ await serveHelper(async ({ image, question, isInsecure, login }: RegistryRequest
     login: login && loginOf(login.secret, openAll(login)),
     ca: trustedCasOf(host),
     isInsecure,
-    signal: new AbortController().signal, // The agent ends this process at its deadline.
+    signal: new AbortController().signal, // The agent ends this process instead.
+    sleep,
   });
   return JSON.stringify(await findNewestImage(registry, version, question));
 });

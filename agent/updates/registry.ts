@@ -4,12 +4,11 @@
 // G2. A digest is read with HEAD, which Docker Hub does not count as a pull.
 // G3. An error never quotes a response: a developer chooses the host, and may not be able to reach it.
 
-import { lookup } from 'node:dns';
 import { createSha256 } from '../../src/lib/hash.ts';
 import { parseJson } from '../../src/lib/json.ts';
-import { MiB } from '../../src/lib/limits.ts';
-import { type BufferedResponse, request } from '../../src/platform/net/request.ts';
+import type { BufferedResponse } from '../../src/platform/net/request.ts';
 import type { Login } from '../secrets/opened.ts';
+import { RegistryTransport, retryAfterMs, type TransportOptions } from './registry-transport.ts';
 
 const indexTypes = [
   'application/vnd.oci.image.index.v1+json',
@@ -21,17 +20,13 @@ const accept = [
   'application/vnd.docker.distribution.manifest.v2+json',
 ].join(', ');
 
-const registryLimits = { bodyBytesMax: 8 * MiB, idleMs: 20_000, hopsMax: 6, tagPagesMax: 500 } as const;
+/** Some registries put only 50 or 100 tags on a page. */
+const registryLimits = { hopsMax: 6, tagPagesMax: 20_000 } as const;
 
-export interface RegistryOptions {
+export interface RegistryOptions extends TransportOptions {
   readonly host: string;
   readonly repository: string;
   readonly login: Login | undefined;
-  /** Absent: the system's CAs. */
-  readonly ca: string[] | undefined;
-  /** Its certificate is not verified, and it may speak plain HTTP. */
-  readonly isInsecure: boolean;
-  readonly signal: AbortSignal;
 }
 
 export interface Described {
@@ -51,13 +46,18 @@ const listIn = ({ text }: BufferedResponse, key: string): readonly unknown[] => 
 
 export class Registry {
   readonly #options: RegistryOptions;
+  readonly #transport: RegistryTransport;
   #base: URL;
+  /** True until an insecure registry has responded over TLS, or has been asked without it. */
+  #mayLackTls: boolean;
   /** By origin. */
   readonly #authorizations = new Map<string, string>();
 
   constructor(options: RegistryOptions) {
     const host = options.host === 'docker.io' ? 'registry-1.docker.io' : options.host;
     this.#options = options;
+    this.#transport = new RegistryTransport(options);
+    this.#mayLackTls = options.isInsecure;
     this.#base = new URL(`https://${host}/v2/${options.repository}/`);
   }
 
@@ -82,7 +82,7 @@ export class Registry {
     return images;
   }
 
-  /** One page at a time. */
+  /** Yields one page at a time, so that memory does not grow with the number of tags. */
   async *tags(): AsyncGenerator<readonly string[], void> {
     let path: string | undefined = 'tags/list?n=1000';
     for (let pages = 0; path !== undefined; pages++) {
@@ -90,7 +90,9 @@ export class Registry {
       const response = await this.#read('GET', path);
       yield listIn(response, 'tags').filter((tag) => typeof tag === 'string');
       const link = /<([^>]+)>\s*;[^,]*\brel="?next/.exec(String(response.headers['link']))?.[1];
-      path = link && new URL(link, new URL(path, this.#base)).href;
+      const page: URL = new URL(path, this.#base);
+      path = link && new URL(link, page).href;
+      if (path === page.href) throw new Error('the registry repeats a page of its tags');
     }
   }
 
@@ -101,11 +103,12 @@ export class Registry {
     for (let hops = 0; hops < registryLimits.hopsMax; hops++) {
       const response = await this.#send(method, url, this.#authorizations.get(url.origin)).catch(
         (error: unknown) => {
-          if (!this.#options.isInsecure || this.#base.protocol === 'http:') throw error;
+          if (!this.#mayLackTls) throw error;
           this.#base = new URL(this.#base.href.replace('https:', 'http:'));
           return undefined;
         },
       );
+      this.#mayLackTls = false;
       if (response?.status === 200) return response;
       const { location, 'www-authenticate': challenge } = response?.headers ?? {};
       if (response === undefined) url = new URL(path, this.#base);
@@ -114,7 +117,7 @@ export class Registry {
         isAuthorized = true;
       } else if (response.status >= 300 && response.status < 400 && location !== undefined)
         [url, isAuthorized] = [new URL(location, url), false];
-      else throw this.#refusal(response.status);
+      else throw this.#refusal(response);
     }
     throw new Error('the registry redirects too often');
   }
@@ -128,39 +131,38 @@ export class Registry {
       new RegExp(String.raw`\b${name}=(?:"([^"]*)"|([^\s,]+))`, 'i').exec(challenge)?.slice(1).join('');
     const realm = /^bearer\s/i.test(challenge) ? parameter('realm') : undefined;
     if (realm === undefined || !URL.canParse(realm)) {
-      if (basic === undefined) throw this.#refusal(401);
+      if (basic === undefined) throw this.#refusedLogin();
       return basic;
     }
     const url = new URL(realm);
     const service = parameter('service');
     if (service !== undefined) url.searchParams.set('service', service);
     url.searchParams.set('scope', parameter('scope') ?? `repository:${repository}:pull`);
-    const { status, text } = await this.#send('GET', url, basic);
-    const token = ['token', 'access_token'].map((key) => fieldOf(parseJson(text), key)).find(Boolean);
-    if (status !== 200 || typeof token !== 'string') throw this.#refusal(status === 200 ? 401 : status);
+    const response = await this.#send('GET', url, basic);
+    if (response.status !== 200) throw this.#refusal(response);
+    const body = parseJson(response.text);
+    const token = ['token', 'access_token'].map((key) => fieldOf(body, key)).find(Boolean);
+    if (typeof token !== 'string') throw this.#refusedLogin();
     return `Bearer ${token}`;
   }
 
-  async #send(method: string, url: URL, authorization: string | undefined): Promise<BufferedResponse> {
-    const { ca, isInsecure, signal } = this.#options;
-    if (url.protocol !== 'https:' && !isInsecure) throw new Error('the registry refers to a URL without TLS');
-    return request(
-      { url, lookup, tls: { ...(ca && { ca }), rejectUnauthorized: !isInsecure } },
-      {
-        method,
-        headers: { accept, 'user-agent': 'orion', ...(authorization !== undefined && { authorization }) },
-        signal,
-        bytesMax: registryLimits.bodyBytesMax,
-        idleMs: registryLimits.idleMs,
-      },
-    );
+  #send(method: 'GET' | 'HEAD', url: URL, authorization: string | undefined): Promise<BufferedResponse> {
+    const headers = { accept, 'user-agent': 'orion', ...(authorization !== undefined && { authorization }) };
+    return this.#transport.send(method, url, headers);
   }
 
   /** G3. */
-  #refusal(status: number): Error {
+  #refusal(response: BufferedResponse): Error {
+    const { status } = response;
+    if (status === 401 || status === 403) return this.#refusedLogin();
     if (status === 404) return new NotInRegistry('the registry has no such image or tag');
-    if (status === 429) return new Error('the registry limits the rate of requests: try again later');
-    if (status !== 401 && status !== 403) return new Error(`the registry responds with status ${status}`);
+    if (status !== 429) return new Error(`the registry responds with status ${status}`);
+    const minutes = Math.ceil((retryAfterMs(response) ?? 0) / 60_000);
+    const when = minutes > 1 ? `in ${minutes} minutes` : 'later';
+    return new Error(`the registry limits the rate of requests: try again ${when}`);
+  }
+
+  #refusedLogin(): Error {
     return new Error(
       this.#options.login === undefined
         ? 'the image does not exist, or needs a login: set `container.credentials`'

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { findNewestImage } from '../../agent/updates/newest-image.ts';
 import { Registry, type RegistryOptions } from '../../agent/updates/registry.ts';
 import { highestTag, isTagRange } from '../../src/model/services/tag-ranges.ts';
@@ -49,6 +49,7 @@ const open = (host: string, options: Partial<RegistryOptions> = {}): Registry =>
     ca: undefined,
     isInsecure: true,
     signal: AbortSignal.timeout(60_000),
+    sleep: async () => {},
     ...options,
   });
 
@@ -138,4 +139,71 @@ test('a redirect to another host gets no credentials, and a manifest without the
   );
   expect((await open(host).describe('1.0')).digest).toBe(digestOf(first));
   expect(seen).toEqual([undefined, undefined]);
+});
+
+async function countTags(registry: Registry): Promise<number> {
+  let count = 0;
+  for await (const page of registry.tags()) count += page.length;
+  return count;
+}
+
+/** Serves `pages` pages with one tag each. `intercept` returns true if it has dealt with the request. */
+const paged = (pages: number, intercept: (...args: Parameters<RequestListener>) => boolean): Promise<string> =>
+  serve((request, response) => {
+    if (intercept(request, response)) return;
+    const page = Number(new URL(request.url ?? '', 'http://hub').searchParams.get('last')) + 1;
+    if (page < pages) response.setHeader('link', `<?last=${page}>; rel="next"`);
+    response.end(JSON.stringify({ tags: [`${page}`] }));
+  });
+
+test('all pages of tags come over one connection, which collects no listeners', async () => {
+  const connections = new Set<unknown>();
+  const warn = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warn.mockRestore());
+  const host = await paged(600, ({ socket }) => (connections.add(socket), false));
+  expect([await countTags(open(host)), connections.size, warn.mock.calls]).toEqual([600, 1, []]);
+});
+
+test('a list of tags goes on after a broken connection and a failing gateway', async () => {
+  let requests = 0;
+  const host = await paged(5, ({ socket }, response) => {
+    requests += 1;
+    if (requests === 2) socket.destroy();
+    if (requests === 4) response.writeHead(502).end();
+    return requests === 2 || requests === 4;
+  });
+  expect(await countTags(open(host))).toBe(5);
+});
+
+test('202,000 long tags may come in one response, but a page must not link to itself', async () => {
+  const all = Array.from({ length: 202_000 }, (_, at) => `commit-${String(at).padStart(40, '0')}-cuda`);
+  const whole = await serve((_request, response) => response.end(JSON.stringify({ tags: all })));
+  expect(await countTags(open(whole))).toBe(202_000);
+  const endless = await serve((_request, response) =>
+    response.writeHead(200, { link: '<?last=a>; rel="next"' }).end('{"tags":["a"]}'),
+  );
+  await expect(countTags(open(endless))).rejects.toThrow('repeats a page');
+});
+
+const noon = 'Mon, 04 Jan 2021 12:00:00 GMT';
+
+test.each([
+  ['seconds', 1, { 'retry-after': '7' }, [7_000], 1],
+  ['a date', 1, { date: noon, 'retry-after': noon.replace(':00 ', ':30 ') }, [30_000], 1],
+  ['no time', 3, {}, [1_000, 2_000, 4_000], 1],
+  ['an invalid time', 1, { 'retry-after': 'soon' }, [1_000], 1],
+  ['no end', Infinity, { 'retry-after': '0' }, [1_000, 2_000, 4_000, 8_000], 'try again later'],
+  ['long pauses', Infinity, { 'retry-after': '40' }, [40_000, 40_000], 'try again later'],
+  ['hours', 1, { 'retry-after': '7200' }, [], 'try again in 120 minutes'],
+])('the status 429 with %s is retried within bounds', async (_, refusals, headers, expected, result) => {
+  let requests = 0;
+  const host = await paged(1, (_request, response) => {
+    if (++requests <= refusals) response.writeHead(429, headers).end();
+    return requests <= refusals;
+  });
+  const pauses: number[] = [];
+  const outcome = await countTags(open(host, { sleep: async (ms) => void pauses.push(ms) })).catch(
+    (error: Error) => error.message.replace('the registry limits the rate of requests: ', ''),
+  );
+  expect([pauses, outcome]).toEqual([expected, result]);
 });

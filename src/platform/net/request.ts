@@ -148,7 +148,10 @@ export function requestStream(to: Destination, options: StreamOptions): Promise<
       const onIdle = (): void =>
         fail(Object.assign(new Error(`no response within ${idleMs / 1_000} s`), { code: 'ETIMEDOUT' }));
       // The timeout of the request itself would start only once it has connected.
-      outgoing.on('socket', (socket) => socket.setTimeout(idleMs, onIdle));
+      outgoing.on('socket', (socket) => {
+        socket.setTimeout(idleMs, onIdle);
+        outgoing.on('close', () => socket.off('timeout', onIdle)); // The connection may serve further requests.
+      });
     }
     if (body instanceof Readable) {
       finished(body, { writable: false }, fail);
@@ -197,7 +200,7 @@ function locate(to: Destination): NodeOptions {
     throw new Error('the URL must start with http:// or https://');
   return {
     ...tls,
-    protocol: typeof agent === 'object' ? undefined : protocol,
+    protocol: typeof agent === 'object' ? String(Reflect.get(agent, 'protocol')) : protocol,
     hostname,
     port: port ?? (protocol === 'https:' ? 443 : 80),
     path,
