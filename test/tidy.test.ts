@@ -362,6 +362,25 @@ test('no file holds what the house forbids', () => {
   expect(found).toEqual([]);
 });
 
+/** Imports and calls that can connect to a host by its name. */
+const opensConnections =
+  /import \{[^}]*\b(connect|createConnection)\b[^}]*\} from 'node:(net|tls|http2)'|\b(net|tls)\.connect\(|\bnew (WebSocket|http\.ClientRequest)\(|getBuiltinModule\('node:https'\)|from '(acme-client|nodemailer|undici)'/;
+/** These connect only to Unix sockets, or add TLS to a connection that is open. */
+const withoutHostNames = new Set([
+  localConnector,
+  'src/platform/engine/engine.ts',
+  'src/platform/grpc/grpc.ts',
+  'src/platform/net/sole-socket.ts',
+  'src/proxy/dialler.ts',
+]);
+
+test('every file that opens connections gives distant servers the time to accept', () => {
+  const diallers = files.filter((file) => runsInNode(file) && opensConnections.test(textOf(file)));
+  expect(diallers).toEqual(expect.arrayContaining([...withoutHostNames, 'src/platform/net/request.ts']));
+  const hasImport = (file: string): boolean => /^import '[./\w]+\/address-attempts\.ts';$/m.test(textOf(file));
+  expect(diallers.filter((file) => !withoutHostNames.has(file) && !hasImport(file))).toEqual([]);
+});
+
 /** The variables that an `afterEach` uses, although no `beforeEach` or `beforeAll` assigns them. It relies on the formatter's indentation. */
 function leftToAfterEach(text: string): string[] {
   const callsOf = (hook: string): string =>

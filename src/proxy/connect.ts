@@ -1,5 +1,6 @@
 // Outgoing TCP connections of the proxy.
 
+import '../platform/net/address-attempts.ts';
 import { once } from 'node:events';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { proxyLimits } from '../lib/limits.ts';

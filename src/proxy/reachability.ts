@@ -7,6 +7,7 @@
 //     also `down` if only its agent has stopped.
 // H4. Time is counted in ticks, so that a pause of this process is not taken for the silence of others.
 
+import '../platform/net/address-attempts.ts';
 import { connect, type Socket } from 'node:net';
 import { assert } from '../lib/assert.ts';
 import { limits } from '../lib/limits.ts';

@@ -4,13 +4,14 @@ import { lookup } from 'node:dns';
 import { getEventListeners, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { connect, type LookupFunction, type Socket } from 'node:net';
+import { connect, getDefaultAutoSelectFamilyAttemptTimeout, type LookupFunction, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, pipeline, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { addressOfUrl } from '../../src/lib/address.ts';
+import { limits, proxyLimits } from '../../src/lib/limits.ts';
 import {
   type Destination,
   request,
@@ -19,6 +20,7 @@ import {
   ResponseTooLarge,
   UnexpectedUpgrade,
 } from '../../src/platform/net/request.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { serveRaw, upgrade } from './raw-server.ts';
 
 const bytesMax = 1_000;
@@ -143,6 +145,12 @@ test('a name is resolved by the given lookup, which the signal also ends', async
   const sent = request({ url: 'https://slow.test/', lookup: silent }, { signal: deadline.signal, bytesMax });
   await expect(sent).rejects.toBe(late);
   expect(silent.mock.calls[0]?.[0]).toBe('slow.test');
+});
+
+test('an address gets the time for a lost packet, and leaves the next one time to connect', () => {
+  const attemptMs = getDefaultAutoSelectFamilyAttemptTimeout();
+  expect(attemptMs).toBeGreaterThan(1_000);
+  expect(attemptMs).toBeLessThan(Math.min(transportLimits.dialMs, proxyLimits.connectMs, limits.responseMs));
 });
 
 test('a Unix socket gets the path as it is, and a body with any method', async () => {

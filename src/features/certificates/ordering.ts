@@ -1,5 +1,6 @@
 // The steps of an ACME order, using acme-client.
 
+import '../../platform/net/address-attempts.ts';
 import { type Authorization, axios, Client, crypto, type Order } from 'acme-client';
 import { Agent } from 'node:https';
 import { rootCertificates } from 'node:tls';

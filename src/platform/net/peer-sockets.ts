@@ -1,5 +1,6 @@
 // Opens sockets to the endpoint of a peer, for all Raft links, probes and agent sessions.
 
+import './address-attempts.ts';
 import type { LookupFunction, Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';
 import { addressOfUrl } from '../../lib/address.ts';

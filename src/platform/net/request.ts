@@ -8,6 +8,7 @@
 // Why not `fetch`: it takes no `lookup`, and cannot use an open connection or verify a server by the cluster's rules. It aborts a
 // body that is silent for five minutes, such as a quiet service's log. It is also slow to load, and takes more CPU time.
 
+import './address-attempts.ts';
 import type {
   Agent,
   ClientRequest,

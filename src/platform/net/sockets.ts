@@ -1,5 +1,6 @@
 // Opens plain connections, for probes, tunnels and transports. It loads neither TLS nor `ws`, since small helper programs use it.
 
+import './address-attempts.ts';
 import type { LookupAddress } from 'node:dns';
 import { once } from 'node:events';
 import { connect, createServer, type ListenOptions, type LookupFunction, type Socket } from 'node:net';
@@ -34,8 +35,8 @@ const raceDelayMs = 200;
 const raceAddressesMax = 8;
 
 /**
- * Connects to the first address of the host that accepts, and rejects with the error of its first address. Node would abandon an
- * attempt when it starts the next, and so never reach a slow host whose other addresses are unreachable.
+ * Connects to the first address of the host that accepts, and rejects with the error of its first address. Node abandons an
+ * attempt when it starts the next (address-attempts.ts), so a silent address would add its wait to the time that a check measures.
  */
 export async function connectFastest(
   { host, port }: Address,

@@ -1,5 +1,6 @@
 // Gets the status of a URL from any server that curl can talk to: with the CAs of the system, and in HTTP/2 if it has nothing else.
 
+import './address-attempts.ts';
 import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 // Sends one email, for the notification plugin and for channels. With `starttls`, a server that offers no encryption gets neither
 // password nor message.
 
+import '../net/address-attempts.ts';
 import { once } from 'node:events';
 import { connect, type LookupFunction } from 'node:net';
 import { createTransport } from 'nodemailer';

@@ -1,5 +1,6 @@
 // The calling side of TLS from an agent's machine to another agent or a peer, with the credentials of the agent or its proxy.
 
+import '../net/address-attempts.ts';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Address } from '../../lib/address.ts';
 import type { Credentials } from './credentials.ts';

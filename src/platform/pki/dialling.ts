@@ -2,6 +2,7 @@
 //
 // D1. Nothing is sent before the server is verified: earlier writes are buffered, and dropped if verification fails.
 
+import '../net/address-attempts.ts';
 import {
   connect,
   createSecureContext,

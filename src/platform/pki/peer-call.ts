@@ -3,6 +3,7 @@
 //
 // Q1. Nothing is sent before the peer is verified.
 
+import '../net/address-attempts.ts';
 import { connect, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';

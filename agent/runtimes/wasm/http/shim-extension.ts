@@ -1,5 +1,6 @@
 // Runs in the shim's I/O thread, and tracks outgoing requests: the shim never closes one whose response is not read to its end.
 
+import '../../../../src/platform/net/address-attempts.ts';
 import type http from 'node:http';
 import { hopByHop } from './host.ts';
 import { withUniqueNames } from './shim-headers.ts';

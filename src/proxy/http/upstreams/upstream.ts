@@ -1,5 +1,6 @@
 // The contract of a route's target that is not a service: a server outside the cluster, or the peers.
 
+import '../../../platform/net/address-attempts.ts';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
