@@ -28,6 +28,7 @@ import { conversionModule } from './volumes/conversion/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
 import { VolumeReconciler } from './volumes/orders/reconciler.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
+import { imagesOfKeptData } from './volumes/versions/kept-images.ts';
 import { versionModule } from './volumes/versions/module.ts';
 import { Volumes } from './volumes/volumes.ts';
 
@@ -100,7 +101,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     builds,
     files,
     mountModule(host),
-    imageModule(host),
+    imageModule(host, { keptImages: () => imagesOfKeptData(reconciler) }),
     new UsageMeter({ ...host, reconciler }),
     backups,
     volumes,

@@ -377,7 +377,8 @@ const withoutHostNames = new Set([
 test('every file that opens connections gives distant servers the time to accept', () => {
   const diallers = files.filter((file) => runsInNode(file) && opensConnections.test(textOf(file)));
   expect(diallers).toEqual(expect.arrayContaining([...withoutHostNames, 'src/platform/net/request.ts']));
-  const hasImport = (file: string): boolean => /^import '[./\w]+\/address-attempts\.ts';$/m.test(textOf(file));
+  const hasImport = (file: string): boolean =>
+    /^import '[./\w]+\/address-attempts\.ts';$/m.test(textOf(file));
   expect(diallers.filter((file) => !withoutHostNames.has(file) && !hasImport(file))).toEqual([]);
 });
 

@@ -7,14 +7,14 @@ import { within } from '../deadline.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { AgentModule } from '../module.ts';
 import type { Reserve } from '../runtimes/containers/image-disk.ts';
-import { ImageCleanup } from './cleanup.ts';
+import { type CleanupNeeds, ImageCleanup } from './cleanup.ts';
 
 /** An image that may never run must leave space for copies of volumes, and for the services of this node. */
 const prefetchReserve: Reserve = { share: 0.2, bytesMax: 20 * 1024 ** 3 };
 
-export const imageModule: AgentModule<void, Lifecycle> = (host) => {
+export const imageModule: AgentModule<CleanupNeeds, Lifecycle> = (host, needs) => {
   const { serve, runtimes, secrets, masking } = host;
-  const cleanup = new ImageCleanup(host);
+  const cleanup = new ImageCleanup(host, needs);
   serve(findImages, async ({ images }, signal) => {
     const found: string[] = [];
     for (const image of images) {

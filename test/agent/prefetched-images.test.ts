@@ -125,13 +125,16 @@ test('a prefetch without an engine is inconclusive', async () => {
   const container = make(new RuntimeRig(make, workload).options);
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  imageModule({
-    serve: handlers.set.bind(handlers),
-    on: () => {},
-    runtimes: { container },
-    secrets: { forget: () => {} },
-    timing: { imageCleanup: {} },
-  } as never);
+  imageModule(
+    {
+      serve: handlers.set.bind(handlers),
+      on: () => {},
+      runtimes: { container },
+      secrets: { forget: () => {} },
+      timing: { imageCleanup: {} },
+    } as never,
+    { keptImages: () => [] },
+  );
   const result = await handlers.get(prefetchImage)?.(
     { replica: assigned('a', workload) },
     new AbortController().signal,

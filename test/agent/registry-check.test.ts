@@ -148,7 +148,10 @@ async function countTags(registry: Registry): Promise<number> {
 }
 
 /** Serves `pages` pages with one tag each. `intercept` returns true if it has dealt with the request. */
-const paged = (pages: number, intercept: (...args: Parameters<RequestListener>) => boolean): Promise<string> =>
+const paged = (
+  pages: number,
+  intercept: (...args: Parameters<RequestListener>) => boolean,
+): Promise<string> =>
   serve((request, response) => {
     if (intercept(request, response)) return;
     const page = Number(new URL(request.url ?? '', 'http://hub').searchParams.get('last')) + 1;

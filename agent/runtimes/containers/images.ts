@@ -52,6 +52,8 @@ interface PullRequest extends Omit<Waiting, 'isWanted'> {
   readonly image: string;
   readonly platform: string | undefined;
   readonly signal: AbortSignal;
+  /** Notes the image that has arrived as one that this agent has pulled. */
+  readonly record: (image: ImageFacts) => void;
 }
 
 interface Pull {
@@ -353,11 +355,15 @@ export class Images {
     const onProgress = (amount?: string): void => {
       for (const one of waiting) one.onProgress(amount);
     };
-    const done = this.disk
-      .keepingFree(pullReserve, cancel.signal, (signal) => {
-        const request = { assigned, image, platform, note, onProgress, signal };
-        return assigned.storedImage ? this.#fetch(assigned.storedImage, request) : this.#pull(request);
-      })
+    // An attempt that is aborted may still bring the image, which the next one must not take for the user's.
+    const done = this.#pulled
+      .expect()
+      .then((record) =>
+        this.disk.keepingFree(pullReserve, cancel.signal, (signal) => {
+          const request = { assigned, image, platform, note, onProgress, signal, record };
+          return assigned.storedImage ? this.#fetch(assigned.storedImage, request) : this.#pull(request);
+        }),
+      )
       .then((failure) => (typeof failure === 'string' ? { message: failure, isTransient: true } : failure));
     const pull = { waiting, done, cancel };
     this.#pulls.set(key, pull);
@@ -369,7 +375,7 @@ export class Images {
 
   async #fetch(
     stored: StoredImage,
-    { image, note, onProgress, signal }: PullRequest,
+    { image, note, onProgress, signal, record }: PullRequest,
   ): Promise<PullFailure | undefined> {
     let fetched = 0;
     let shown = 0;
@@ -380,7 +386,6 @@ export class Images {
     }, agentLimits.imageNoteMs);
     try {
       const { fetchImage } = await import('../../images/fetch-image.ts');
-      const record = await this.#pulled.expect();
       await fetchImage(stored, {
         engine: this.#engine,
         archives: this.#archives,
@@ -402,7 +407,7 @@ export class Images {
   }
 
   async #pull(request: PullRequest): Promise<PullFailure | undefined> {
-    const { assigned, image, note, onProgress } = request;
+    const { assigned, image, note, onProgress, record } = request;
     const reference = exactReference(image);
     if (reference === undefined)
       return { message: `"${image}" is not the name of an image: write REGISTRY/PATH:TAG` };
@@ -412,7 +417,6 @@ export class Images {
     }
     const since = performance.now();
     try {
-      const record = await this.#pulled.expect();
       const response = await this.#ask(reference, request);
       const failure = await followPull(response, onProgress, (amount) => {
         note(`fetches the image ${image}: ${amount}`);

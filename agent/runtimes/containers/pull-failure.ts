@@ -21,6 +21,10 @@ const refusal =
 const absence =
   /manifest unknown|manifest .*not found|: not found$|name unknown|no such image|repository .*(does not exist|not found)/i;
 
+/** Whether the message of a failure blames the disk. It is the engine's, or that of image-disk.ts. */
+export const meansFullDisk = (message: string): boolean =>
+  fullDisk.test(message) || message.includes('the image does not fit');
+
 /** `credentials`: the name of the secret that the registry got. */
 export function explainPull(error: unknown, image: string, credentials: string | undefined): PullFailure {
   const cause = messageOf(error);

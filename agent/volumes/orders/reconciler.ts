@@ -351,6 +351,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     return this.#contents?.diskPaths ?? [];
   }
 
+  /** The ids of the versions that have run on the kept data. It reads no disk. */
+  keptVersions(): ReadonlySet<string> {
+    return new Set(this.#contents?.kept.flatMap(({ version }) => version ?? []));
+  }
+
   /** The capacity of the default place for copies. */
   spareBytes(): Promise<number> {
     const { problem } = this.#contents?.places[0] ?? this.place;

@@ -1,13 +1,18 @@
-// Prefetch: other nodes fetch the images of each app in advance, so that a failover needs no registry.
+// Prefetch: other nodes fetch the images of each app in advance, so that a failover needs no registry. Earlier images give way
+// when a disk is nearly full.
 
 import { eventLimits } from '../../lib/limits.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';
 import { secretDelivery } from '../../server/dispatcher/secrets.ts';
 import type { Feature } from '../../server/feature.ts';
+import { volumeFeedOf } from '../volumes/feed.ts';
+import { spareImages } from './control/spare-images.ts';
 import { PrefetchController } from './controller.ts';
 
 export const prefetchFeature = {
-  start: ({ peer: { view }, agents, propose, deliver, onEvent, clock, random, logError }) => {
+  start: (host) => {
+    const { peer, agents, propose, deliver, onEvent, clock, random, logError } = host;
+    const [{ view }, { states }] = [peer, volumeFeedOf(host)];
     const withSecrets = secretDelivery(deliver);
     const controller = new PrefetchController({
       view,
@@ -33,6 +38,10 @@ export const prefetchFeature = {
       onError: logError('failed to prefetch an image'),
     });
     agents.onSession({ onStart: (node) => controller.onSessionStart(node) });
+    agents.onReport('images.askSpare', (_node, { id, images }, session) => {
+      const ids = peer.controlTerm() === session.term ? spareImages({ view, states }, images) : [];
+      session.send({ type: 'images.spare', id, ids });
+    });
     return { controllers: [controller], ports: { recheckImages: () => controller.recheck() } };
   },
 } satisfies Feature;

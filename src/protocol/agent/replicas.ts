@@ -11,7 +11,7 @@ import { agentMessage } from './declare.ts';
 /** In base64. An agent sends one byte more than the limit to show that an output exceeds it. */
 export const outputCharsMax = 4 * Math.ceil((jobLimits.outputBytesMax + 1) / 3);
 
-/** The number of images in one `images.ask`. */
+/** The number of images in one `images.ask` or `images.askSpare`. */
 export const askedImagesMax = 128;
 
 /** The number of services in one `isolation`. */
@@ -59,6 +59,12 @@ export const replicaReports = [
     capability: 'level3',
     body: { images: z.array(namedImageSchema).max(askedImagesMax) },
   }),
+  /** The same while their disk is nearly full, so that images of earlier revisions may go, too. */
+  agentMessage({
+    type: 'images.askSpare',
+    capability: 'level5',
+    body: { id: z.int(), images: z.array(namedImageSchema).max(askedImagesMax) },
+  }),
 ] as const;
 
 export const replicaOrders = [
@@ -97,4 +103,10 @@ export const replicaOrders = [
   agentMessage({ type: 'isolation.recorded', capability: 'level5', body: { id: z.string() } }),
   /** Response to `images.ask`, unless the cluster needs them all. */
   agentMessage({ type: 'images.unused', body: { ids: z.array(z.string()) } }),
+  /** Response to each `images.askSpare`, with its `id`. */
+  agentMessage({
+    type: 'images.spare',
+    capability: 'level5',
+    body: { id: z.int(), ids: z.array(z.string()) },
+  }),
 ] as const;
