@@ -301,13 +301,12 @@ export class OrionClient {
     return new VolumeClient(this.#connection, name);
   }
 
-  /** Asks the registries for newer images now. This and the next method need feature level 4. */
+  /** Asks the registries for newer images now, and waits for as long as they respond. This and the next method need feature level 4. */
   async checkUpdates(body: CheckBody = {}): Promise<Checked> {
-    return this.#connection.json({
-      method: 'POST',
-      path: '/api/updates/check',
-      ...jsonBody(body),
-    });
+    const request = { method: 'POST', path: '/api/updates/check', ...jsonBody(body) } as const;
+    const checked: Checked = await this.#connection.json(request);
+    const { continuation } = checked;
+    return continuation === undefined ? checked : this.checkUpdates({ ...body, continuation });
   }
 
   /** Updates an app, and undoes a change with its data. */

@@ -123,7 +123,7 @@ export const coverage: readonly Entry[] = [
     'update-failed',
   ),
   exempt('It ends with a result.', 'Service.update.run Service.update.run.failure'),
-  exempt('The service runs on, and the check is repeated.', 'Service.update.problem'),
+  alerted('Service.update.problem Service.update.failedChecks', 'update-check-failing'),
 
   exempt(
     'It is healthy.',

@@ -80,7 +80,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'paths.check': [],
   'ports.probe': [],
   'state.upload': [],
-  'updates.check': ['POST /api/updates/check'],
+  'updates.check': [], // Its route responds with a continuation.
   'updates.draft': [],
   'updates.keep': [],
   'updates.try': [],
@@ -100,7 +100,7 @@ test('a route outlasts each call to an agent that it waits for', () => {
 });
 
 test.each([
-  ['POST /api/updates/check', 2 * updateLimits.requestedCheckMs + limits.requestMs],
+  ['POST /api/updates/check', updateLimits.requestedCheckMs + limits.requestMs],
   ['POST /api/repositories/{name}/plan', gitLimits.planMs],
   ['POST /api/channels/{name}/test', channelLimits.sendMs + limits.requestMs],
   ['POST /api/hubs', federationLimits.addressesMax * federationLimits.dialMs + 2 * limits.requestMs],

@@ -106,7 +106,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     handlers: oneForEachRoute([
       ...addressRoutes({ probe: unused }),
       ...appActionRoutes,
-      ...updateRoutes({ check: unused }, states),
+      ...updateRoutes({ check: unused }, states, { respond: unused }),
       ...alertRoutes,
       ...appRoutes(appParts),
       ...archiveRoutes(archives),

@@ -1,9 +1,10 @@
-// The hold on an app, such as an update or a move. Without one, the result of its last update, or that one is available.
+// The hold on an app, such as an update or a move. Without one, the result of its last update, that one is available, or that its check fails.
 
 import type { VNode } from 'preact';
 import type { AppMembers } from '../../src/model/apps.ts';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
 import { listUpdates } from '../../src/model/services/updates.ts';
+import { listFailedChecks } from '../../src/views/apps/failed-checks.ts';
 import { type ShownHold, shownHoldIn } from '../../src/views/explain/hold-text.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
@@ -55,6 +56,9 @@ export function UpdateStatus({
   return (
     <>
       {result && <Result key={result.id} {...result} />}
+      {listFailedChecks(app.services).map((text) => (
+        <p class="notice warn">{withCode(`${capitalized(text)}.`)}</p>
+      ))}
       {updates.length > 0 && (
         <div class="notice accent row spread">
           <p>

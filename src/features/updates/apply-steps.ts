@@ -124,7 +124,7 @@ function switchImage(overlay: Overlay, app: AppMembers, service: Service): void 
   const keptOn = [...new Set(volumesIn(overlay, app).flatMap((one) => one.status.node ?? []))];
   if (row !== undefined)
     overlay.putRevision({ ...row, actor, ...(keptAt !== undefined && { keptAt, keptOn }) });
-  putUpdate(overlay, metadata.name, { available: undefined, problem: undefined });
+  putUpdate(overlay, metadata.name, { available: undefined, problem: undefined, failedChecks: undefined });
 }
 
 /** Why an earlier revision cannot run any more. That must be known before the data is replaced. */

@@ -44,8 +44,10 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
     if (service?.status.revision !== revision) continue;
     const known = service.status.update?.available;
     const since = known !== undefined && known.image === available?.image ? known.since : overlay.time;
+    const failedChecks = (service.status.update?.failedChecks ?? 0) + 1;
     putUpdate(overlay, name, {
       problem,
+      ...(overlay.level >= 5 && { failedChecks: problem === undefined ? undefined : failedChecks }),
       ...(problem === undefined && { available: available && { ...available, since } }),
     });
     if (available === undefined || available.image === known?.image) continue;

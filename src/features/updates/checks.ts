@@ -31,7 +31,6 @@ export interface CheckParts {
 interface CheckOptions {
   /** The findings are then not recorded. */
   readonly to?: string | undefined;
-  readonly timeoutMs?: number;
 }
 
 export class RegistryChecks {
@@ -49,17 +48,13 @@ export class RegistryChecks {
     services: readonly Service[],
     options: CheckOptions = {},
   ): Promise<readonly Finding[]> {
-    const { view, clock, propose } = this.#parts;
-    const { to, timeoutMs = Infinity } = options;
-    const endMs = clock.monotonicMs() + timeoutMs;
+    const { view, propose } = this.#parts;
+    const { to } = options;
     const findings: Finding[] = [];
     const waiting = services.entries();
     const work = async (): Promise<void> => {
       for (const [at, service] of waiting) {
-        const found =
-          clock.monotonicMs() < endMs
-            ? await this.#ask(service, to)
-            : { problem: 'the other checks took too long' };
+        const found = await this.#ask(service, to);
         findings[at] = { service: service.metadata.name, revision: service.status.revision, ...found };
       }
     };
@@ -70,7 +65,7 @@ export class RegistryChecks {
         to === undefined &&
         service !== undefined &&
         modeOf(rowsOf(view), service) !== 'off' &&
-        isNews(service, finding)
+        isNews(service, finding, view.level)
       );
     });
     if (news.length > 0) await propose(term, { kind: 'update.found', fence: { term }, findings: news });
@@ -128,10 +123,13 @@ export class RegistryChecks {
   }
 }
 
-/** A problem is recorded once, since its text may differ each time. */
-function isNews({ status: { update } }: Service, { available, problem }: Finding): boolean {
-  if (problem !== undefined || update?.problem !== undefined)
-    return problem === undefined || update?.problem === undefined;
+/** A lasting problem is recorded only until it raises its alert, since its text may differ each time. */
+function isNews({ status: { update } }: Service, { available, problem }: Finding, level: number): boolean {
+  if (problem !== undefined)
+    return level < 5
+      ? update?.problem === undefined
+      : (update?.failedChecks ?? 0) < updateLimits.failedChecksMax;
+  if (update?.problem !== undefined) return true;
   const { since: _since, ...known } = update?.available ?? {};
   return !same(known, available ?? {});
 }

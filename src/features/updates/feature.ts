@@ -6,6 +6,7 @@ import type { Feature } from '../../server/feature.ts';
 import { volumeFeedOf } from '../volumes/feed.ts';
 import { RegistryChecks } from './checks.ts';
 import { UpdateController } from './controller.ts';
+import { RequestedChecks } from './requested-checks.ts';
 import { updateRoutes, updateSpec } from './routes.ts';
 import { UpdateWatch } from './watch.ts';
 
@@ -20,7 +21,7 @@ export const updateFeature = {
     const checks = new RegistryChecks(parts);
     return {
       controllers: [new UpdateController(parts), new UpdateWatch({ ...parts, checks, random })],
-      routes: updateRoutes(checks, states),
+      routes: updateRoutes(checks, states, new RequestedChecks(clock, randomId)),
     };
   },
 } satisfies Feature;

@@ -13,8 +13,14 @@ export const updateLimits = {
   checkRetryMs: 3 * hourMs,
   /** Each is a process on a node. */
   parallelChecksMax: 3,
-  /** A requested check begins no further question after this long. */
-  requestedCheckMs: 2 * minuteMs,
+  /** The apps whose scheduled checks run at once, so that a slow registry does not hold up the others. */
+  checkedAppsMax: 2,
+  /** After so many failed checks in a row, an alert fires, and no more are recorded. */
+  failedChecksMax: 3,
+  /** A request gets a continuation after this long, if its check has not ended. */
+  requestedCheckMs: 230_000,
+  /** The requested checks that can be continued. */
+  unfinishedChecksMax: 16,
   /** An automatic update may begin for so long after a tick of its schedule. */
   windowMs: hourMs,
   /** After an automatic update that could not be done. */

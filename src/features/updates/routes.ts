@@ -27,7 +27,7 @@ import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import type { RegistryChecks } from './checks.ts';
 import { groupsOfApp, planRestore, revisionWithData } from './control/way-back.ts';
-import { updateLimits } from './limits.ts';
+import type { RequestedChecks } from './requested-checks.ts';
 import type { CheckBody, Checked, DataUndoPlan } from './schema.ts';
 import { appIn, gapsInWayBack, whyNotUpdatable } from './state/facts.ts';
 import { keptAtOf } from './state/kept-at.ts';
@@ -80,30 +80,14 @@ export const updateSpec = {
 export const updateRoutes = (
   checks: Pick<RegistryChecks, 'check'>,
   states: VolumeStates,
+  requested: Pick<RequestedChecks, 'respond'>,
 ): readonly Handler[] => [
   handle(updateSpec.check, async ({ context, reply, forward, readBody, readView }) => {
     const term = context.controlPlane.controlTerm();
     if (term === undefined) return forward();
     const [body, view] = [await readBody(), await readView()];
-    const services = servicesToCheck(view, body);
-    const findings = await checks.check(term, services, {
-      to: body.to,
-      timeoutMs: updateLimits.requestedCheckMs,
-    });
-    const found = services.map((one, at) => {
-      const { available } = findings[at] ?? {};
-      const update = { ...one.status.update, available: available && { ...available, since: '' } };
-      return { ...one, spec: { ...one.spec, update: undefined }, status: { ...one.status, update } };
-    });
-    const app = (body.app ?? body.service) && services[0] && appIn(rowsOf(view), appNameOf(services[0]));
-    const gaps = app ? gapsInWayBack(rowsOf(view), app) : [];
-    return sendJson(reply, 200, {
-      items: [...listUpdates(found)],
-      problems: findings.flatMap(({ service, problem }) =>
-        problem === undefined ? [] : `${service}: ${problem}`,
-      ),
-      warnings: gaps.map((gap) => `${gap}, so orion cannot go back by itself`),
-    } satisfies Checked);
+    const checked = await requested.respond(body.continuation, () => checkNow(checks, term, view, body));
+    return sendJson(reply, 200, checked);
   }),
 
   handle(updateSpec.update, async ({ request, reply, params: { name }, readBody, readView, commit }) => {
@@ -146,6 +130,30 @@ export const updateRoutes = (
     },
   ),
 ];
+
+async function checkNow(
+  checks: Pick<RegistryChecks, 'check'>,
+  term: number,
+  view: View,
+  body: CheckBody,
+): Promise<Checked> {
+  const services = servicesToCheck(view, body);
+  const findings = await checks.check(term, services, { to: body.to });
+  const found = services.map((one, at) => {
+    const { available } = findings[at] ?? {};
+    const update = { ...one.status.update, available: available && { ...available, since: '' } };
+    return { ...one, spec: { ...one.spec, update: undefined }, status: { ...one.status, update } };
+  });
+  const app = (body.app ?? body.service) && services[0] && appIn(rowsOf(view), appNameOf(services[0]));
+  const gaps = app ? gapsInWayBack(rowsOf(view), app) : [];
+  return {
+    items: [...listUpdates(found)],
+    problems: findings.flatMap(({ service, problem }) =>
+      problem === undefined ? [] : `${service}: ${problem}`,
+    ),
+    warnings: gaps.map((gap) => `${gap}, so orion cannot go back by itself`),
+  };
+}
 
 function appNamedIn(view: View, name: string): AppMembers {
   const app = appIn(rowsOf(view), name);

@@ -36,6 +36,7 @@ const checkBodySchema = z.strictObject({
     .regex(/^\w[\w.-]{0,127}$/, 'expected a tag, such as 2.1')
     .optional()
     .describe('Looks up this tag. The services must have the same image.'),
+  continuation: z.string().max(64).optional().describe('Of the previous response to the same request.'),
 });
 
 const checkedSchema = z.strictObject({
@@ -52,6 +53,10 @@ const checkedSchema = z.strictObject({
     .describe('The services with a newer image.'),
   problems: z.array(z.string()).describe('A sentence for each service that could not be checked.'),
   warnings: z.array(z.string()).describe('What an update of the app could not try or restore.'),
+  continuation: z
+    .string()
+    .optional()
+    .describe('The check is still running. Repeat the request with this to wait for its result.'),
 });
 
 const updateBodySchema = z.strictObject({

@@ -28,17 +28,22 @@ interface WatchParts extends Pick<CheckParts, 'view' | 'propose' | 'clock'> {
   readonly onError: (error: unknown) => void;
 }
 
-/** Whether its registry is asked without a request. It must have run, or there is nothing to compare with. */
+/**
+ * Whether its registry is asked without a request. It must have run, or there is nothing to compare with. Podman lists the digests of
+ * local builds under `localhost/`, which is no registry.
+ */
 export const isWatched = (rows: Rows, service: Service): boolean =>
   service.spec.image !== undefined &&
   modeOf(rows, service) !== 'off' &&
   whyNotUpdatable(rows, service) === undefined &&
-  currentRowOf(rows, service)?.image !== undefined;
+  currentRowOf(rows, service)?.image?.digests.some((one) => !one.startsWith('localhost/')) === true;
 
 export class UpdateWatch extends LeaderLoop {
   readonly #parts: WatchParts;
   /** By app. `atMs` is of the wall clock, like the ticks. */
   #checks = new Map<string, { readonly dueMs: number; readonly atMs: number }>();
+  /** The apps whose checks are in flight. */
+  readonly #checking = new Set<string>();
   #lookMs = 0;
 
   constructor(parts: WatchParts) {
@@ -61,8 +66,11 @@ export class UpdateWatch extends LeaderLoop {
       [...apps.keys()].map((name) => [name, this.#checks.get(name) ?? { ...first, dueMs: dueMs() }]),
     );
     for (const [name, services] of apps) {
-      if (services.some(activeUpdate)) continue;
-      if (this.#isDue(name, services)) return () => this.#check(term, name, services);
+      if (services.some(activeUpdate) || this.#checking.has(name)) continue;
+      if (this.#isDue(name, services)) {
+        if (this.#checking.size >= updateLimits.checkedAppsMax) continue;
+        return async () => void this.attempt(() => this.#check(term, name, services));
+      }
       const app = services.some((one) => one.status.update?.available) ? appIn(rows, name) : undefined;
       const targets = app === undefined ? [] : automaticTargets(rows, app, clock.wallMs());
       if (targets.length > 0)
@@ -85,7 +93,8 @@ export class UpdateWatch extends LeaderLoop {
     const note = (afterMs: number): unknown =>
       this.#checks.set(app, { dueMs: clock.monotonicMs() + afterMs, atMs: clock.wallMs() });
     note(updateLimits.checkRetryMs);
-    const findings = await checks.check(term, services);
+    this.#checking.add(app);
+    const findings = await checks.check(term, services).finally(() => this.#checking.delete(app));
     if (findings.every(({ problem }) => problem === undefined)) note(updateLimits.checkEveryMs);
   }
 }

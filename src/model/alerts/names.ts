@@ -70,6 +70,7 @@ export const builtInNames = [
   'plugin-failing',
   'hub-disconnected',
   'upgrade-failed',
+  'update-check-failing',
   'update-available',
   'update-done',
   'update-failed',

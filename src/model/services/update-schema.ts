@@ -100,6 +100,10 @@ export const updateStatusSchema = z.strictObject({
     .optional()
     .describe('Present while its registry has a newer image.'),
   problem: z.string().optional().describe('Why its registry could not be asked.'),
+  failedChecks: z
+    .int()
+    .optional()
+    .describe('How many checks in a row have failed, counted up to 3. From level 5 on.'),
   rejected: exactImageSchema.optional().describe('The last image that failed its trial.'),
   run: runSchema.optional().describe('The update of its app that is in progress.'),
   result: resultSchema.optional().describe('Of the last update of its app.'),

@@ -10,7 +10,7 @@ import { getDefaultAutoSelectFamilyAttemptTimeout, setDefaultAutoSelectFamilyAtt
  * Covers one lost SYN, which is sent again after 1 s, and a slow round trip. Why not more: if the first address is silent, the second
  * must still connect within the 2 s that peers and proxies allow.
  */
-export const addressAttemptMs = 1_500;
+const addressAttemptMs = 1_500;
 
 // A user may have chosen more with an option of Node.
 setDefaultAutoSelectFamilyAttemptTimeout(

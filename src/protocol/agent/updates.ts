@@ -31,14 +31,17 @@ const foundSchema = z.strictObject({
   isCurrent: z.boolean().optional(),
 });
 
-/** Asks the registry of `replica`, which has only what selects its image. Nothing is pulled. */
+/**
+ * Asks the registry of `replica`, which has only what selects its image. Nothing is pulled. The agent gives up when the registry is
+ * silent, so the timeout only ends a check that creeps.
+ */
 export const checkRegistry = agentCall({
   request: 'updates.check',
   response: 'updates.checked',
   capability: 'level4',
   body: { replica: assignedSchema, question: questionSchema },
   result: { found: foundSchema.optional(), error: messageSchema },
-  timeoutMs: 120_000,
+  timeoutMs: 3_600_000,
 });
 
 const trialBody = { services: z.array(trialServiceSchema), groups: z.array(z.array(volumeIdSchema)) };

@@ -31,7 +31,7 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'GET /api/nodes/{name}/loss': survival,
   'GET /api/assignments/{name}/metrics': { ms: 11_000 },
   'POST /api/nodes/{name}/survey': { ms: 50_000, changesNothing: true },
-  // The last question to a registry may begin after two minutes, and take as long. Clients of 0.4.0 wait 250 s.
+  // A leader of 0.4.0 takes up to four minutes, and its clients wait 250 s. A longer check is continued by another request.
   'POST /api/updates/check': { ms: 245_000, changesNothing: true },
   'POST /api/repositories/{name}/plan': { ms: 302_000, changesNothing: true },
   'POST /api/channels/{name}/test': { ms: 20_000, changesNothing: true },

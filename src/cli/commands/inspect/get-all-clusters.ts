@@ -17,6 +17,8 @@ export interface Listing<T> {
   readonly record?: (item: T) => object;
   /** Lines below the table, if one item was asked for by its name. */
   readonly details?: (item: T) => string;
+  /** Why the list may be incomplete. They go to standard error. */
+  readonly warnings?: readonly string[];
 }
 
 interface Merged {
@@ -27,7 +29,11 @@ interface Merged {
 export async function readAllClusters<T extends object>(
   access: ClusterAccess,
   read: (client: OrionClient) => Promise<Listing<T>>,
-): Promise<{ readonly merged: Merged; readonly table: Views<Merged>['table'] }> {
+): Promise<{
+  readonly merged: Merged;
+  readonly table: Views<Merged>['table'];
+  readonly warnings: readonly string[];
+}> {
   const joined = (await listClusters(access.client)).filter(({ link }) => link?.status.state !== 'invited');
   const results = await Promise.all(
     joined.map(async ({ name: cluster, member }) => {
@@ -58,5 +64,8 @@ export async function readAllClusters<T extends object>(
   return {
     merged: { items: rows.map(recordOf), missing },
     table: (_merged, style) => renderTable(columns, rows, style),
+    warnings: results.flatMap(
+      ({ cluster, listing }) => listing?.warnings?.map((one) => `${cluster}: ${one}`) ?? [],
+    ),
   };
 }

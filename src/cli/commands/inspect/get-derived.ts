@@ -4,6 +4,7 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { type ListedUpdate, listUpdates, shortImage } from '../../../model/services/updates.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
+import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import {
   obstacleText,
@@ -91,6 +92,10 @@ export const updateColumns: readonly Column<ListedUpdate>[] = [
 ];
 
 export async function readUpdates(client: OrionClient): Promise<Listing<ListedUpdate & { name: string }>> {
-  const updates = listUpdates((await client.listAll('services')).items);
-  return { items: updates.map((one) => Object.assign({ name: one.service }, one)), columns: updateColumns };
+  const { items: services } = await client.listAll('services');
+  return {
+    items: listUpdates(services).map((one) => Object.assign({ name: one.service }, one)),
+    columns: updateColumns,
+    warnings: listFailedChecks(services),
+  };
 }

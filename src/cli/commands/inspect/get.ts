@@ -100,7 +100,8 @@ export class GetCommand extends KindCommand {
 
   async #showMerged<T extends object>(read: (client: OrionClient) => Promise<Listing<T>>): Promise<void> {
     const { readAllClusters } = await import('./get-all-clusters.ts');
-    const { merged, table } = await readAllClusters(this.access(), read);
+    const { merged, table, warnings } = await readAllClusters(this.access(), read);
+    for (const warning of warnings) this.say(`warning: ${printable(warning)}`);
     await this.show(merged, { table, names: () => [] });
     for (const { cluster, error } of merged.missing) {
       this.say(`error: cluster ${cluster} is missing from this list: ${printable(error)}`);
@@ -115,7 +116,8 @@ export class GetCommand extends KindCommand {
   ): Promise<void> {
     if (this.watch || Object.keys(this.selectors()).length > 0)
       throw new OrionError('USAGE', `${kind}s cannot be watched or selected: use orion get services`);
-    const { items, columns, record = (item) => item, details } = await read(this.client());
+    const { items, columns, record = (item) => item, details, warnings = [] } = await read(this.client());
+    for (const warning of warnings) this.say(`warning: ${printable(warning)}`);
     const shown = items.filter((one) => name === undefined || one.name === name);
     if (name !== undefined && shown.length === 0)
       throw new OrionError('NOT_FOUND', `There is no ${kind} "${name}": see orion get ${kind}s.`);
