@@ -1,7 +1,7 @@
 // The handlers for the leader's messages, and the calls that they are serving.
 //
 // H1. Each type of message has exactly one handler before the first session.
-// H2. A call is aborted when its session ends, and then gets no response: the next leader asks again.
+// H2. A call is aborted when its session ends or the leader cancels it, and then gets no response. The next leader asks again.
 // H3. A call whose handler fails is logged, and gets no response. A result has its own field for an expected failure.
 
 import { assert, present } from '../../src/lib/assert.ts';
@@ -32,11 +32,16 @@ export class MessageHandlers {
   readonly #send: (response: CallResponse) => void;
   readonly #log: Log;
   readonly #byType = new Map<string, Handler<Message>>();
-  readonly #running = new Set<AbortController>();
+  /** With the id of each request. */
+  readonly #running = new Map<AbortController, number>();
 
   constructor(send: (response: CallResponse) => void, log: Log) {
     this.#send = send;
     this.#log = log;
+    this.on('call.cancel', ({ requestId }) => {
+      for (const [controller, id] of this.#running)
+        if (id === requestId) controller.abort(new Error('the leader has cancelled it')); // H2
+    });
   }
 
   /** Handles messages that have no response. */
@@ -70,7 +75,7 @@ export class MessageHandlers {
   }
 
   onSessionEnd(): void {
-    for (const controller of this.#running) controller.abort(new Error('the session has ended')); // H2
+    for (const controller of this.#running.keys()) controller.abort(new Error('the session has ended')); // H2
   }
 
   #add(type: string, handler: Handler<never>): void {
@@ -84,7 +89,7 @@ export class MessageHandlers {
     handler: CallHandler<Call>,
   ): Promise<void> {
     const controller = new AbortController();
-    this.#running.add(controller);
+    this.#running.set(controller, request.requestId);
     try {
       const result = await handler(request, controller.signal);
       if (!controller.signal.aborted)

@@ -9,6 +9,8 @@ import {
   tryRunning,
   tryUpdate,
   updateMessageCharsMax,
+  verifyCopy,
+  verifyCopyMs,
 } from '../../src/protocol/agent/updates.ts';
 import { within } from '../deadline.ts';
 import type { AgentModule } from '../module.ts';
@@ -51,6 +53,15 @@ export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sou
   };
   serve(tryUpdate, (request, session) => attempt('update', request, session));
   serve(tryRunning, (request, session) => attempt('rehearsal', request, session));
+
+  serve(verifyCopy, ({ volume }, session) =>
+    within(session, verifyCopyMs, 'it took too long', (signal) =>
+      reconciler.run('verifyCopy', volume, { signal, onProgress: () => {} }).then(
+        (damage) => (typeof damage === 'string' ? { damage: describeError(damage) } : {}),
+        (error: unknown) => (signal.aborted ? { isPartial: true } : { error: describeError(error) }),
+      ),
+    ),
+  );
 
   serve(draftForUpdate, ({ volumes }, session) =>
     within(session, draftForUpdate.timeoutMs, 'it took too long', (signal) =>

@@ -31,6 +31,7 @@ import type {
   SharedAddress,
 } from '../model/objects.ts';
 import { keepsNoSecrets } from '../model/security/security.ts';
+import type { Rehearsal } from '../model/services/rehearsal-schema.ts';
 import type { StoredImage } from '../model/services/stored-image.ts';
 import type { ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
 import { loggedAppOf, type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
@@ -74,6 +75,7 @@ import type {
   WriteOptions,
 } from './options.ts';
 import { QueueClient } from './queue.ts';
+import type { RehearsalOptions } from './rehearsals.ts';
 import { RepositoryClient } from './repository.ts';
 import { appPath, conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -307,6 +309,12 @@ export class OrionClient {
     const checked: Checked = await this.#connection.json(request);
     const { continuation } = checked;
     return continuation === undefined ? checked : this.checkUpdates({ ...body, continuation });
+  }
+
+  /** Runs an app in isolation on the node that would take it over. Returns the result, also that of a failure. */
+  async rehearseApp(name: string, options: RehearsalOptions = {}): Promise<Rehearsal> {
+    const { rehearseApp } = await import('./rehearsals.ts');
+    return rehearseApp(this.#connection, name, options);
   }
 
   /** Updates an app, and undoes a change with its data. */

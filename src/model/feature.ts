@@ -28,9 +28,12 @@ export interface ManifestSection {
   readonly schema: z.ZodType;
 }
 
-/** By kind, the feature level from which a command may be in the log. `commandType` exists only for the compiler. */
+/**
+ * By kind, the feature level from which a command may be in the log. `commandType` exists only for the compiler. It is a function,
+ * because the intersection of the unions of all features would have too many members.
+ */
 export type CommandSet<Body extends { readonly kind: string }> = Readonly<Record<Body['kind'], number>> & {
-  readonly commandType?: Body;
+  readonly commandType?: () => Body;
 };
 
 export function commandSet<Body extends { readonly kind: string }>(
@@ -39,6 +42,8 @@ export function commandSet<Body extends { readonly kind: string }>(
   return levels;
 }
 
-export type CommandsOf<Model> = Model extends { readonly commands: { readonly commandType?: infer Body } }
+export type CommandsOf<Model> = Model extends {
+  readonly commands: { readonly commandType?: () => infer Body };
+}
   ? Extract<Body, { readonly kind: string }>
   : never;

@@ -59,6 +59,7 @@ import { modelSchema } from './services/model-schema.ts';
 import { mountedFilesSchema } from './services/mounted-files-schema.ts';
 import { digestsSchema, namedFilesSchema } from './services/named-file-schema.ts';
 import { prefetchedSchema } from './services/prefetched.ts';
+import { rehearsalStatusSchema } from './services/rehearsal-schema.ts';
 import { resourceLimitsSchema } from './services/resource-limits.ts';
 import { rolloutPolicySchema } from './services/rollout-schema.ts';
 import { runtimeNames } from './services/runtime-names.ts';
@@ -357,6 +358,7 @@ export const serviceSchema = z.strictObject({
         .describe('Actions requested for the current rollout, if any.'),
       fallback: fallbackSchema.optional(),
       update: updateStatusSchema.optional().describe('Newer images, and the updates of its app.'),
+      rehearsal: rehearsalStatusSchema.optional().describe('The rehearsals of its app.'),
       resumesOn: z
         .array(z.string())
         .optional()

@@ -5,6 +5,7 @@ import { acmeSetting, parseAcmeOptions } from './network/acme-options.ts';
 import { dnsSetting, parseDnsZones } from './network/dns-zones.ts';
 import { parseProxyOptions } from './network/proxy-options.ts';
 import { otelSetting, parseOtelOptions } from './otel-options.ts';
+import { checkRehearsalSchedule, rehearsalSetting } from './rehearsal-schedule.ts';
 import { checkMountsSetting, mountsSetting, proxySetting } from './security/privileges.ts';
 
 const checks: Readonly<Record<string, (text: string) => unknown>> = {
@@ -14,6 +15,7 @@ const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [mountsSetting]: checkMountsSetting,
   [otelSetting]: parseOtelOptions,
   [proxySetting]: parseProxyOptions,
+  [rehearsalSetting]: checkRehearsalSchedule,
 };
 
 /** Throws MALFORMED or INVALID if the cluster could not use the text. Other settings accept any text. */

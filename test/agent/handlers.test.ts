@@ -82,3 +82,14 @@ test.each([
     expect([types().includes('files'), types().includes('volumes.state')]).toEqual([knowsFiles, knowsFiles]);
   },
 );
+
+test('a cancellation aborts only its own call, which gets no response', async () => {
+  const { handlers, sent } = rig();
+  const signals: AbortSignal[] = [];
+  handlers.serve(readUsage, async (_request, signal) => (signals.push(signal), await turn(), {}));
+  for (const requestId of [1, 2]) handlers.dispatch({ type: 'usage.read', requestId });
+  handlers.dispatch({ type: 'call.cancel', requestId: 1 });
+  await until('a response', () => sent.length > 0);
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+  expect(sent).toMatchObject([{ requestId: 2 }]);
+});

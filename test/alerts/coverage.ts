@@ -122,8 +122,12 @@ export const coverage: readonly Entry[] = [
     'update-done',
     'update-failed',
   ),
-  exempt('It ends with a result.', 'Service.update.run Service.update.run.failure'),
   alerted('Service.update.problem Service.update.failedChecks', 'update-check-failing'),
+  alerted(
+    'Service.rehearsal.last Service.rehearsal.last.message Service.rehearsal.failure Service.rehearsal.failure.message',
+    'rehearsal-failed',
+  ),
+  exempt('It ends with a result.', 'Service.update.run Service.update.run.failure Service.rehearsal.run'),
 
   exempt(
     'It is healthy.',

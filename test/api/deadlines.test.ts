@@ -85,6 +85,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'updates.keep': [],
   'updates.try': [],
   'updates.tryRunning': [],
+  'updates.verifyCopy': [],
   'upgrade.order': ['POST /api/upgrades'],
   'usage.read': ['GET /api/services/{name}/usage', 'GET /api/nodes/{name}/usage'],
   'versions.read': backupRoutes,

@@ -17,6 +17,7 @@ import { metricsRoutes } from '../../src/features/metrics/routes.ts';
 import { placeRoutes } from '../../src/features/places/routes.ts';
 import { pluginRoutes } from '../../src/features/plugins/routes.ts';
 import { queueRoutes } from '../../src/features/queues/routes.ts';
+import { rehearsalRoutes } from '../../src/features/rehearsals/routes.ts';
 import { installRoutes } from '../../src/features/releases/install-routes.ts';
 import { releaseRoutes } from '../../src/features/releases/routes.ts';
 import { stateBackupRoutes } from '../../src/features/state-backups/routes.ts';
@@ -107,6 +108,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...addressRoutes({ probe: unused }),
       ...appActionRoutes,
       ...updateRoutes({ check: unused }, states, { respond: unused }),
+      ...rehearsalRoutes,
       ...alertRoutes,
       ...appRoutes(appParts),
       ...archiveRoutes(archives),

@@ -1,14 +1,18 @@
-// Updates of a Compose app with PostgreSQL and a large library, from a real registry.
+// Updates and rehearsals of a Compose app with PostgreSQL and a large library, from a real registry.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
 import type { Service, Volume } from '../../src/model/objects.ts';
 import type { VolumeHistory } from '../../src/model/volumes/history-schema.ts';
+import type { AppView } from '../../src/protocol/api/apps.ts';
+import { temporaryDirectory } from '../agent/rig.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
+import { packBusybox } from './engines.ts';
 import { forwardPort } from './forward-port.ts';
 import { loadImage, packImage, postgresImage } from './images.ts';
 import { hasRegistry, RealRegistry, registryLogin } from './real-registry.ts';
@@ -103,6 +107,8 @@ journey(
       (await lab.cluster.get<Service>('/api/services/notes-web')).body;
     const photos = async (): Promise<Volume> =>
       (await lab.cluster.get<Volume>('/api/volumes/notes-photos')).body;
+    const appView = async (name: string): Promise<AppView['status']> =>
+      (await lab.cluster.get<AppView>(`/api/apps/${name}`)).body.status;
     /** An agent also sees the mounts of other tests on this host. */
     const overlaysOn = ({ agent }: LabNode): string[] =>
       fs
@@ -143,6 +149,76 @@ journey(
         expect(await orion('update app/notes', 2)).toContain('--yes');
       },
     );
+
+    step('a rehearsal passes on the holder, and the live app does not notice', { timeout }, async () => {
+      const before = await lab.replicaOf('notes-db');
+      const pages = new Set<string>();
+      const rehearsed = orion('rehearse app/notes');
+      while (await lasts(rehearsed, 200)) pages.add(await page());
+      const [holder] = (await photos()).status.holders ?? [];
+      expect(await rehearsed).toContain(`passed on ${holder}`);
+      expect((await appView('notes')).rehearsal).toMatchObject({ node: holder, result: 'passed' });
+      expect(await orion('why app/notes')).toContain(`passed on ${holder}`);
+      expect([...pages]).toEqual(['1 first library']);
+      expect(await lab.replicaOf('notes-db')).toEqual(before);
+      expect(lab.nodes.flatMap(overlaysOn)).toEqual([]);
+    });
+
+    step('a rehearsal fails with its cause, until a later one passes', { timeout }, async () => {
+      const [library, own] = [join(lab.directory, 'library'), 'localhost/wiki:1'];
+      fs.mkdirSync(library);
+      const files = packBusybox(temporaryDirectory());
+      const build = ({ engine }: LabNode, broken = 'no'): string =>
+        engine.cli('import', '-c', 'ENV PATH=/bin', '-c', `ENV BROKEN=${broken}`, files, own);
+      for (const node of lab.nodes) build(node);
+      const wiki = {
+        name: 'wiki',
+        image: own,
+        args: [
+          'sh',
+          '-c',
+          '[ $BROKEN = no ] || { echo illegal instruction; exit 132; }; trap exit TERM; httpd -f -h /www & wait',
+        ],
+        mounts: [
+          { volume: 'wiki', target: '/state' },
+          { source: library, target: '/library', readOnly: true },
+        ],
+        health: { ready: { command: ['wget', '-qO-', 'http://127.0.0.1/'], everySeconds: 1 } },
+      };
+      await lab.apply('wiki', { services: [wiki] });
+      const { node: home } = (await lab.replicaOf('wiki')).spec;
+      const other = present(
+        lab.nodes.find(({ box }) => box.name !== home),
+        'the lab has two nodes',
+      );
+      await orion('rehearse app/wiki');
+      async function expectFailure(cause: RegExp): Promise<void> {
+        expect(await orion('rehearse app/wiki', 1)).toMatch(cause);
+        const { rehearsal, obstacles, survives } = await appView('wiki');
+        expect([rehearsal?.result, rehearsal?.node, survives]).toEqual(['failed', other.box.name, 'no']);
+        expect(obstacles.map(({ kind }) => kind)).toContain('rehearsal');
+      }
+
+      fs.renameSync(library, `${library}.away`);
+      await expectFailure(/lacks \S+library, which wiki mounts/);
+      fs.renameSync(`${library}.away`, library);
+
+      const { uid } = (await lab.cluster.get<Volume>('/api/volumes/wiki')).body.metadata;
+      const copied = execFileSync('find', [other.agent.dataDir, '-path', `*/.copies/${uid}/data/first.txt`]);
+      fs.writeFileSync(String(copied).trim(), 'weed\n');
+      await expectFailure(/copy of wiki was damaged .*first\.txt/);
+
+      other.engine.cli('rmi', own);
+      await expectFailure(/localhost\/wiki:1/);
+
+      build(other, 'yes');
+      await expectFailure(/exited with code 132[^]*illegal instruction/);
+
+      build(other);
+      expect(await orion('rehearse --apps')).toMatch(/app\/notes: .* passed [^]*app\/wiki: .* passed /);
+      expect((await appView('wiki')).obstacles.map(({ kind }) => kind)).not.toContain('rehearsal');
+      await orion('delete app/wiki --yes');
+    });
 
     step(
       'a version that ruins its data fails in the trial, while the live app fails no request',

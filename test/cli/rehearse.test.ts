@@ -21,6 +21,8 @@ test.each([
   ['pauses for 3 s', 2, {}, '--seconds 3'],
   ['--seconds is at most 10', 2, {}, '--yes --seconds 11'],
   ['--url nonsense fails', 2, {}, '--yes --url nonsense'],
+  ['not both', 2, {}, 'app/photos --apps'],
+  ['only without an app', 2, {}, 'app/photos --seconds 3'],
 ])('it changes nothing and says "%s"', async (message, code, difference, flags) => {
   const api = await FakeApi.start({
     'GET /api/cluster/stats': { body: { cluster: { ...healthy, ...difference } } },

@@ -18,6 +18,7 @@ import {
   crashVersion2,
   holdsIn,
   operation,
+  prefetched,
   runningShop,
   shop,
   until,
@@ -157,6 +158,12 @@ const deeds: Readonly<Record<Action, Deed | undefined>> = {
     },
     hasBegun: (world) => world.update().run?.image?.endsWith('3') === true,
     isDone: (world) => world.versions()[0] === 3,
+  },
+  rehearsal: {
+    request: (world) => world.run({ kind: 'rehearsal.start', name: 'shop', id: 'asked' }),
+    pursue: prefetched,
+    hasBegun: (world) => world.calls.includes('updates.verifyCopy'),
+    isDone: (world) => world.lab.service('web').status.rehearsal?.last?.id === 'asked',
   },
   job: {
     request: (world) => world.run({ kind: 'job.run', name: 'cron' }),

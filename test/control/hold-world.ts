@@ -13,6 +13,7 @@ import { rowsOf } from '../../src/server/state/rows.ts';
 import { holdText, shownHoldOf } from '../../src/views/explain/hold-text.ts';
 import type { Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
+import { nodes } from './data-world.ts';
 import { UpdateWorld, versionOf } from './update-world.ts';
 
 export const shop = (web: object = {}): Members => ({
@@ -37,6 +38,18 @@ export async function runningShop(services: Members = shop()): Promise<UpdateWor
       volumes.reduce((sum, volume) => withOperation(world, node, volume, sum), state),
     );
   };
+  return world;
+}
+
+/** Records that every node has fetched the images. */
+export function prefetched(world: UpdateWorld): UpdateWorld {
+  const { state, fence } = world.lab;
+  for (const { metadata } of state.services.values()) {
+    const { name } = metadata;
+    const { revision = 0, image } = state.revisionsOf(name).at(-1) ?? {};
+    for (const node of nodes)
+      world.run({ kind: 'service.prefetched', fence, name, revision, image: image?.id ?? '', node });
+  }
   return world;
 }
 

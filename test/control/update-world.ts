@@ -1,7 +1,9 @@
 // The real state and controllers of updates, with a model of the agents, the registry and the data of one app.
 // Every entry is checked for the rule that no image runs on data that a later one has migrated.
 
+import { once } from 'node:events';
 import { expect } from 'vitest';
+import { RehearsalController } from '../../src/features/rehearsals/controller.ts';
 import { RegistryChecks } from '../../src/features/updates/checks.ts';
 import { UpdateController } from '../../src/features/updates/controller.ts';
 import type { PreparationParts } from '../../src/features/updates/preparation.ts';
@@ -15,6 +17,7 @@ import { highestTag } from '../../src/model/services/tag-ranges.ts';
 import type { UpdateStatus } from '../../src/model/services/update-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import type { CallOptions } from '../../src/server/dispatcher/agent-calls.ts';
 import { applyingApp, appText, type Members } from './app-world.ts';
 import { addMirrors } from './mirror-world.ts';
 import { OperationWorld } from './operation-world.ts';
@@ -34,6 +37,8 @@ export class UpdateWorld extends OperationWorld {
   /** The highest version of `web` that has run on the data. */
   schema = 1;
   readonly calls: string[] = [];
+  /** The calls with a pending response whose signal has aborted. */
+  readonly cancelled: string[] = [];
   /** By request. Undefined: the agent does not respond. */
   readonly responders: Record<string, Responder> = {};
   /** By id. */
@@ -50,10 +55,13 @@ export class UpdateWorld extends OperationWorld {
     states: this.states,
     agents: {
       supports: (node: string) => this.control.liveNodes.has(node),
-      call: async (node: string, { request }: { request: string }, body: never) => {
+      call: async (node: string, { request }: { request: string }, body: never, options?: CallOptions) => {
         this.calls.push(request);
         if (!this.control.liveNodes.has(node)) return undefined;
-        return (this.responders[request] ?? this.#defaults[request])?.(body, node);
+        const response = (this.responders[request] ?? this.#defaults[request])?.(body, node);
+        if (!(response instanceof Promise) || options?.signal === undefined) return response;
+        const cancelled = once(options.signal, 'abort').then(() => void this.cancelled.push(request));
+        return Promise.race([response, cancelled]);
       },
     } as unknown as PreparationParts['agents'],
     withSecrets: (_node: string, assigned: Assigned) => assigned,
@@ -72,12 +80,15 @@ export class UpdateWorld extends OperationWorld {
   readonly checks = new RegistryChecks(this.#parts);
   readonly #controllers = [
     new UpdateController(this.#parts),
+    new RehearsalController(this.#parts),
     new UpdateWatch({ ...this.#parts, checks: this.checks, random: () => 0.5 }),
   ] as const;
 
   readonly #defaults: Record<string, Responder> = {
     'images.prefetch': () => ({}),
     'updates.try': () => ({}),
+    'updates.verifyCopy': () => ({}),
+    'updates.tryRunning': () => ({}),
     'updates.draft': () => ({}),
     'updates.keep': ({ keep }: { keep: { rollout: string } }, node) => {
       expect(this.where()).toEqual([]);
@@ -101,6 +112,7 @@ export class UpdateWorld extends OperationWorld {
       validate(changes);
       world.operations.onChanges(changes);
       world.#controllers[0].onChanges(changes);
+      world.#controllers[1].onChanges(changes);
       world.states.onChanges(changes);
       world.#volumes?.onChanges(changes);
       for (const { after } of changes) if (after?.kind === 'Assignment') world.#onReplica(after);

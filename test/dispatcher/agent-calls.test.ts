@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { runChecks } from '../../src/protocol/agent/checks.ts';
+import { tryRunning } from '../../src/protocol/agent/updates.ts';
 import { readUsage } from '../../src/protocol/agent/usage.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { headersAt, type Release } from '../releases.ts';
@@ -45,6 +46,15 @@ test('a call ends after its declared timeout and its extra time, or with its sig
   expect(await Promise.race([slow, Promise.resolve('pending')])).toBe('pending');
   clock.advance(100);
   expect(await slow).toBeUndefined();
+});
+
+test('the agent learns that the leader has given up a cancellable call', async () => {
+  const agent = await connect(5);
+  const controller = new AbortController();
+  void gateway.agents.call('n1', tryRunning, { services: [], groups: [] }, { signal: controller.signal });
+  const { requestId } = await agent.next('updates.tryRunning');
+  controller.abort();
+  expect(await agent.next('call.cancel')).toEqual({ type: 'call.cancel', requestId });
 });
 
 test('each call has its own bound on pending requests, and all end with the session', async () => {

@@ -169,6 +169,21 @@ async function pullPlug(user: User, place: string): Promise<void> {
     );
 }
 
+/** The other rules show that it has changed nothing. */
+async function rehearse(user: User): Promise<void> {
+  const { diary, homelab } = user;
+  const statusOf = async () => (await homelab.get<AppView>('apps/notes'))?.status;
+  const isJudged = user.isUndisturbed && isRunning(user) && !diary.mayNeedUser && (await serves(user));
+  const survives = isJudged ? (await statusOf())?.survives : undefined;
+  const { ok, text } = await user.orion(`rehearse ${app}`);
+  if (!isJudged) return;
+  const { result } = (await statusOf())?.rehearsal ?? {};
+  if (ok !== (result === 'passed'))
+    throw new Broken('effect', `the app shows the result ${result} after: ${text}`);
+  if (result === 'failed' || (survives === 'yes' && !ok))
+    throw new Broken('survives', `the app serves, and has \`survives: ${survives}\`, but: ${text}`);
+}
+
 async function failOver(user: User): Promise<void> {
   const { diary } = user;
   if (!(await within(30, async () => (await user.volume())?.outage !== undefined))) return;
@@ -309,6 +324,7 @@ export const actions: Readonly<Record<string, Action>> = {
     isPossible: (user) => exists(user) && user.setup.hasBackups,
     run: backUp,
   },
+  rehearse: { weight: 3, lasts: true, interrupts: true, run: rehearse },
   restore: {
     weight: 3,
     choices: [

@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import type { AppMembers } from '../../src/model/apps.ts';
 import { lacksFailoverSetting } from '../../src/model/volumes/policy.ts';
 import type { AppView, Obstacle } from '../../src/protocol/api/apps.ts';
+import { rehearsalHead, rehearsalTones } from '../../src/views/apps/rehearsal.ts';
 import { blocksFailover, survivalLine, survivalVerdict } from '../../src/views/apps/survival.ts';
 import { activityText } from '../../src/views/explain/volume-text.ts';
 import { store } from '../live/store.ts';
@@ -12,7 +13,7 @@ import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { openDialog } from '../ui/modal.tsx';
 import { Panel } from '../ui/parts.tsx';
-import { capitalized, withCode } from '../ui/text.tsx';
+import { Ago, capitalized, withCode } from '../ui/text.tsx';
 
 const Protect = lazy(async () => (await import('./protect.tsx')).Protect);
 
@@ -32,7 +33,7 @@ export function Survival({
         <p class="dim">The leader has not reported yet.</p>
       </Panel>
     );
-  const { obstacles } = view.status;
+  const { obstacles, rehearsal } = view.status;
   const volumes = [...store.world.objects.Volume.values()];
   const filled = volumes.find(({ status }) => status.operation?.conversion?.app === app.name);
   const converts = obstacles.some(isUncopied) && app.services.some(({ spec }) => spec.app !== undefined);
@@ -60,6 +61,12 @@ export function Survival({
           )}
         </div>
       ))}
+      {rehearsal && (
+        <p class="dim small">
+          Its last rehearsal <span class={rehearsalTones[rehearsal.result]}>{rehearsalHead(rehearsal)}</span>,{' '}
+          <Ago at={rehearsal.at} />.
+        </p>
+      )}
       {filled && (
         <p class="notice accent" role="status">
           Protecting it: {withCode(activityText(filled))}

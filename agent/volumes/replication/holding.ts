@@ -245,6 +245,14 @@ export class Holding {
     this.#verifying.delete(uid);
   }
 
+  /** Reads a copy from its start, while transfers go on, and describes its damage. */
+  async verifyNow(uid: string, signal: AbortSignal): Promise<string | undefined> {
+    const { bytesPerSecond } = verification;
+    const damage = await this.#options.copies.verify(uid, { signal, bytesPerSecond });
+    this.#noteDamage(uid, damage);
+    return damage;
+  }
+
   /** Runs `use` with a signal that also aborts when the copies are needed at once (L2). */
   async lend<Result>(
     uids: readonly string[],

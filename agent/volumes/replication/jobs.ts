@@ -44,6 +44,8 @@ export interface JobContext extends Work {
   keepForRollout(request: RolloutRequest): Promise<RolloutData>;
   /** `name`: of the volume that had the data. */
   stageThin(source: ThinSource & Pick<VolumeId, 'name'>): ReturnType<Copies['stageThin']>;
+  /** Describes the damage of this node's copy, if it has any. */
+  verifyCopy(uid: string): Promise<string | undefined>;
   /**
    * Copies volumes of one group that this node owns, at one point in time and without their excluded paths, to `directory/UID/data`.
    * Pauses their services if it must. The files are durable afterwards.
@@ -61,6 +63,7 @@ export const jobs = {
   keepForRollout: (request: RolloutRequest, context: JobContext) => context.keepForRollout(request),
   stageThin: (source: Parameters<JobContext['stageThin']>[0], context: JobContext) =>
     context.stageThin(source),
+  verifyCopy: ({ uid }: Pick<VolumeId, 'uid'>, context: JobContext) => context.verifyCopy(uid),
   fingerprint: (tree: Parameters<typeof fingerprintOf>[0], { signal }: JobContext) =>
     fingerprintOf(tree, allMappedInodes(), signal),
   /** `directory`: an empty one on the disk that would get the copies. */

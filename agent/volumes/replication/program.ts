@@ -168,6 +168,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
         copyLocally: (volumes, to) => owning.copyLocally(volumes, to, work),
         keepForRollout: (request) => owning.keepForRollout(request, work),
         stageThin: (source) => holding.stageThin(source, liveOf(source), work),
+        verifyCopy: (uid) => holding.verifyNow(uid, work.signal),
       }),
     hold: (loan, { signal }) => holding.hold(loan, signal, lend(loan)),
     take: (loan) => holding.take(loan.volumes, (taken) => owning.inherit(taken, () => lend(loan)(taken))),

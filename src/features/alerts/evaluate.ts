@@ -13,6 +13,7 @@ import { findFailedRuns } from './find-jobs.ts';
 import { findMachines } from './find-machines.ts';
 import { findMembers } from './find-members.ts';
 import { findPlaces } from './find-places.ts';
+import { findRehearsals } from './find-rehearsals.ts';
 import { findRepositories } from './find-repositories.ts';
 import { evaluateRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
@@ -53,6 +54,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findTargets,
   findRepositories,
   findMembers,
+  findRehearsals,
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),
 ];
 

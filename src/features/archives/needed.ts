@@ -5,13 +5,12 @@ import { upgradeName } from '../../model/level.ts';
 import { archivesOf } from '../../model/services/mounted-files.ts';
 import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts';
 import { activeUpdate } from '../../model/services/updates.ts';
-import { volumeNamesOf } from '../../model/services/volumes.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { View } from '../../server/state/view.ts';
 import { isWaiting } from '../builds/controller.ts';
 import { planPrefetches } from '../prefetch/control/plan.ts';
-import { triedServices } from '../updates/trial-plan.ts';
+import { rehearsedServices } from '../rehearsals/plan.ts';
 import { isRunning } from '../upgrades/schema.ts';
 import { obstacleInTrust, replicaOf, testedServices } from '../volume-backups/tested.ts';
 
@@ -60,17 +59,15 @@ const ofRestoreTests = (view: View, node: string): readonly ArchiveName[] =>
     .flatMap((volume) => testedServices(view, volume, node))
     .flatMap((service) => ofReplica(replicaOf(view, service, node)));
 
-/** Any trusted node may get the trial of an update. One with a copy of an app's data may get its rehearsal at any time. */
+/** Any trusted node may get the trial of an update, or a rehearsal. */
 function ofTrials(view: View, node: string): readonly ArchiveName[] {
   const members = [...view.services.values(), ...view.table('job').values()];
-  const hasData = (name: string): boolean =>
-    view.table('volume').get(name)?.status.holders?.includes(node) === true;
   const tried = [...view.services.values()].filter(
-    (one) => activeUpdate(one)?.step === 'preparing' || volumeNamesOf(one.spec).some(hasData),
+    (one) => activeUpdate(one)?.step === 'preparing' || one.status.rehearsal?.run !== undefined,
   );
   return appNamesOf(tried)
     .flatMap((name) => appNamed(name, members) ?? [])
-    .map((app) => triedServices(app))
+    .map(rehearsedServices)
     .filter((services) => obstacleInTrust(view, services, node) === undefined)
     .flatMap((services) => services.flatMap((service) => ofReplica(replicaOf(view, service, node))));
 }

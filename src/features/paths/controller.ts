@@ -128,10 +128,7 @@ export class PathController extends LeaderLoop {
 
   async #ask({ paths, dueMs, pending, known, reports }: Survey, node: string): Promise<void> {
     const { view, ask, nowMs } = this.#options;
-    const isSecure = view.security.cluster?.mode === 'locked';
-    const directories = isSecure
-      ? [...permittedDirectories(view.settings.get(mountsSetting)?.spec.data)]
-      : [];
+    const directories = developerDirectories(view);
     dueMs.set(node, nowMs() + pollLimits.pollMs);
     const last = known.get(node);
     const cached = last !== undefined && nowMs() < last.untilMs ? last : undefined;
@@ -149,6 +146,12 @@ export class PathController extends LeaderLoop {
     this.tick();
   }
 }
+
+/** Those that developers may mount; none in an insecure cluster. */
+export const developerDirectories = ({ security, settings }: View): string[] =>
+  security.cluster?.mode === 'locked'
+    ? [...permittedDirectories(settings.get(mountsSetting)?.spec.data)]
+    : [];
 
 function changesPaths({ before, after }: RowChange): boolean {
   const specs = [before, after].map((row) =>

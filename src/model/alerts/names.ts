@@ -74,6 +74,7 @@ export const builtInNames = [
   'update-available',
   'update-done',
   'update-failed',
+  'rehearsal-failed',
 ] as const;
 
 export type BuiltInName = (typeof builtInNames)[number];

@@ -42,6 +42,8 @@ interface Row {
   readonly task: Cell<'go' | 'refuse'>;
   readonly scheduledTask: Patient;
   readonly automaticUpdate: Patient;
+  /** Also one that a user requests. One that has begun ends, and begins again after the hold. */
+  readonly rehearsal: Patient;
   /** The start of an attempt of a job. */
   readonly job: Patient;
   /** A failed rollout returns to an earlier revision. */
@@ -76,6 +78,7 @@ const update: Row = {
   task: 'go',
   scheduledTask: ['go', 'wait', 'wait', 'wait'],
   automaticUpdate: 'wait',
+  rehearsal: 'wait',
   job: ['go', 'wait', 'wait', 'wait'],
   revert: ['go', 'wait', 'wait', 'wait'],
   switchMirror: 'wait',
@@ -101,6 +104,7 @@ const undo: Row = {
   task: 'go',
   scheduledTask: 'wait',
   automaticUpdate: 'wait',
+  rehearsal: 'wait',
   job: 'wait',
   revert: 'wait',
   switchMirror: 'wait',
@@ -126,6 +130,7 @@ const restore: Row = {
   task: 'refuse',
   scheduledTask: 'wait',
   automaticUpdate: 'wait',
+  rehearsal: 'wait',
   job: ['go', 'wait', 'wait', 'go'],
   revert: 'go',
   switchMirror: 'wait',

@@ -26,7 +26,14 @@ import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { surveyOriginals } from './survey.ts';
 import { tunnelOrder } from './tunnel.ts';
-import { checkRegistry, draftForUpdate, keepForUpdate, tryRunning, tryUpdate } from './updates.ts';
+import {
+  checkRegistry,
+  draftForUpdate,
+  keepForUpdate,
+  tryRunning,
+  tryUpdate,
+  verifyCopy,
+} from './updates.ts';
 import { orderUpgrade } from './upgrades.ts';
 import { readUsage, usageReport } from './usage.ts';
 import {
@@ -59,6 +66,7 @@ export const calls = [
   checkRegistry,
   tryUpdate,
   tryRunning,
+  verifyCopy,
   draftForUpdate,
   keepForUpdate,
   keepGroup,

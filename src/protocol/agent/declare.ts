@@ -16,6 +16,8 @@ interface CallDeclaration<Request, Response, Body, Result> {
   readonly result: Result;
   /** How long the leader waits for the response. */
   readonly timeoutMs: number;
+  /** The agent ends its work when the leader stops waiting. Absent: only the end of the session ends it. */
+  readonly isCancellable?: true;
 }
 
 /** Declares a request of the leader and the response of an agent. Both messages also have `type` and the same `requestId`. */

@@ -84,6 +84,8 @@ export const sessionOrders = [
     capability: 'level2',
     body: { certificate: z.string(), authorities: z.array(z.string()), crosses: z.array(z.string()) },
   }),
+  /** The leader no longer waits for the response to this call. */
+  agentMessage({ type: 'call.cancel', capability: 'level5', body: { requestId: z.int() } }),
   /** Response to the agent's `shutdown`: the cluster has recorded it, and replaces the replicas of the node. */
   agentMessage({ type: 'shutdown', body: {} }),
 ] as const;

@@ -57,6 +57,7 @@ export const tryUpdate = agentCall({
   body: trialBody,
   result: trialResult,
   timeoutMs: trialMs,
+  isCancellable: true,
 });
 
 /** As {@link tryUpdate}, for the images that run now. It asks no registry, and gives way to any other trial. */
@@ -67,6 +68,22 @@ export const tryRunning = agentCall({
   body: trialBody,
   result: trialResult,
   timeoutMs: trialMs,
+  isCancellable: true,
+});
+
+/** The agent reads a copy for at most so long. */
+export const verifyCopyMs = 5 * 60_000;
+
+/** Compares the node's copy of a volume with its checksums. The next copy repairs a damaged one. */
+export const verifyCopy = agentCall({
+  request: 'updates.verifyCopy',
+  response: 'updates.verifiedCopy',
+  capability: 'level5',
+  body: { volume: volumeIdSchema },
+  /** `isPartial`: the time was over before it had read everything. */
+  result: { damage: messageSchema, isPartial: z.literal(true).optional(), error: messageSchema },
+  timeoutMs: 2 * verifyCopyMs,
+  isCancellable: true,
 });
 
 /** Does the slow part of {@link keepForUpdate} while the services run. `error`: that call would fail. */

@@ -1,6 +1,7 @@
 // The bodies of `GET /api/apps` and `GET /api/apps/NAME`: whether each app survives the loss of a machine.
 
 import { z } from 'zod';
+import { rehearsalSchema } from '../../model/services/rehearsal-schema.ts';
 
 const survives = z
   .enum(['yes', 'manual', 'no'])
@@ -19,6 +20,7 @@ const obstacle = z.strictObject({
       'no-restart',
       'no-copy',
       'no-image',
+      'rehearsal',
       'cache',
       'stale-copy',
       'manual-failover',
@@ -27,6 +29,7 @@ const obstacle = z.strictObject({
     .describe(
       'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
         'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; no-image: its next node would need a registry; ' +
+        'rehearsal: its rehearsal has failed, which prevents no failover; ' +
         'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),
   message: z.string().describe('A short sentence, without a full stop.'),
@@ -70,6 +73,7 @@ export const appViewSchema = z
       losesNothing,
       startsEmpty,
       obstacles: z.array(obstacle).readonly().describe('Those of all losses, each once. Empty for yes.'),
+      rehearsal: rehearsalSchema.exactOptional().describe('The last one since the app was changed.'),
       nodes: names('The nodes that have its replicas or its data.'),
       services: names('Its services.'),
       jobs: names('Its jobs.'),

@@ -49,7 +49,10 @@ export class AgentCalls {
     this.#lastId += 1;
     const requestId = this.#lastId;
     return new Promise((resolve) => {
-      const giveUp = (): void => settle();
+      const giveUp = (): void => {
+        settle();
+        if (call.isCancellable) this.#send({ type: 'call.cancel', requestId });
+      };
       const cancel = this.#clock.after(call.timeoutMs + extraMs, giveUp);
       const settle = (response?: CallResponse): void => {
         cancel();

@@ -20,6 +20,7 @@ export { portProbeState } from '../../features/port-probes/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
 export { prefetchState } from '../../features/prefetch/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
+export { rehearsalState } from '../../features/rehearsals/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';
 export { stateBackupState } from '../../features/state-backups/apply.ts';
 export { updateState } from '../../features/updates/apply.ts';

@@ -17,9 +17,9 @@ const isLasting = ({ isPassing }: Obstacle): boolean => isPassing !== true;
 const allowsManualFailover = ({ kind }: Obstacle): boolean =>
   ['manual-failover', 'stale-copy', 'cache', 'node-down'].includes(kind);
 
-/** Whether the obstacle would make `failover: auto` useless. A missing image may still be pulled. */
+/** Whether the obstacle would make `failover: auto` useless. A missing image may still be pulled, and a rehearsal may be outdated. */
 export const blocksFailover = (obstacle: Obstacle): boolean =>
-  isLasting(obstacle) && obstacle.kind !== 'manual-failover' && obstacle.kind !== 'no-image';
+  isLasting(obstacle) && !['manual-failover', 'no-image', 'rehearsal'].includes(obstacle.kind);
 
 export function survivalWith(obstacles: readonly Obstacle[]): Survives {
   if (obstacles.length === 0) return 'yes';

@@ -66,6 +66,20 @@ const responders: Responders = {
       services.map(({ service }) => service),
     );
   },
+  'updates.verifyCopy': async () => ({}),
+  'updates.tryRunning': async ({ box, disk }, { services }) => {
+    await sleep(trialMs);
+    for (const { service } of services) {
+      const name = service.workload.volumes?.[0]?.volume ?? '';
+      const { data } = disk.copies.get(name) ?? disk.directories.get(name) ?? {};
+      if (data === undefined) return { obstacle: 'this node has no whole copy of the volume' };
+      const facts = await box.engine.images.resolve(service, undefined).catch(() => undefined);
+      const { version } = (facts && box.engine.imageOf(facts)) ?? {};
+      if (version === undefined) return { failure: `this node lacks the image of ${service.service}` };
+      if (!startOn(data, version).serves) return { failure: `${service.service} has exited with status 1` };
+    }
+    return {};
+  },
   'updates.draft': async () => ({}),
   'updates.keep': async (node, { keep }) => {
     keepForRollout(node, keep);

@@ -32,6 +32,7 @@ const simulatedFeatures: readonly Feature[] = [
   features.isolationStopFeature,
   features.placeFeature,
   features.prefetchFeature,
+  features.rehearsalFeature,
   features.updateFeature,
   features.volumeFeature,
 ];

@@ -4,6 +4,7 @@ import { appNamed } from '../../../src/model/apps.ts';
 import type { AppView } from '../../../src/protocol/api/apps.ts';
 import { type App, appsOf } from '../../../src/views/apps/apps.ts';
 import { endpointsIn } from '../../../src/views/apps/endpoints.ts';
+import { rehearsalHead, rehearsalTones } from '../../../src/views/apps/rehearsal.ts';
 import { survivalText, survivalTone } from '../../../src/views/apps/survival.ts';
 import { holdText, shownHoldIn } from '../../../src/views/explain/hold-text.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
@@ -32,7 +33,11 @@ function linesOf({ world }: ViewContext): readonly Line[] {
     ...(response !== undefined && 'error' in response ? [[span(` ${response.error}`, 'bad')]] : []),
     [span(` ${'NAME'.padEnd(width)}${'STATE'.padEnd(11)}${'SURVIVES'.padEnd(verdictWidth)}DATA`, 'title')],
     ...apps.flatMap((app) =>
-      [rowOf(app, { width, verdictWidth })].concat(holdLines(app, world), obstacleLines(app.view)),
+      [rowOf(app, { width, verdictWidth })].concat(
+        holdLines(app, world),
+        obstacleLines(app.view),
+        rehearsalLines(app.view),
+      ),
     ),
   ];
 }
@@ -57,6 +62,13 @@ function holdLines({ name }: App, world: ViewContext['world']): readonly Line[] 
   const members = appNamed(name, [...world.services.values(), ...world.objects.Job.values()]);
   const hold = members && shownHoldIn(world, members);
   return hold === undefined ? [] : [[span(`   ${holdText(hold)}`, 'warn')]];
+}
+
+/** A failure is among the obstacles. */
+function rehearsalLines(view: AppView | undefined): readonly Line[] {
+  const rehearsal = view?.status.rehearsal;
+  if (rehearsal === undefined || rehearsal.result === 'failed') return [];
+  return [[span(`   its last rehearsal ${rehearsalHead(rehearsal)}`, rehearsalTones[rehearsal.result])]];
 }
 
 /** Consecutive obstacles with the same hint show it once. */

@@ -8,6 +8,7 @@ import { isLive, warningPrefix } from '../../../model/services/replica.ts';
 import { appsOf } from '../../../views/apps/apps.ts';
 import type { Endpoints } from '../../../views/apps/endpoints.ts';
 import { partOf } from '../../../views/apps/parts.ts';
+import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
 import { holdTextWithDeadline } from '../../../views/explain/hold-text.ts';
 import { type MemberDiagnosis, type Problem, whyApp } from '../../../views/explain/why-members.ts';
 import { kindView } from '../../../views/kinds/list.ts';
@@ -34,7 +35,9 @@ async function reportOf(
   sections: (style: TableStyle) => readonly string[],
 ): Promise<Report> {
   const survival = await survivalOf(client, name);
-  const last = survival === undefined ? '' : `${printable(survival.line)}\n`;
+  const rehearsal = survival?.status.rehearsal;
+  const lines = [rehearsal && rehearsalLine(rehearsal, Date.now()), survival?.line];
+  const last = lines.map((line) => (line === undefined ? '' : `${printable(line)}\n`)).join('');
   return [
     { kind: 'App', name, ...value, ...(survival && { status: survival.status }) },
     {

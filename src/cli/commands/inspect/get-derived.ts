@@ -6,6 +6,7 @@ import { type ListedUpdate, listUpdates, shortImage } from '../../../model/servi
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
+import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
 import {
   obstacleText,
   readSurvival,
@@ -49,11 +50,12 @@ function obstacleCell({ view }: App): string {
 
 function appDetails({ view }: App): string {
   if (view === undefined) return '';
-  const { obstacles } = view.status;
+  const { obstacles, rehearsal } = view.status;
   const lines =
     obstacles.length > 1
       ? ['Obstacles:', ...obstacles.map((one) => `  - ${obstacleText(one)}.`)]
       : [survivalLine(view)];
+  if (rehearsal !== undefined) lines.push(rehearsalLine(rehearsal, Date.now()));
   return `\n${lines.map(printable).join('\n')}\n`;
 }
 

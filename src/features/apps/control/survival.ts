@@ -7,7 +7,7 @@
 import { groupBy } from '../../../lib/group-by.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
-import { needsOf } from '../../../model/scheduling/app.ts';
+import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
@@ -15,6 +15,7 @@ import { quorumWithout } from '../../../server/control/machine-loss.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
 import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
 import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
+import { causeOf, failedRehearsalOf, lastRehearsalOf } from '../../rehearsals/state/records.ts';
 import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
 import { HolderPass } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
@@ -37,6 +38,8 @@ import {
 interface SurveyedApp {
   readonly name: string;
   readonly members: readonly Service[];
+  /** The members that are no jobs. */
+  readonly services: readonly Service[];
   readonly units: readonly Unit[];
 }
 
@@ -73,6 +76,7 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
       found.some(({ kind }) => kind === 'quorum') ? found : [...found, ...twoVoters(facts)],
     );
     const names = app.members.map(({ metadata }) => metadata.name);
+    const rehearsal = lastRehearsalOf(app);
     return {
       metadata: { name: app.name },
       status: {
@@ -83,6 +87,7 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
           facts,
         ),
         obstacles,
+        ...(rehearsal && { rehearsal }),
         nodes,
         services: sortedUnique(names.filter((name) => jobNameOf(name) === undefined)),
         jobs: sortedUnique(names.flatMap((name) => jobNameOf(name) ?? [])),
@@ -117,6 +122,7 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
   const apps = Array.from(groupBy(members, appOfMember), ([name, own]) => ({
     name,
     members: own,
+    services: own.filter((one) => !isJobMember(one)),
     units: [...new Set(own.flatMap(({ metadata }) => units.get(metadata.name) ?? []))],
   })).sort((a, b) => (a.name < b.name ? -1 : 1));
   const homes = new Map([...new Set(units.values())].map((unit) => [unit, nodesOf(unit)]));
@@ -172,14 +178,16 @@ function outcomesWithout(
 }
 
 function lossOf(
-  { units }: SurveyedApp,
+  app: SurveyedApp,
   node: string,
   facts: SurvivalFacts,
   outcomes: ReadonlyMap<Unit, Outcome> | undefined,
   quorum: readonly Obstacle[] = [],
 ): AppLoss {
+  const { units } = app;
   const own = units.flatMap((unit) => outcomes?.get(unit) ?? []);
-  const obstacles = ordered([...quorum, ...own.flatMap((one) => one.obstacles)]);
+  const rehearsed = own.length > 0 ? rehearsalObstacles(app) : [];
+  const obstacles = ordered([...quorum, ...own.flatMap((one) => one.obstacles), ...rehearsed]);
   const volumes = units.flatMap((unit) => unit.volumes).filter(({ status }) => status.node === node);
   const isStuck = quorum.length > 0 || own.some(({ to }) => to.length === 0);
   return {
@@ -189,6 +197,16 @@ function lossOf(
     to: isStuck ? [] : sortedUnique(own.flatMap(({ to }) => to)),
     obstacles,
   };
+}
+
+/** The forecast does not depend on it, because no failover does. */
+function rehearsalObstacles(app: SurveyedApp): readonly Obstacle[] {
+  const failure = failedRehearsalOf(app);
+  if (failure === undefined) return [];
+  const message = `the rehearsal on ${failure.node} has failed: ${causeOf(failure)}`;
+  return [
+    { kind: 'rehearsal', message, hint: `remove the cause, and run \`orion rehearse app/${app.name}\`` },
+  ];
 }
 
 /** What happens to the data of an app that survives. */
@@ -248,6 +266,7 @@ const kindOrder: readonly Obstacle['kind'][] = [
   'no-node',
   'no-copy',
   'no-restart',
+  'rehearsal',
   'quorum',
   'no-image',
   'pending',
