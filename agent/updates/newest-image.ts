@@ -1,8 +1,14 @@
 // Finds the image that a service would update to, and whether that differs from the one that it runs.
 
-import { highestTag } from '../../src/model/services/tag-ranges.ts';
-import type { FoundImage, RegistryQuestion } from '../../src/protocol/agent/updates.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { parseTag } from '../../src/model/services/tag-forms.ts';
+import {
+  type FoundImage,
+  type RegistryQuestion,
+  updateMessageCharsMax,
+} from '../../src/protocol/agent/updates.ts';
 import { NotInRegistry, type Registry } from './registry.ts';
+import { ReleaseChoice } from './release-choice.ts';
 
 /** `own`: the tag of the image that runs. */
 export async function findNewestImage(
@@ -10,12 +16,29 @@ export async function findNewestImage(
   own: string,
   question: RegistryQuestion,
 ): Promise<FoundImage> {
-  const { range, current, seen } = question;
-  let tag = question.tag ?? own;
-  if (range !== undefined) for await (const tags of registry.tags()) tag = highestTag(tag, tags, range);
+  const { tag, range, current, dates } = question;
+  if (tag !== undefined || parseTag(own) === undefined) return imageOf(registry, tag ?? own, question);
+  const choice = new ReleaseChoice(registry, { tag: own, digests: current }, range, dates ?? {});
+  const found = await imageOf(
+    registry,
+    range === undefined ? own : ((await choice.latest()) ?? own),
+    question,
+  );
+  if (dates === undefined) return found;
+  // A registry that does not list its tags still has new images under the same tag.
+  const search =
+    range === undefined &&
+    (await choice.latest().then(
+      (higher) => ({ higher }),
+      (error: unknown) => ({ unsearched: messageOf(error).slice(0, updateMessageCharsMax) }),
+    ));
+  return { ...found, ...search, stray: choice.stray, dates: choice.dates };
+}
+
+async function imageOf(registry: Registry, tag: string, question: RegistryQuestion): Promise<FoundImage> {
   const { digest, isIndex } = await registry.describe(tag);
-  if (current.includes(digest)) return { tag, digest, isCurrent: true };
-  if (digest === seen) return { tag, digest };
+  if (question.current.includes(digest)) return { tag, digest, isCurrent: true };
+  if (digest === question.seen) return { tag, digest };
   return { tag, digest, isCurrent: isIndex && (await hasSameImages(registry, { tag, digest }, question)) };
 }
 

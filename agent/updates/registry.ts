@@ -7,6 +7,7 @@
 import { createSha256 } from '../../src/lib/hash.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import type { BufferedResponse } from '../../src/platform/net/request.ts';
+import { noSuchTag } from '../../src/protocol/agent/updates.ts';
 import type { Login } from '../secrets/opened.ts';
 import { RegistryTransport, retryAfterMs, type TransportOptions } from './registry-transport.ts';
 
@@ -39,6 +40,9 @@ export class NotInRegistry extends Error {}
 const fieldOf = (value: unknown, key: string): unknown =>
   typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
 
+const isDigest = (value: unknown): value is string =>
+  typeof value === 'string' && /^sha(256|512):[\da-f]+$/.test(value);
+
 const listIn = ({ text }: BufferedResponse, key: string): readonly unknown[] => {
   const list = fieldOf(parseJson(text), key);
   return Array.isArray(list) ? list : [];
@@ -50,6 +54,7 @@ export class Registry {
   #base: URL;
   /** True until an insecure registry has responded over TLS, or has been asked without it. */
   #mayLackTls: boolean;
+  #isShortOfPulls = false;
   /** By origin. */
   readonly #authorizations = new Map<string, string>();
 
@@ -64,11 +69,31 @@ export class Registry {
   /** G2. The header with the digest is optional, and the manifest itself then gives it. */
   async describe(tag: string): Promise<Described> {
     const { headers } = await this.#read('HEAD', `manifests/${tag}`);
+    const countIn = (header: string): number => Number.parseInt(String(headers[header]), 10);
+    this.#isShortOfPulls = countIn('ratelimit-remaining') <= countIn('ratelimit-limit') / 2;
     const isIndex = indexTypes.includes(headers['content-type']?.split(';')[0] ?? '');
     const digest = headers['docker-content-digest'];
     if (typeof digest === 'string') return { digest, isIndex };
     const { text } = await this.#read('GET', `manifests/${tag}`);
     return { digest: `sha256:${createSha256().update(text).digest('hex')}`, isIndex };
+  }
+
+  /** Whether at most half of its pull limit is left, as Docker Hub says with each manifest. */
+  get isShortOfPulls(): boolean {
+    return this.#isShortOfPulls;
+  }
+
+  /** When the image was built, or the first one for Linux in an index. NaN if it does not say. This counts as a pull. */
+  async createdMs({ digest, isIndex }: Described): Promise<number> {
+    const [image] = isIndex ? [...(await this.imagesIn(digest)).values()].flat() : [digest];
+    if (!isDigest(image)) return Number.NaN;
+    const manifest = parseJson((await this.#read('GET', `manifests/${image}`)).text);
+    const config = fieldOf(fieldOf(manifest, 'config'), 'digest');
+    // A manifest of the first schema has the configuration in its history.
+    const text = isDigest(config)
+      ? (await this.#read('GET', `blobs/${config}`)).text
+      : fieldOf(fieldOf(fieldOf(manifest, 'history'), '0'), 'v1Compatibility');
+    return Date.parse(String(fieldOf(parseJson(String(text)), 'created')));
   }
 
   /** The digests of the images for Linux in an index, by their architecture. */
@@ -155,7 +180,7 @@ export class Registry {
   #refusal(response: BufferedResponse): Error {
     const { status } = response;
     if (status === 401 || status === 403) return this.#refusedLogin();
-    if (status === 404) return new NotInRegistry('the registry has no such image or tag');
+    if (status === 404) return new NotInRegistry(noSuchTag);
     if (status !== 429) return new Error(`the registry responds with status ${status}`);
     const minutes = Math.ceil((retryAfterMs(response) ?? 0) / 60_000);
     const when = minutes > 1 ? `in ${minutes} minutes` : 'later';

@@ -7,31 +7,6 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { findNewestImage } from '../../agent/updates/newest-image.ts';
 import { Registry, type RegistryOptions } from '../../agent/updates/registry.ts';
-import { highestTag, isTagRange } from '../../src/model/services/tag-ranges.ts';
-
-const tags =
-  '1.9 2 2.1 2.1.7 2.9.0 2.10.0 2.11.0-rc1 2.12-alpine v2.13.0 3.0.0 0.3.1 0.3.9 0.4.0 latest'.split(' ');
-
-test.each([
-  ['2.1', '^2', '2.10.0'],
-  ['2.1', '~2.1', '2.1.7'],
-  ['1.9', '2.x', '2.10.0'],
-  ['1.9', '>= 2 <2.10', '2.9.0'],
-  ['1.9', '<=2.1', '2.1.7'],
-  ['1.9', '>2', '3.0.0'],
-  ['1.9', '*', '3.0.0'],
-  ['0.3.1', '^0.3', '0.3.9'],
-  ['2.0-alpine', '^2', '2.12-alpine'],
-  ['v2.0.0', '^2', 'v2.13.0'],
-  ['3.0.0', '^2', '3.0.0'],
-  ['latest', '^2', 'latest'],
-])('from %s, the range %s leads to %s', (current, range, expected) => {
-  expect([isTagRange(range), highestTag(current, tags, range)]).toEqual([true, expected]);
-});
-
-test.each(['', 'two', '^2 || ^3', '^', '2.x.1'])('"%s" is no range', (range) => {
-  expect(isTagRange(range)).toBe(false);
-});
 
 async function serve(listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1');

@@ -116,7 +116,10 @@ export const coverage: readonly Entry[] = [
   alerted('Hub.state=connecting Hub.state=disconnected Hub.error', 'hub-disconnected'),
   alerted('Plugin.state=failing Plugin.state=missing Plugin.message', 'plugin-failing'),
   alerted('Upgrade.state=failed Upgrade.message', 'upgrade-failed'),
-  alerted('Service.update.available Service.update.available.obstacle', 'update-available'),
+  alerted(
+    'Service.update.available Service.update.available.obstacle Service.update.higher Service.update.higher.note',
+    'update-available',
+  ),
   alerted(
     'Service.update.result Service.update.result.message Service.update.rejected',
     'update-done',

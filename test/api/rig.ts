@@ -107,7 +107,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     handlers: oneForEachRoute([
       ...addressRoutes({ probe: unused }),
       ...appActionRoutes,
-      ...updateRoutes({ check: unused }, states, { respond: unused }),
+      ...updateRoutes({ check: unused, lookUp: unused }, states, { respond: unused }),
       ...rehearsalRoutes,
       ...alertRoutes,
       ...appRoutes(appParts),

@@ -66,8 +66,14 @@ export class RealRegistry {
     return new RealRegistry(address, requests, () => child.kill());
   }
 
-  /** Pushes an index with images for amd64 and arm64, and returns its digest. `layers`: tar files. */
-  async push(name: string, tag: string, layers: readonly Buffer[], config: object): Promise<string> {
+  /** Pushes an index with images for amd64 and arm64, and returns its digest. `layers`: tar files. Without `created`, they have no date. */
+  async push(
+    name: string,
+    tag: string,
+    layers: readonly Buffer[],
+    config: object,
+    created?: Date,
+  ): Promise<string> {
     const base = `http://${this.address}/v2/${name}`;
     const blob = async (type: string, body: Buffer) => {
       const described = describe(type, body);
@@ -93,7 +99,10 @@ export class RealRegistry {
     const manifests = [];
     for (const architecture of ['amd64', 'arm64']) {
       const platform = { os: 'linux', architecture };
-      const own = await blob(types.config, Buffer.from(JSON.stringify({ ...platform, config, rootfs })));
+      const own = await blob(
+        types.config,
+        Buffer.from(JSON.stringify({ ...platform, created, config, rootfs })),
+      );
       manifests.push({ ...(await manifest(types.manifest, { config: own, layers: pushed })), platform });
     }
     return (await manifest(types.index, { manifests }, tag)).digest;

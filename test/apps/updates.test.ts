@@ -88,7 +88,7 @@ journey(
       fs.writeFileSync(join(lab.directory, 'start'), startScript(version, migration), { mode: 0o755 });
       const layer = execFileSync('tar', ['-C', lab.directory, '-c', 'start']);
       const Env = postgresImage.config.flatMap((line) => /^ENV (PATH=.*)/.exec(line)?.[1] ?? []);
-      return registry.push('notes', tag, [base, layer], { Env, Cmd: ['/start'] });
+      return registry.push('notes', tag, [base, layer], { Env, Cmd: ['/start'] }, new Date());
     }
 
     async function orion(line: string, exitCode = 0): Promise<string> {
@@ -138,7 +138,8 @@ journey(
         expect(registry.requests).toEqual(['GET /v2/notes/tags/list?n=1000', 'HEAD /v2/notes/manifests/1.0']);
         const digest = await publish('1.1', 2, ruinous);
         await publish('2.0', 9);
-        expect(await orion('update --check')).toContain('1.1@');
+        await registry.push('notes', '1.8', [base], {}, new Date('2020-01-01'));
+        expect(await orion('update --check')).toMatch(/1\.1@[^]*the tag 1\.8 is ignored/);
         expect(JSON.parse(await orion('get updates -o json')).items).toMatchObject([
           {
             service: 'notes-web',

@@ -1,4 +1,4 @@
-// What the CLI shows of checks for updates that fail, or take long.
+// What the CLI shows of checks for updates that fail, take long, or only report a version.
 
 import { expect, test } from 'vitest';
 import { FakeApi } from './fake-api.ts';
@@ -26,4 +26,14 @@ test('`update --check` continues a check until it has ended', async () => {
   const { stdout, stderr } = await orion(['update', '--check', '--peers', api.url]);
   expect([stdout, stderr]).toEqual(['no updates found\n', '']);
   expect(api.asked.map(({ body }) => body)).toEqual(['{}', '{"continuation":"a"}']);
+});
+
+test('`update` lists a higher version that is only reported, and starts nothing', async () => {
+  const higher = [{ service: 'web', app: 'web', current: 'web:1.0', available: 'web:1.1', note: 'no range' }];
+  const api = await FakeApi.start({
+    'POST /api/updates/check': { body: { items: [], higher, problems: [], warnings: [] } },
+  });
+  const { stdout } = await orion(['update', 'service/web', '--yes', '--peers', api.url]);
+  expect(stdout).toMatch(/web:1\.0 +1\.1 +no range\n$/);
+  expect(api.asked).toHaveLength(1);
 });

@@ -13,9 +13,10 @@ import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Assignment, Volume } from '../../src/model/objects.ts';
-import { highestTag } from '../../src/model/services/tag-ranges.ts';
+import { higherTags } from '../../src/model/services/tag-ranges.ts';
 import type { UpdateStatus } from '../../src/model/services/update-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { noSuchTag, type RegistryQuestion } from '../../src/protocol/agent/updates.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import type { CallOptions } from '../../src/server/dispatcher/agent-calls.ts';
 import { applyingApp, appText, type Members } from './app-world.ts';
@@ -32,8 +33,10 @@ export const versionOf = ({ pin }: Pick<Assigned, 'pin'>): number => Number(pin?
 type Responder = (body: never, node: string) => object | undefined;
 
 export class UpdateWorld extends OperationWorld {
-  /** The version of each tag. */
+  /** The version of each tag of `web`. */
   readonly registry = new Map([['1', 1]]);
+  /** The same for each repository, or the problem that its check has. Any other has only the image that runs. */
+  readonly repositories = new Map<string, ReadonlyMap<string, number> | string>([['web', this.registry]]);
   /** The highest version of `web` that has run on the data. */
   schema = 1;
   readonly calls: string[] = [];
@@ -95,13 +98,16 @@ export class UpdateWorld extends OperationWorld {
       this.#kept.set(keep.rollout, { node, schema: this.schema });
       return {};
     },
-    'updates.check': ({ replica, question }: { replica: Assigned; question: Record<string, string> }) => {
-      const [name, own = ''] = replica.workload.image?.split(':') ?? [];
-      const { range, current } = question;
-      const tag =
-        question['tag'] ?? (range === undefined ? own : highestTag(own, this.registry.keys(), range));
-      const digest = digestOf(name === 'web' ? (this.registry.get(tag) ?? 1) : 1);
-      return { found: { tag, digest, isCurrent: current?.includes(digest) } };
+    'updates.check': ({ replica, question }: { replica: Assigned; question: RegistryQuestion }) => {
+      const [name = '', own = ''] = replica.workload.image?.split(':') ?? [];
+      const tags = this.repositories.get(name) ?? new Map([[own, 1]]);
+      if (typeof tags === 'string') return { error: tags };
+      const [latest] = question.tag === undefined ? higherTags(own, [...tags.keys()], question.range) : [];
+      const tag = question.tag ?? (question.range && latest) ?? own;
+      if (!tags.has(tag)) return { error: noSuchTag };
+      const digest = digestOf(tags.get(tag) ?? 1);
+      const search = question.range === undefined && question.dates && { higher: latest };
+      return { found: { tag, digest, isCurrent: question.current.includes(digest), ...search } };
     },
   };
 

@@ -98,6 +98,31 @@ async function rollOut(user: User, conduct: string, command: (tag: string) => Pr
   diary.awaitedCrash = diary.released.length;
 }
 
+/** `subject`: the app or its service. Either way, the database keeps its image. */
+const updateOf = (subject: string, weight: number): Action => ({
+  weight,
+  choices: [conducts, ['no-trial', 'trial']],
+  lasts: true,
+  isPossible: isRunning,
+  run: async (user, conduct, trial) => {
+    const { diary } = user;
+    const { file } = diary;
+    const { ok, text } = await changeVersion(user, conduct, (tag) =>
+      user.orion(`update ${subject}${tag === 'latest' ? '' : ` --to ${tag}`} --${trial} --yes`),
+    );
+    if (/needs one of its services|notes-db: \S+ ->/.test(text))
+      throw new Broken(
+        'serves',
+        `an update has not found the image that has the version of the app: ${text}`,
+      );
+    if (ok) diary.updatedTo = diary.released.length;
+    else if (conduct !== 'crashes' && user.isUndisturbed && text.includes('stopping the app'))
+      throw new Broken('serves', `an update to a version that works has stopped the app in vain: ${text}`);
+    // No client can reach a version that crashes, so it is reverted unless an edit or a lost machine comes between.
+    if (conduct === 'crashes' && (diary.file !== file || diary.off !== undefined)) diary.mayNeedUser = true;
+  },
+});
+
 async function undoWithData(user: User): Promise<void> {
   const { diary } = user;
   const { undoesTo } = diary;
@@ -288,24 +313,8 @@ export const actions: Readonly<Record<string, Action>> = {
         return startFile(user);
       }),
   },
-  update: {
-    weight: 6,
-    choices: [conducts, ['no-trial', 'trial']],
-    lasts: true,
-    isPossible: isRunning,
-    run: async (user, conduct, trial) => {
-      const { diary } = user;
-      const { file } = diary;
-      const { ok, text } = await changeVersion(user, conduct, (tag) =>
-        user.orion(`update ${webService}${tag === 'latest' ? '' : ` --to ${tag}`} --${trial} --yes`),
-      );
-      if (ok) diary.updatedTo = diary.released.length;
-      else if (conduct !== 'crashes' && user.isUndisturbed && text.includes('stopping the app'))
-        throw new Broken('serves', `an update to a version that works has stopped the app in vain: ${text}`);
-      // No client can reach a version that crashes, so it is reverted unless an edit or a lost machine comes between.
-      if (conduct === 'crashes' && (diary.file !== file || diary.off !== undefined)) diary.mayNeedUser = true;
-    },
-  },
+  update: updateOf(webService, 6),
+  'update-app': updateOf(app, 3),
   undo: { weight: 5, lasts: true, isPossible: isRunning, run: undoWithData },
   'undo-image': {
     weight: 1,

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import type { AppMembers } from '../../src/model/apps.ts';
+import { listHigherVersions } from '../../src/model/services/higher-versions.ts';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
 import { listUpdates } from '../../src/model/services/updates.ts';
 import { listFailedChecks } from '../../src/views/apps/failed-checks.ts';
@@ -53,17 +54,20 @@ export function UpdateStatus({
   const updates = listUpdates(
     app.services.filter(({ status: { update } }) => update?.rejected !== update?.available?.image),
   );
+  const higher = listHigherVersions(app.services);
   return (
     <>
       {result && <Result key={result.id} {...result} />}
       {listFailedChecks(app.services).map((text) => (
         <p class="notice warn">{withCode(`${capitalized(text)}.`)}</p>
       ))}
-      {updates.length > 0 && (
+      {updates.length + higher.length > 0 && (
         <div class="notice accent row spread">
           <p>
-            <strong>An update is available.</strong>{' '}
-            {updates.map((one) => `${one.service}: ${changeText(one)}`).join(', ')}
+            <strong>{updates.length > 0 ? 'An update is available.' : 'There is a higher version.'}</strong>{' '}
+            {(updates.length > 0 ? updates : higher)
+              .map((one) => `${one.service}: ${changeText(one)}`)
+              .join(', ')}
           </p>
           {may('developer') && (
             <button class="primary" onClick={() => openUpdate(app)}>

@@ -15,6 +15,7 @@ import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { Close, Pending, Warnings } from '../ui/notices.tsx';
+import { withCode } from '../ui/text.tsx';
 
 type Question = Parameters<OrionClient['checkUpdates']>[0];
 
@@ -34,14 +35,16 @@ function Update({ app }: { readonly app: AppMembers }): VNode {
   const [question, setQuestion] = useState<Question>({ app: app.name });
   if (question !== undefined)
     return <Findings name={app.name} question={question} onOther={() => setQuestion(undefined)} />;
+  const submit = (field: Field): void => {
+    const subject = field('service') === '' ? { app: app.name } : { service: field('service') };
+    setQuestion({ ...subject, to: field('tag').trim() });
+  };
   return (
-    <Form
-      verb="Look it up"
-      submit={(field) => setQuestion({ service: field('service'), to: field('tag').trim() })}
-    >
+    <Form verb="Look it up" submit={submit}>
       <label class="field">
         Service
         <select name="service">
+          <option value="">All that share the version of the app</option>
           {app.services.filter(hasRegistryImage).map(({ metadata: { name } }) => (
             <option key={name}>{name}</option>
           ))}
@@ -65,7 +68,7 @@ function Findings({
   readonly onOther: () => void;
 }): VNode {
   const response = useOnce(() => client.checkUpdates(question));
-  const { items = [], problems = [], warnings } = valueOf(response) ?? {};
+  const { items = [], higher = [], notes, problems = [], warnings } = valueOf(response) ?? {};
   const other = (
     <p>
       <button type="button" onClick={onOther}>
@@ -73,13 +76,23 @@ function Findings({
       </button>
     </p>
   );
+  const reported = higher.map((one) => (
+    <p key={one.service}>
+      <strong>
+        {one.service}: {changeText(one)}
+      </strong>{' '}
+      is only reported: {withCode(printable(one.note ?? ''))}
+    </p>
+  ));
   // Updating only the images that could be checked might pair versions that do not fit.
   if (items.length === 0 || problems.length > 0)
     return (
       <>
         <Pending response={response} text="Asking the registries…" />
         <Warnings texts={problems.map((problem) => `Could not check ${problem}`)} />
-        {valueOf(response)?.problems.length === 0 && <p>No updates found.</p>}
+        {valueOf(response)?.problems.length === 0 && higher.length === 0 && <p>No updates found.</p>}
+        {reported}
+        <Warnings texts={notes} />
         {other}
         <Close />
       </>
@@ -104,6 +117,7 @@ function Findings({
         )}
       />
       <Warnings texts={warnings} />
+      {reported}
       <label class="choice">
         <input type="checkbox" name="trial" defaultChecked />
         <span>Try it on a copy of the data first</span>

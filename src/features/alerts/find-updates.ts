@@ -4,6 +4,7 @@
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
+import { listHigherVersions } from '../../model/services/higher-versions.ts';
 import { shortImage } from '../../model/services/updates.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
@@ -24,6 +25,10 @@ export function* findUpdates({ view, nowMs }: Facts): Generator<Finding> {
       const isApplied = spec.update?.mode === 'auto' && (spec.update.schedule ?? obstacle) === undefined;
       return isRecent(since) && !isApplied ? `${shortImage(image)}${obstacle ? ` (${obstacle})` : ''}` : [];
     });
+    const higher = listHigherVersions(
+      members.filter(({ status }) => isRecent(status.update?.higher?.since ?? '')),
+    );
+    news.push(...higher.map(({ available, note }) => `${available} (${note})`));
     if (news.length > 0) {
       const summary = `App ${subject} has an update: ${[...new Set(news)].join(', ')}. See \`orion get updates\`.`;
       yield { ...notice, alert: 'update-available', subject, severity: 'info', summary };

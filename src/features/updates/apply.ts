@@ -16,7 +16,7 @@ import { noteEdits } from './apply-edits.ts';
 import { forgetFailedUpdates } from './apply-recovery.ts';
 import { changeRun, putUpdate } from './apply-run.ts';
 import { advance, fail, refusedReturn, stopApp } from './apply-steps.ts';
-import type { UpdateCommand } from './schema.ts';
+import type { Finding, UpdateCommand } from './schema.ts';
 import { exposureOf } from './state/exposure.ts';
 import { appIn, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
 import { keptAtOf } from './state/kept-at.ts';
@@ -39,7 +39,7 @@ export const updateState = {
 } satisfies FeatureState<UpdateCommand>;
 
 function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'>): ApplyResult {
-  for (const { service: name, revision, available, problem } of findings) {
+  for (const { service: name, revision, available, higher, problem } of findings) {
     const service = overlay.get('service', name);
     if (service?.status.revision !== revision) continue;
     const known = service.status.update?.available;
@@ -50,6 +50,7 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
       ...(overlay.level >= 5 && { failedChecks: problem === undefined ? undefined : failedChecks }),
       ...(problem === undefined && { available: available && { ...available, since } }),
     });
+    if (problem === undefined && overlay.level >= 5) recordHigher(overlay, service, higher);
     if (available === undefined || available.image === known?.image) continue;
     recordEvent(overlay, {
       regarding: { kind: 'Service', name, uid: service.metadata.uid },
@@ -60,6 +61,12 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
     });
   }
   return { kind: 'done' };
+}
+
+function recordHigher(overlay: Overlay, { metadata, status }: Service, higher: Finding['higher']): void {
+  const known = status.update?.higher;
+  const since = known !== undefined && known.tag === higher?.tag ? known.since : overlay.time;
+  putUpdate(overlay, metadata.name, { higher: higher && { ...higher, since } });
 }
 
 /** An apply function that runs only if the app exists and has no update (U1). */

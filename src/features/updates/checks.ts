@@ -1,13 +1,14 @@
 // Asks registries for newer images, through one node for each service, and records what has changed.
-// Owns: the digests that it has compared. Does not own: when a check is due (watch.ts).
+// Owns: the digests that it has compared, and their dates. Does not own: when a check is due (watch.ts).
 
 import type { Clock } from '../../lib/clock.ts';
+import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
 import { isLive } from '../../model/services/replica.ts';
-import { checkRegistry } from '../../protocol/agent/updates.ts';
+import { checkRegistry, type FoundImage, type RegistryQuestion } from '../../protocol/agent/updates.ts';
 import type { Propose } from '../../server/control/leader-loop.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
@@ -16,9 +17,10 @@ import { same } from '../../server/state/same.ts';
 import type { View } from '../../server/state/view.ts';
 import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { updateLimits } from './limits.ts';
+import { commonVersion, findingOf, findingOfTag, type Lookup, type Lookups } from './offers.ts';
 import type { Finding } from './schema.ts';
-import { appIn, modeOf, whyTagStays } from './state/facts.ts';
-import { obstacleToAutomatic } from './trial-plan.ts';
+import { modeOf } from './state/facts.ts';
+import { rangeOf, versionGroupOf } from './state/shared-versions.ts';
 
 export interface CheckParts {
   readonly view: View;
@@ -28,84 +30,103 @@ export interface CheckParts {
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
 }
 
-interface CheckOptions {
-  /** The findings are then not recorded. */
-  readonly to?: string | undefined;
+/** What to ask the registry of a service. */
+interface Query extends Pick<RegistryQuestion, 'tag' | 'range'> {
+  readonly service: Service;
+  /** A check may ask twice, and remembers both responses. */
+  readonly purpose: 'latest' | 'common' | 'named';
+}
+
+export interface CheckResult {
+  /** One for each service, in their order. */
+  readonly findings: readonly Finding[];
+  /** What the searches have left out. It is not recorded. */
+  readonly notes: readonly string[];
 }
 
 export class RegistryChecks {
   readonly #parts: CheckParts;
-  /** By the pin's row: the last digest of the registry, and whether it has the same image. */
-  readonly #seen = new WeakMap<object, { readonly digest: string; readonly isCurrent: boolean }>();
+  /** By the pin's row: the last responses of the registry. They save requests that count as pulls. */
+  readonly #seen = new WeakMap<object, Partial<Record<Query['purpose'], FoundImage>>>();
 
   constructor(parts: CheckParts) {
     this.#parts = parts;
   }
 
-  /** Returns a finding for each service. Only news is written to the log. */
-  async check(
-    term: number,
-    services: readonly Service[],
-    options: CheckOptions = {},
-  ): Promise<readonly Finding[]> {
+  /** Follows the `update` of each service. Only news is written to the log. */
+  async check(term: number, services: readonly Service[]): Promise<CheckResult> {
     const { view, propose } = this.#parts;
-    const { to } = options;
-    const findings: Finding[] = [];
-    const waiting = services.entries();
-    const work = async (): Promise<void> => {
-      for (const [at, service] of waiting) {
-        const found = await this.#ask(service, to);
-        findings[at] = { service: service.metadata.name, revision: service.status.revision, ...found };
-      }
-    };
-    await Promise.all(Array.from({ length: updateLimits.parallelChecksMax }, work));
-    const news = findings.filter((finding) => {
-      const service = view.services.get(finding.service);
-      return (
-        to === undefined &&
-        service !== undefined &&
-        modeOf(rowsOf(view), service) !== 'off' &&
-        isNews(service, finding, view.level)
-      );
+    const apps = groupBy([...view.services.values()], appNameOf);
+    const members = services.map((service) => {
+      const app = apps.get(appNameOf(service)) ?? [];
+      return { service, group: versionGroupOf(app, service), range: rangeOf(app, service) };
     });
+    const latest = await this.#askAll(
+      members.map(({ service, range }) => ({ service, range, purpose: 'latest' })),
+    );
+    const narrowed = members.flatMap(({ service, group, range }): Query | [] => {
+      const common = commonVersion(group, latest)?.join('.');
+      return range === undefined || common === undefined
+        ? []
+        : { service, range: `${range} <=${common}`, purpose: 'common' };
+    });
+    const lookups = new Map([...latest, ...(await this.#askAll(narrowed))]);
+    const findings = members.map(({ service, group }) => findingOf(rowsOf(view), group, service, lookups));
+    const news = findings
+      .map((finding) => (view.level < 5 ? { ...finding, higher: undefined } : finding))
+      .filter((finding) => {
+        const service = view.services.get(finding.service);
+        return (
+          service !== undefined &&
+          modeOf(rowsOf(view), service) !== 'off' &&
+          isNews(service, finding, view.level)
+        );
+      });
     if (news.length > 0) await propose(term, { kind: 'update.found', fence: { term }, findings: news });
-    return findings;
+    return { findings, notes: notesIn(latest) };
   }
 
-  async #ask(service: Service, to: string | undefined): Promise<Pick<Finding, 'available' | 'problem'>> {
+  /** Looks up a tag for each service, and records nothing. */
+  async lookUp(tags: ReadonlyMap<Service, string>): Promise<readonly Finding[]> {
+    const { view } = this.#parts;
+    const lookups = await this.#askAll(
+      [...tags].map(([service, tag]) => ({ service, tag, purpose: 'named' })),
+    );
+    return [...tags.keys()].map((one) => findingOfTag(rowsOf(view), one, lookups.get(one.metadata.name)));
+  }
+
+  async #askAll(queries: readonly Query[]): Promise<Lookups> {
+    const lookups = new Map<string, Lookup>();
+    const waiting = queries.values();
+    const work = async (): Promise<void> => {
+      for (const query of waiting) lookups.set(query.service.metadata.name, await this.#ask(query));
+    };
+    await Promise.all(Array.from({ length: updateLimits.parallelChecksMax }, work));
+    return lookups;
+  }
+
+  async #ask({ service, purpose, ...wanted }: Query): Promise<Lookup> {
     const { view, agents, withSecrets } = this.#parts;
-    const { metadata, spec } = service;
+    const { metadata } = service;
     const [row, node] = [view.revisionsOf(metadata.name).at(-1), this.#nodeFor(service)];
     if (row === undefined || node === undefined)
       return { problem: 'no node that may ask its registry is connected' };
-    const current = (row.image?.digests ?? []).map((one) => parseImageName(one).version);
     const nodes = Object.keys(row.image?.nodes ?? {});
-    const seen = this.#seen.get(row);
+    const seen = this.#seen.get(row)?.[purpose];
     const question = {
-      ...(to === undefined ? { range: spec.update?.tags } : { tag: to }),
-      current,
+      ...wanted,
+      current: (row.image?.digests ?? []).map((one) => parseImageName(one).version),
       seen: seen?.digest,
       architectures: [...new Set(nodes.flatMap((one) => view.nodes.get(one)?.status.arch ?? []))],
+      ...(agents.supports(node, 'level5') && { dates: seen?.dates ?? {} }),
     };
     const replica = withSecrets(node, imageReplicaOf(view, row, metadata.uid));
-    const { found, error = `${node} does not respond` } =
+    const { found: response, error = `${node} does not respond` } =
       (await agents.call(node, checkRegistry, { replica, question })) ?? {};
-    if (found === undefined) return { problem: error };
-    const { tag, digest, isCurrent = seen?.isCurrent === true } = found;
-    this.#seen.set(row, { digest, isCurrent });
-    const { name, version } = parseImageName(spec.image ?? '');
-    if (isCurrent && (to ?? version) === version) return {};
-    const obstacle = this.#obstacleTo(service, tag);
-    const running = `${name}:${version}${current[0] === undefined ? '' : `@${current[0]}`}`;
-    return {
-      available: { image: `${name}:${tag}@${digest}`, current: running, ...(obstacle && { obstacle }) },
-    };
-  }
-
-  #obstacleTo(service: Service, tag: string): string | undefined {
-    const rows = rowsOf(this.#parts.view);
-    const app = modeOf(rows, service) === 'auto' ? appIn(rows, appNameOf(service)) : undefined;
-    return whyTagStays(rows, service, tag) ?? (app && obstacleToAutomatic(app, [service.metadata.name]));
+    if (response === undefined) return { problem: error };
+    const found = { ...response, isCurrent: response.isCurrent ?? seen?.isCurrent === true };
+    this.#seen.set(row, { ...this.#seen.get(row), [purpose]: found });
+    return { found };
   }
 
   /** A node that runs the service has its credentials already, and has reached its registry. */
@@ -124,12 +145,25 @@ export class RegistryChecks {
 }
 
 /** A lasting problem is recorded only until it raises its alert, since its text may differ each time. */
-function isNews({ status: { update } }: Service, { available, problem }: Finding, level: number): boolean {
+function isNews(
+  { status: { update } }: Service,
+  { available, higher, problem }: Finding,
+  level: number,
+): boolean {
   if (problem !== undefined)
     return level < 5
       ? update?.problem === undefined
       : (update?.failedChecks ?? 0) < updateLimits.failedChecksMax;
   if (update?.problem !== undefined) return true;
   const { since: _since, ...known } = update?.available ?? {};
-  return !same(known, available ?? {});
+  const { since: _found, ...knownHigher } = update?.higher ?? {};
+  return !same([known, knownHigher], [available ?? {}, higher ?? {}]);
 }
+
+const notesIn = (lookups: Lookups): readonly string[] =>
+  [...lookups].flatMap(([service, { found: { stray, unsearched } = {} }]) => {
+    if (unsearched !== undefined) return `${service}: higher versions are unknown, because ${unsearched}`;
+    return stray === undefined
+      ? []
+      : `${service}: the tag ${stray} is ignored, because its image is much older than a lower version`;
+  });

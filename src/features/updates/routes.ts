@@ -1,15 +1,12 @@
 // The routes that check for updates, begin one, and undo a change with its data. The leader serves those that need its agents.
 
 import { OrionError } from '../../lib/errors.ts';
-import { type AppMembers, appNameOf } from '../../model/apps.ts';
-import type { Service } from '../../model/objects.ts';
+import type { AppMembers } from '../../model/apps.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
-import { fullImageName } from '../../model/services/image-name.ts';
 import { listUpdates } from '../../model/services/updates.ts';
 import { obstacleToBegin } from '../../model/volumes/beginning.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { findObject } from '../../server/api/resources/reading.ts';
 import {
   countParameter,
   idempotencyKey,
@@ -19,19 +16,19 @@ import {
   unavailable,
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
-import { type Rows, rowsOf } from '../../server/state/rows.ts';
-import type { View } from '../../server/state/view.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import { appRevisionBefore, planUndo } from '../app-actions/state/undo-plan.ts';
 import { assertLastChange, undoWarnings } from '../app-actions/undo-gaps.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
+import { appNamedIn, checkOnRequest } from './check-response.ts';
 import type { RegistryChecks } from './checks.ts';
 import { groupsOfApp, planRestore, revisionWithData } from './control/way-back.ts';
 import type { RequestedChecks } from './requested-checks.ts';
-import type { CheckBody, Checked, DataUndoPlan } from './schema.ts';
-import { appIn, gapsInWayBack, whyNotUpdatable } from './state/facts.ts';
+import type { DataUndoPlan, UpdateTarget } from './schema.ts';
+import { gapsInWayBack } from './state/facts.ts';
 import { keptAtOf } from './state/kept-at.ts';
-import { isWatched } from './watch.ts';
+import { leftBehind, versionGroups } from './state/shared-versions.ts';
 
 const common = { access: 'developer', linked: true, tag: 'updates' } as const;
 const starting = {
@@ -78,7 +75,7 @@ export const updateSpec = {
 } as const satisfies Spec;
 
 export const updateRoutes = (
-  checks: Pick<RegistryChecks, 'check'>,
+  checks: Pick<RegistryChecks, 'check' | 'lookUp'>,
   states: VolumeStates,
   requested: Pick<RequestedChecks, 'respond'>,
 ): readonly Handler[] => [
@@ -86,20 +83,24 @@ export const updateRoutes = (
     const term = context.controlPlane.controlTerm();
     if (term === undefined) return forward();
     const [body, view] = [await readBody(), await readView()];
-    const checked = await requested.respond(body.continuation, () => checkNow(checks, term, view, body));
+    const checked = await requested.respond(body.continuation, () =>
+      checkOnRequest({ view, checks, term }, body),
+    );
     return sendJson(reply, 200, checked);
   }),
 
   handle(updateSpec.update, async ({ request, reply, params: { name }, readBody, readView, commit }) => {
     const { images, trial } = await readBody();
     const [view, { operation: id }] = [await readView(), originOf(request)];
-    const found = listUpdates(appNamedIn(view, name).services);
+    const app = appNamedIn(view, name);
+    const found = listUpdates(app.services);
     const targets = images ?? found.map(({ service, available }) => ({ service, image: available }));
     if (targets.length === 0 && view.operation(id) === undefined)
       throw new OrionError(
         'CONFLICT',
         `No update of "${name}" is known: \`orion update --check\` looks for one.`,
       );
+    if (images === undefined && view.operation(id) === undefined) assertWholeGroups(app, targets);
     await commit({ kind: 'update.start', id, name, targets, ...(trial === false && { skipsTrial: true }) });
     return sendJson(reply, 202, { id });
   }),
@@ -131,64 +132,14 @@ export const updateRoutes = (
   ),
 ];
 
-async function checkNow(
-  checks: Pick<RegistryChecks, 'check'>,
-  term: number,
-  view: View,
-  body: CheckBody,
-): Promise<Checked> {
-  const services = servicesToCheck(view, body);
-  const findings = await checks.check(term, services, { to: body.to });
-  const found = services.map((one, at) => {
-    const { available } = findings[at] ?? {};
-    const update = { ...one.status.update, available: available && { ...available, since: '' } };
-    return { ...one, spec: { ...one.spec, update: undefined }, status: { ...one.status, update } };
-  });
-  const app = (body.app ?? body.service) && services[0] && appIn(rowsOf(view), appNameOf(services[0]));
-  const gaps = app ? gapsInWayBack(rowsOf(view), app) : [];
-  return {
-    items: [...listUpdates(found)],
-    problems: findings.flatMap(({ service, problem }) =>
-      problem === undefined ? [] : `${service}: ${problem}`,
-    ),
-    warnings: gaps.map((gap) => `${gap}, so orion cannot go back by itself`),
-  };
-}
-
-function appNamedIn(view: View, name: string): AppMembers {
-  const app = appIn(rowsOf(view), name);
-  if (app === undefined) throw new OrionError('NOT_FOUND', renderReason(['no-such-app', name]));
-  return app;
-}
-
-function servicesToCheck(view: View, { app, service, to }: CheckBody): readonly Service[] {
-  const rows = rowsOf(view);
-  const named = service === undefined ? undefined : findObject(view, 'Service', service);
-  const name = named === undefined ? app : appNameOf(named);
-  if (name === undefined && to !== undefined)
-    throw new OrionError('INVALID', 'A tag needs an app or a service.');
-  if (name === undefined) return rows.all('service').filter((one) => isWatched(rows, one));
-  const members = appNamedIn(view, name).services.filter(
-    (one) => named === undefined || imageOf(one) === imageOf(named),
-  );
-  const services = members.filter((one) => whyNotUpdatable(rows, one) === undefined);
-  assertUpdatable(rows, named ?? (services.length === 0 ? members[0] : undefined));
-  if (to !== undefined && new Set(services.map(imageOf)).size > 1) {
-    const names = services.map(({ metadata }) => metadata.name).join(', ');
+/** The recorded images of a group may differ in their versions, if a check has failed. */
+function assertWholeGroups({ name, services }: AppMembers, targets: readonly UpdateTarget[]): void {
+  const [behind] = versionGroups(services).flatMap((group) => leftBehind(group, targets));
+  if (behind !== undefined)
     throw new OrionError(
-      'INVALID',
-      `The app "${name}" has several images, so a tag needs one of its services: ${names}.`,
+      'CONFLICT',
+      `The known update of "${name}" would leave ${behind.metadata.name} at another version: \`orion update app/${name}\` checks again.`,
     );
-  }
-  return services;
-}
-
-const imageOf = ({ spec }: Service): string => fullImageName(spec.image ?? '');
-
-function assertUpdatable(rows: Rows, service: Service | undefined): void {
-  const unfit = service && whyNotUpdatable(rows, service);
-  if (unfit !== undefined)
-    throw new OrionError('CONFLICT', `The service "${service?.metadata.name}" ${unfit}.`);
 }
 
 /** Throws CONFLICT unless all the data can be restored now. */

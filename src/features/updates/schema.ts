@@ -30,29 +30,38 @@ const targetSchema = z.strictObject({
 
 const checkBodySchema = z.strictObject({
   app: nameSchema.optional().describe('Checks the services of this app, also those with `update: off`.'),
-  service: nameSchema.optional().describe('Checks this service, and those of its app with the same image.'),
+  service: nameSchema
+    .optional()
+    .describe(
+      'Checks this service, and those of its app that share its version. With `to`, only those with the same image.',
+    ),
   to: z
     .string()
     .regex(/^\w[\w.-]{0,127}$/, 'expected a tag, such as 2.1')
     .optional()
-    .describe('Looks up this tag. The services must have the same image.'),
+    .describe('Looks up this tag. For an app, it does so for the images that share their version.'),
   continuation: z.string().max(64).optional().describe('Of the previous response to the same request.'),
 });
 
+const listedSchema = z.strictObject({
+  service: z.string().describe('Its name.'),
+  app: z.string().describe('Its app.'),
+  current: z.string().describe('The image that it runs, as NAME:TAG@DIGEST.'),
+  available: z.string().describe('The newer one, in the same form.'),
+  note: z.string().optional().describe('Why it is not applied automatically, or cannot be applied.'),
+});
+
 const checkedSchema = z.strictObject({
-  items: z
-    .array(
-      z.strictObject({
-        service: z.string().describe('Its name.'),
-        app: z.string().describe('Its app.'),
-        current: z.string().describe('The image that it runs, as NAME:TAG@DIGEST.'),
-        available: z.string().describe('The newer one, in the same form.'),
-        note: z.string().optional().describe('Why it is not applied automatically, or cannot be applied.'),
-      }),
-    )
-    .describe('The services with a newer image.'),
+  items: z.array(listedSchema).describe('The services with a newer image.'),
+  higher: z
+    .array(listedSchema)
+    .optional()
+    .describe('The services with a higher version that is only reported. These images have no digest.'),
+  notes: z.array(z.string()).optional().describe('What the search for higher versions has left out.'),
   problems: z.array(z.string()).describe('A sentence for each service that could not be checked.'),
-  warnings: z.array(z.string()).describe('What an update of the app could not try or restore.'),
+  warnings: z
+    .array(z.string())
+    .describe('What an update of the app would leave behind, or could not try or restore.'),
   continuation: z
     .string()
     .optional()
@@ -91,6 +100,7 @@ export interface Finding {
   readonly service: string;
   readonly revision: number;
   readonly available?: Omit<NonNullable<UpdateStatus['available']>, 'since'> | undefined;
+  readonly higher?: Omit<NonNullable<UpdateStatus['higher']>, 'since'> | undefined;
   /** The last news stays. */
   readonly problem?: string;
 }

@@ -1,6 +1,6 @@
 // Runs the daily checks, and begins automatic updates.
 //
-// W1. The services of an app are checked together, so that those with one version are updated together. Those with one image always are.
+// W1. The services of an app are checked together, since images that share a version move together or not at all.
 // W2. `auto` never tries an image twice: neither one that has failed its trial, nor one that a kept revision has had. So an undo lasts.
 // W3. With a schedule, the check and the update follow its ticks.
 
@@ -19,6 +19,13 @@ import { updateLimits } from './limits.ts';
 import type { UpdateTarget } from './schema.ts';
 import { appIn, currentRowOf, modeOf, obstacleToUpdate, whyNotUpdatable } from './state/facts.ts';
 import { replicasLeft } from './state/replicas.ts';
+import {
+  imageOf,
+  leftBehind,
+  repositoryOf,
+  type VersionGroup,
+  versionGroups,
+} from './state/shared-versions.ts';
 import { obstacleToAutomatic } from './trial-plan.ts';
 
 interface WatchParts extends Pick<CheckParts, 'view' | 'propose' | 'clock'> {
@@ -94,32 +101,55 @@ export class UpdateWatch extends LeaderLoop {
       this.#checks.set(app, { dueMs: clock.monotonicMs() + afterMs, atMs: clock.wallMs() });
     note(updateLimits.checkRetryMs);
     this.#checking.add(app);
-    const findings = await checks.check(term, services).finally(() => this.#checking.delete(app));
+    const { findings } = await checks.check(term, services).finally(() => this.#checking.delete(app));
     if (findings.every(({ problem }) => problem === undefined)) note(updateLimits.checkEveryMs);
   }
 }
 
+/** Whether `auto` may apply the newer image of the service, once its schedule allows it. */
+function mayApply(rows: Rows, { metadata, spec, status }: Service, nowMs: number): boolean {
+  const { available, rejected, result } = status.update ?? {};
+  if (spec.update?.mode !== 'auto' || available === undefined || available.obstacle !== undefined)
+    return false;
+  const { tag, digest } = partsOfImage(available.image);
+  const had = rows
+    .revisionsOf(metadata.name)
+    .map(({ image }) => image?.digests.some((one) => one.endsWith(digest)) === true);
+  // The image that runs may get the new tag of its group.
+  const isRetagged = had.at(-1) === true && tag !== partsOfImage(available.current).tag;
+  const hasHad = had.includes(true) && !isRetagged;
+  const rests =
+    result?.outcome === 'unchanged' && Math.abs(nowMs - Date.parse(result.time)) < updateLimits.retryMs;
+  return !rests && !hasHad && rejected !== available.image; // W2
+}
+
+/** The images of a group that are due now (W1). */
+function targetsIn(rows: Rows, group: VersionGroup, nowMs: number): readonly UpdateTarget[] {
+  const minuteMs = nowMs - (nowMs % 60_000); // Ticks are remembered by their start.
+  const isTime = ({ spec: { update } }: Service): boolean =>
+    update?.schedule === undefined || tickAfter(update.schedule, minuteMs - updateLimits.windowMs) <= nowMs; // W3
+  const ready = group.filter((one) => mayApply(rows, one, nowMs));
+  const targetsOf = (services: readonly Service[]): readonly UpdateTarget[] =>
+    group.flatMap((member) => {
+      const { image } =
+        services.find((one) => imageOf(one) === imageOf(member))?.status.update?.available ?? {};
+      if (image === undefined) return [];
+      const { tag, digest } = partsOfImage(image);
+      return { service: member.metadata.name, image: `${repositoryOf(member)}:${tag}@${digest}` };
+    });
+  const due = ready.filter(isTime);
+  if (
+    due.length === 0 ||
+    group.some((one) => isWatched(rows, one) && one.status.update?.problem !== undefined)
+  )
+    return [];
+  // A new version takes the whole group along, whichever schedule has ticked.
+  return [targetsOf(due), targetsOf(ready)].find((targets) => leftBehind(group, targets).length === 0) ?? [];
+}
+
 /** The images that are due now. A running job postpones them. */
 function automaticTargets(rows: Rows, app: AppMembers, nowMs: number): readonly UpdateTarget[] {
-  const minuteMs = nowMs - (nowMs % 60_000); // Ticks are remembered by their start.
-  const isDue = ({ metadata, spec, status }: Service): boolean => {
-    const { available, rejected, result } = status.update ?? {};
-    const { mode, schedule } = spec.update ?? {};
-    if (mode !== 'auto' || available === undefined || available.obstacle !== undefined) return false;
-    const { digest } = partsOfImage(available.image);
-    const hasHad = rows
-      .revisionsOf(metadata.name)
-      .some(({ image }) => image?.digests.some((one) => one.endsWith(digest)));
-    const rests =
-      result?.outcome === 'unchanged' && Math.abs(nowMs - Date.parse(result.time)) < updateLimits.retryMs;
-    const isTime = schedule === undefined || tickAfter(schedule, minuteMs - updateLimits.windowMs) <= nowMs; // W3
-    return isTime && !rests && !hasHad && rejected !== available.image; // W2
-  };
-  const due = app.services.filter(isDue);
-  const targets = app.services.flatMap(({ metadata, spec }) => {
-    const { image } = due.find((one) => one.spec.image === spec.image)?.status.update?.available ?? {}; // W1
-    return image === undefined ? [] : { service: metadata.name, image };
-  });
+  const targets = versionGroups(app.services).flatMap((group) => targetsIn(rows, group, nowMs));
   if (targets.length === 0 || replicasLeft(rows, app).some(isAttempt)) return [];
   if (blockingHold('automaticUpdate', scopeOfApp(app, rows.all('volume'))) !== undefined) return [];
   const names = targets.map(({ service }) => service);

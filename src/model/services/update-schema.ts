@@ -15,7 +15,7 @@ export const updatePolicySchema = z.strictObject({
     .string()
     .max(100)
     .optional()
-    .describe('A range of versions, such as ^2. Absent: only new images under the same tag count.'),
+    .describe('A range of versions, such as ^2. Absent: a higher version is only reported.'),
   schedule: z
     .string()
     .max(200)
@@ -99,6 +99,14 @@ export const updateStatusSchema = z.strictObject({
     })
     .optional()
     .describe('Present while its registry has a newer image.'),
+  higher: z
+    .strictObject({
+      tag: z.string().describe('Its tag.'),
+      note: z.string().describe('Why it is only reported, with a hint.'),
+      since: timestampSchema.describe('When it was found.'),
+    })
+    .optional()
+    .describe('A higher version that only an update to its tag applies. From level 5 on.'),
   problem: z.string().optional().describe('Why its registry could not be asked.'),
   failedChecks: z
     .int()

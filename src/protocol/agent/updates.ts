@@ -9,7 +9,21 @@ import { agentCall } from './declare.ts';
 
 export const updateMessageCharsMax = 2_000;
 
+/** The problem of a check whose tag does not exist. */
+export const noSuchTag = 'the registry has no such image or tag';
+
 const messageSchema = z.string().max(updateMessageCharsMax).optional();
+
+/** How many of the highest tags a check considers. */
+export const releaseCandidatesMax = 32;
+
+const tagSchema = z.string().regex(/^\w[\w.-]{0,127}$/);
+const digestSchema = z.string().regex(/^sha(256|512):[\da-f]{64,128}$/);
+
+/** When images were built, by their digest, in milliseconds since 1970. It is 0 for one without a real date. */
+const datesSchema = z
+  .record(digestSchema, z.number())
+  .refine((dates) => Object.keys(dates).length <= releaseCandidatesMax + 1);
 
 const questionSchema = z.strictObject({
   /** Takes the place of the image's own tag. */
@@ -22,13 +36,22 @@ const questionSchema = z.strictObject({
   seen: z.string().optional(),
   /** As nodes report them. The image must have all. */
   architectures: z.array(z.string()),
+  /** Those of the last response. From level 5 on. Only with it does the response have the fields of that level. */
+  dates: datesSchema.optional(),
 });
 
 const foundSchema = z.strictObject({
-  tag: z.string().regex(/^\w[\w.-]{0,127}$/),
-  digest: z.string().regex(/^sha(256|512):[\da-f]{64,128}$/),
+  tag: tagSchema,
+  digest: digestSchema,
   /** It has the same image for these architectures as the current one. Absent if it was seen. */
   isCurrent: z.boolean().optional(),
+  /** The tag of the latest release, if the question has neither a tag nor a range. This and the next are of level 5. */
+  higher: tagSchema.optional(),
+  /** Why the search for `higher` has failed. */
+  unsearched: messageSchema,
+  /** A higher tag that was passed over, because its image is too old. */
+  stray: tagSchema.optional(),
+  dates: datesSchema.optional(),
 });
 
 /**
@@ -107,4 +130,5 @@ export const keepForUpdate = agentCall({
 });
 
 export type RegistryQuestion = z.infer<typeof questionSchema>;
+export type ImageDates = z.infer<typeof datesSchema>;
 export type FoundImage = z.infer<typeof foundSchema>;

@@ -4,6 +4,7 @@ import { servicePorts } from '../../model/network/published-ports.ts';
 import type { Assignment, Service, ServiceSpec } from '../../model/objects.ts';
 import { spreadWarning } from '../../model/scheduling/spread.ts';
 import { bindingLines } from '../../model/services/binding.ts';
+import { listHigherVersions } from '../../model/services/higher-versions.ts';
 import { shownState } from '../../model/services/replica.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
 import { listUpdates, shortImage, updateActivity } from '../../model/services/updates.ts';
@@ -182,7 +183,7 @@ function updateLines(service: Service): readonly string[] {
   const policy = Object.entries(service.spec.update ?? {}).map((field) => field.join(' '));
   return [
     policy.join(', '),
-    ...listUpdates([service]).map(
+    ...[...listUpdates([service]), ...listHigherVersions([service])].map(
       ({ available, note }) => `${shortImage(available)} is available${note ? ` (${note})` : ''}`,
     ),
     problem === undefined ? '' : `its registry could not be asked: ${problem}`,

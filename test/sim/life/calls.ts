@@ -10,7 +10,7 @@ import {
   calls,
 } from '../../../src/protocol/agent/agent.ts';
 import type { RequestOf, ResultOf } from '../../../src/protocol/agent/declare.ts';
-import type { tryUpdate } from '../../../src/protocol/agent/updates.ts';
+import { noSuchTag, type tryUpdate } from '../../../src/protocol/agent/updates.ts';
 import { noData, startOn } from '../../life/app.ts';
 import { keepForRollout } from './keeping.ts';
 import type { Node } from './node.ts';
@@ -54,7 +54,7 @@ const responders: Responders = {
     const { name, version } = parseImageName(replica.workload.image?.split('@')[0] ?? '');
     const tag = question.tag ?? version;
     const { digest } = surroundings.registry.get(`${name}:${tag}`) ?? {};
-    if (digest === undefined) return { error: `the registry has no tag ${tag}` };
+    if (digest === undefined) return { error: noSuchTag };
     return { found: { tag, digest, isCurrent: question.current.includes(digest) } };
   },
   'updates.try': async (node, { services }) => {

@@ -20,10 +20,11 @@ export class UpdateCommand extends OutputCommand {
     category: 'Services',
     description: 'Update an app to newer images, after a trial on a copy of its data.',
     details:
-      'It asks the registries, shows what is new, and asks for confirmation. The whole app then runs with the new images on a copy of its data, in isolation. If that works, orion stops the app, keeps its data, and starts the new images. It exits with status 1 if the trial or the update fails. A service is updated together with those of its app that have the same image.',
+      'It asks the registries, shows what is new, and asks for confirmation. The whole app then runs with the new images on a copy of its data, in isolation. If that works, orion stops the app, keeps its data, and starts the new images. It exits with status 1 if the trial or the update fails. Images that share a version move together, unless you name both a service and a tag. Without a range of tags, a higher version is only listed, and needs --to.',
     examples: [
       ['Look for newer images now', '$0 update --check'],
       ['Update an app', '$0 update app/photos'],
+      ['Move the images that share their version to another tag', '$0 update app/photos --to v2.1.0'],
       ['Move a service to another tag', '$0 update photos-server --to v2.1.0'],
     ] as [string, string][],
   };
@@ -46,6 +47,7 @@ export class UpdateCommand extends OutputCommand {
     const checked = await client.checkUpdates({ app: app?.name, service, to });
     for (const problem of checked.problems) this.say(`error: could not check ${printable(problem)}`);
     if (checked.problems.length > 0) this.exitCode = exitFailed;
+    for (const note of checked.notes ?? []) this.say(`note: ${printable(note)}`);
     const [first] = checked.items;
     if (this.check || first === undefined || checked.problems.length > 0) return this.#list(checked);
 
@@ -53,6 +55,8 @@ export class UpdateCommand extends OutputCommand {
       this.say(`${one.service}: ${shortImage(one.current)} -> ${shortImage(one.available)}`);
       if (one.note !== undefined) this.say(`note: ${printable(one.note)}`);
     }
+    for (const { service: other, available, note = '' } of checked.higher ?? [])
+      this.say(`note: ${other} does not get ${available}: ${printable(note)}`);
     for (const warning of checked.warnings) this.say(`warning: ${printable(warning)}`);
     const steps = `${trial ? 'tries these images, and then ' : ''}stops app/${first.app} to update it`;
     if (!this.yes) await confirm(this.context, `this ${steps}`);
@@ -64,12 +68,13 @@ export class UpdateCommand extends OutputCommand {
     await this.show(result ?? { id }, { table: () => line, names: () => [`app/${first.app}`] });
   }
 
-  #list({ items, problems }: Checked): Promise<void> {
+  #list({ items, higher = [], problems }: Checked): Promise<void> {
     const none = problems.length > 0 ? '' : 'no updates found\n';
+    const rows = [...items, ...higher];
     return this.show(
-      { items },
+      { items, higher },
       {
-        table: (_value, style) => (items.length === 0 ? none : renderTable(updateColumns, items, style)),
+        table: (_value, style) => (rows.length === 0 ? none : renderTable(updateColumns, rows, style)),
         names: () => items.map(({ service }) => `service/${service}`),
       },
     );

@@ -2,6 +2,7 @@
 // Whether an app survives comes from the leader.
 
 import type { OrionClient } from '../../../client/index.ts';
+import { listHigherVersions } from '../../../model/services/higher-versions.ts';
 import { type ListedUpdate, listUpdates, shortImage } from '../../../model/services/updates.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
@@ -95,8 +96,9 @@ export const updateColumns: readonly Column<ListedUpdate>[] = [
 
 export async function readUpdates(client: OrionClient): Promise<Listing<ListedUpdate & { name: string }>> {
   const { items: services } = await client.listAll('services');
+  const updates = [...listUpdates(services), ...listHigherVersions(services)];
   return {
-    items: listUpdates(services).map((one) => Object.assign({ name: one.service }, one)),
+    items: updates.map((one) => Object.assign({ name: one.service }, one)),
     columns: updateColumns,
     warnings: listFailedChecks(services),
   };

@@ -63,7 +63,13 @@ export function inheritedReplacements(
 
 /** `status` without what a check has found about the image that the service gives up. */
 export function withoutFindings(status: Service['status']): Service['status'] {
-  const { available: _available, problem: _problem, failedChecks: _failed, ...update } = status.update ?? {};
+  const {
+    available: _available,
+    higher: _higher,
+    problem: _problem,
+    failedChecks: _failed,
+    ...update
+  } = status.update ?? {};
   return withField(status, 'update', Object.keys(update).length === 0 ? undefined : update);
 }
 
