@@ -68,7 +68,7 @@ export class ImageCleanup implements Lifecycle {
     this.#next = undefined;
     for (const images of await this.#batches()) send({ type: 'images.ask', images });
     this.#askAfter(timing.imageCleanup.everyMs);
-    await this.#disk.restore(spareReserve);
+    await this.#disk.makeSpaceFor(spareReserve);
   }
 
   /** Resolves with whether any image is gone. Without a leader of level 5, none is. */
@@ -94,12 +94,15 @@ export class ImageCleanup implements Lifecycle {
     });
   }
 
-  async #batches(): Promise<readonly NamedImage[][]> {
-    const pulled = await this.#images.list().catch(() => []); // The engine is down.
+  /** Those about which the leader is asked. */
+  async #candidates(): Promise<readonly NamedImage[]> {
+    const pulled = await this.#images.list();
     const kept = this.#needs.keptImages();
-    const all = pulled.filter(
-      ({ id, names }) => !kept.some((one) => isSameImage(one, { id, digests: names })),
-    );
+    return pulled.filter(({ id, names }) => !kept.some((one) => isSameImage(one, { id, digests: names })));
+  }
+
+  async #batches(): Promise<readonly NamedImage[][]> {
+    const all = await this.#candidates().catch(() => []); // The engine is down, or the disk of the volumes hangs.
     return Array.from({ length: Math.ceil(all.length / askedImagesMax) }, (_, at) =>
       all.slice(at * askedImagesMax, (at + 1) * askedImagesMax),
     );

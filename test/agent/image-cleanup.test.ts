@@ -42,7 +42,9 @@ function nodeWith(ids: readonly string[], { needed = ['current'], leader = 'resp
     space.mockRestore();
     vi.useRealTimers();
   });
-  const download = vi.fn(async ({ aborted }: AbortSignal) => (aborted ? 'aborted' : undefined));
+  const download = vi.fn<(signal: AbortSignal) => Promise<string | undefined>>(async ({ aborted }) =>
+    aborted ? 'aborted' : undefined,
+  );
   async function pull(): Promise<string | undefined> {
     const failure = imageDisk.keepingFree(reserve, new AbortController().signal, download);
     await vi.advanceTimersByTimeAsync(60_000);
@@ -63,7 +65,7 @@ test.each([
   ['no such host', 'no such host', ['a', 'current']],
 ])('after the engine has reported "%s"', async (message, failure, left) => {
   const { stored, download, pull } = nodeWith(['a', 'current']);
-  download.mockResolvedValueOnce(message as never);
+  download.mockResolvedValueOnce(message);
   expect([await pull(), [...stored]]).toEqual([failure, left]);
 });
 

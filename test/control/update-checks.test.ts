@@ -77,7 +77,7 @@ test('a requested check goes on across requests, and begins again on another lea
   const requested = new RequestedChecks(clock, () => `id-${clock.monotonicMs()}`);
   const result: Checked = { items: [], problems: [], warnings: ['done'] };
   const ends: ((checked: Checked) => void)[] = [];
-  const begin = vi.fn(() => new Promise<Checked>((resolve) => ends.push(resolve)));
+  const begin = vi.fn<() => Promise<Checked>>(() => new Promise((resolve) => ends.push(resolve)));
   const ask = (continuation: string | undefined): Promise<Checked> => {
     const response = requested.respond(continuation, begin);
     clock.advance(updateLimits.requestedCheckMs);

@@ -49,7 +49,7 @@ export class ImageDisk {
   }
 
   /** Has the spare images removed if the reserve is in use. */
-  async restore(reserve: Reserve): Promise<void> {
+  async makeSpaceFor(reserve: Reserve): Promise<void> {
     if ((await this.#shortage(reserve)) !== undefined) await this.#makeSpace();
   }
 
@@ -98,7 +98,7 @@ export class ImageDisk {
       const { freeBytes = 0, sizeBytes = 0 } = (await readDiskSpace(directory).catch(() => undefined)) ?? {};
       const reserved = Math.min(bytesMax, sizeBytes * share);
       if (freeBytes < reserved)
-        return `the image does not fit in ${directory}, where ${formatBytes(reserved)} must stay free: free some space, remove kept data whose images you no longer need with \`orion volume forget\`, or move the data of the container engine to a larger disk`;
+        return `the image does not fit in ${directory}, where ${formatBytes(reserved)} must stay free: free some space, or move the data of the container engine to a larger disk`;
     }
     return undefined;
   }

@@ -28,7 +28,7 @@ function neededRevisions(facts: VolumeFacts, service: Service): readonly Revisio
   const volumes = new Set(app === undefined ? [] : volumesOfApp(app));
   // A new leader does not know yet what the nodes keep.
   if (volumes.size > 0 && unreportedNodes(facts).length > 0) return rows;
-  const ranOnKeptData = momentsOfData(facts, volumes).flatMap((moment) => {
+  const ranOnKeptData = [...momentsOfData(facts, volumes)].flatMap((moment) => {
     const earlier = rows.filter((row) => keptTimeOf(row) < moment);
     return earlier.slice(Math.max(0, earlier.findLastIndex(isGood)));
   });
@@ -45,8 +45,9 @@ function sincePreviousImage(rows: readonly RevisionRow[]): readonly RevisionRow[
 }
 
 /** The moments that the kept data and the copies of `volumes` show, also on nodes that are down. */
-const momentsOfData = ({ states }: VolumeFacts, volumes: ReadonlySet<string>): readonly string[] =>
-  [...states.last.values()].flatMap(({ kept, copies }) => [
-    ...kept.flatMap(({ name, rollout, time }) => (volumes.has(name) ? (rollout ?? time) : [])),
-    ...copies.flatMap(({ name, generation }) => (volumes.has(name) ? generation.time : [])),
-  ]);
+function* momentsOfData({ states }: VolumeFacts, volumes: ReadonlySet<string>): Generator<string> {
+  for (const { kept, copies } of states.last.values()) {
+    for (const { name, rollout, time } of kept) if (volumes.has(name)) yield rollout ?? time;
+    for (const { name, generation } of copies) if (volumes.has(name)) yield generation.time;
+  }
+}
