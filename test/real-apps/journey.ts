@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { UpdateResult } from '../../src/model/services/update-schema.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { until } from '../e2e/until.ts';
 import { dataOf, first, formCluster, onAll, provision, second, third } from '../machines/fleet.ts';
@@ -13,9 +14,11 @@ import type { Steps } from '../machines/steps.ts';
 import { systemRestic } from '../volumes/backup-tools.ts';
 import type { RealApp } from './app.ts';
 import { apps, forAllApps } from './apps.ts';
+import { gitea } from './gitea/app.ts';
 import { installDocker } from './lab.ts';
-import { Ledger } from './ledger.ts';
+import { Ledger, untilReady } from './ledger.ts';
 import { ComposeProject, orionSite } from './sites.ts';
+import { runningImages, updateTo } from './updates.ts';
 
 const statusOf = async ({ name }: RealApp): Promise<AppView['status']> =>
   (JSON.parse(await first.type(`orion get app ${name} -o json`)) as AppView).status;
@@ -50,9 +53,30 @@ const untilSurvives = (app: RealApp, candidates: readonly Machine[]): Promise<un
     return true;
   });
 
+/** Fails if a container on the third machine starts or ends during `act`. */
+async function withoutRestarts(act: () => Promise<unknown>): Promise<void> {
+  const starts = (): Promise<string> =>
+    third.root(`docker inspect -f '{{.Name}} {{.State.StartedAt}}' $(docker ps -q) | sort`);
+  const before = await starts();
+  await act();
+  assert.equal(await starts(), before);
+}
+
+const inPostgres = (script: string): Promise<string> => orionSite(first, gitea).exec('db', script);
+
+/** Adds a database of 2 GB. Its rows are not compressed. */
+async function growPostgres(): Promise<void> {
+  const rows = `SELECT n, repeat(md5(n::text), 60) AS body FROM generate_series(1, 1000000) n`;
+  const bytes = await inPostgres(`createdb -U gitea archive
+    psql -U gitea -qAt archive -c "CREATE TABLE letters AS ${rows}" -c "SELECT pg_database_size('archive')"`);
+  assert.ok(Number(bytes) > 2e9, bytes);
+}
+
 export function journey(): Steps {
   let ledger = new Ledger();
   let backedUp = ledger;
+  let beforeUpdate = ledger;
+  const earlierImages = new Map<RealApp, readonly string[]>();
 
   /** The first machine is never lost. */
   const assertIntact = (): Promise<void> =>
@@ -91,16 +115,64 @@ export function journey(): Steps {
       for (const app of apps) await untilSurvives(app, [third]);
     },
 
-    'a switch that is off for 30 s restarts nothing': async () => {
-      const starts = (): Promise<string> =>
-        third.root(`docker inspect -f '{{.Name}} {{.State.StartedAt}}' $(docker ps -q) | sort`);
-      const before = await starts();
-      await control('lan', 'ip', 'link', 'set', 'br0', 'down');
-      await sleep(30_000);
-      await control('lan', 'ip', 'link', 'set', 'br0', 'up');
-      for (const app of apps) await untilSurvives(app, [third]);
+    'a switch that is off for 30 s restarts nothing': () =>
+      withoutRestarts(async () => {
+        await control('lan', 'ip', 'link', 'set', 'br0', 'down');
+        await sleep(30_000);
+        await control('lan', 'ip', 'link', 'set', 'br0', 'up');
+        for (const app of apps) await untilSurvives(app, [third]);
+        await assertIntact();
+      }),
+
+    'each app passes its rehearsal on another machine, and does not notice': () =>
+      withoutRestarts(async () => {
+        await first.type('orion rehearse --apps');
+        await forAllApps(async (app) => {
+          const { rehearsal } = await statusOf(app);
+          assert.equal(rehearsal?.result, 'passed');
+          assert.notEqual(rehearsal.node, third.name);
+        });
+        await assertIntact();
+      }),
+
+    'the trial rejects a version that refuses the data': () =>
+      withoutRestarts(async () => {
+        await forAllApps(async (app) => {
+          if (app.incompatible === undefined) return;
+          const { isOk, stdout, stderr } = await updateTo(first, app, app.incompatible.file);
+          assert.ok(!isOk, stdout);
+          assert.match(stderr, app.incompatible.refusal);
+          assert.equal((JSON.parse(stdout) as UpdateResult).outcome, 'rejected');
+        });
+        await assertIntact();
+      }),
+
+    'every good update passes its trial, also with a PostgreSQL of 2 GB': async () => {
+      await growPostgres();
+      await writeBatch('before-update');
+      beforeUpdate = ledger.copy();
+      await forAllApps(async (app) => {
+        if (app.update === undefined) return;
+        earlierImages.set(app, await runningImages([third], app));
+        const { isOk, stdout, stderr } = await updateTo(first, app, app.update);
+        assert.ok(isOk, stdout + stderr);
+        assert.notDeepEqual(await runningImages([third], app), earlierImages.get(app));
+      });
       await assertIntact();
-      assert.equal(await starts(), before);
+    },
+
+    'an edit keeps the new version': async () => {
+      await forAllApps(async (app) => {
+        if (app.update === undefined) return;
+        const images = await runningImages([third], app);
+        const output = await second.type(`cd ${app.name}
+          sed -i '0,/^    image:/s//    ulimits: { nofile: 8192 }\\n&/' compose.yaml
+          orion start compose.yaml --timeout 10m 2>&1`);
+        assert.match(output, /configured|updated/);
+        await untilReady(app, orionSite(first, app));
+        assert.deepEqual(await runningImages([third], app), images);
+      });
+      await assertIntact();
     },
 
     'after a pulled plug, they continue from their copies without a command': async () => {
@@ -109,6 +181,22 @@ export function journey(): Steps {
       await forAllApps(({ name }) => first.type(`orion volume copy app/${name}`));
       await third.power('pull');
       await assertIntact();
+    },
+
+    'an undo brings back the version and the data from before the update': async () => {
+      await forAllApps(async (app) => {
+        if (app.update === undefined) return;
+        await first.type(`orion rollout undo app/${app.name} --with-data`);
+        ledger.revert(app, beforeUpdate);
+        assert.deepEqual(await runningImages([first, second], app), earlierImages.get(app));
+      });
+      await assertIntact();
+      assert.equal(
+        await inPostgres(`psql -U gitea -At archive -c 'SELECT count(*) FROM letters'`),
+        '1000000',
+      );
+      // The remaining steps would only take longer with it.
+      await inPostgres('dropdb -U gitea archive');
     },
 
     'the lost machine returns with its old data, which changes nothing': async () => {
@@ -124,6 +212,9 @@ export function journey(): Steps {
       await writeBatch('after-backup');
       await assertIntact();
     },
+
+    'each app passes its restore test': () =>
+      forAllApps(({ name }) => first.type(`orion volume test app/${name}`)),
 
     'a restore brings back the data of the backup, and nothing newer': async () => {
       await forAllApps(({ name }) => first.type(`orion volume restore app/${name}`));

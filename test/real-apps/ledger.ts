@@ -23,6 +23,11 @@ export class Ledger {
     return new Ledger(this.#written);
   }
 
+  /** The app has the data of `earlier` again. */
+  revert(app: RealApp, earlier: Ledger): void {
+    this.#written.set(app, earlier.#written.get(app) ?? assert.fail('nothing was written'));
+  }
+
   /** Waits for an empty app, sets it up, and writes the first batch. */
   async begin(app: RealApp, site: Site, batch: string): Promise<void> {
     await untilReady(app, site);

@@ -73,6 +73,7 @@ async function verify(site: Site): Promise<void> {
 export const transmission: RealApp = {
   name: 'transmission',
   images,
+  update: 'update.yaml',
   supply: (directory) => startProvider(join(directory, 'vpn')),
   probe: torrentsOf,
   write,

@@ -21,4 +21,6 @@ const openvpn: Image = {
   healthcheck: 'busybox ip -4 address show tun0 | grep -q inet',
 };
 
-export const images = [transmission, openvpn];
+const rebuilt: Image = { ...transmission, name: 'transmission:3.00-r2', env: { BUILD: '2' } };
+
+export const images = [transmission, rebuilt, openvpn];
