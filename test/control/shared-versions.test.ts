@@ -8,7 +8,7 @@ import type { CheckBody, Checked } from '../../src/features/updates/schema.ts';
 import { versionGroups } from '../../src/features/updates/state/shared-versions.ts';
 import type { Service } from '../../src/model/objects.ts';
 import { partsOfImage } from '../../src/model/services/updates.ts';
-import type { Members } from './app-world.ts';
+import { applyingApp, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { UpdateWorld } from './update-world.ts';
 
@@ -185,6 +185,44 @@ test.each([
     expect(tagsIn((await request(world, { app: 'shop' })).items)).toEqual([`store ${tag}`, 'web v3.0']);
   },
 );
+
+test.each(['*', '>=1'])('a database keeps its major version if only it has the range %s', async (tags) => {
+  const world = await released(photos({ update: { tags: '^2' } }, undefined, { update: { tags } }));
+  publish(world, 'postgres', '16.3 16.4 17.0');
+  expect(tagsIn((await request(world, { service: 'db' })).items)).toEqual(['db 16.4']);
+});
+
+test('a service with the image of a database does not take it to another major version', async () => {
+  const update = { tags: '*' };
+  const world = await released({
+    ...photos({ update }, undefined, { image: 'store:1.1', update }),
+    backup: { image: 'store:1.1', update },
+  });
+  publish(world, 'store', '1.1 1.2 2.0');
+  expect(tagsIn((await request(world, { service: 'db' })).items)).toEqual(['backup 1.2', 'db 1.2']);
+});
+
+test.each([
+  ['^2', 'v2.1'],
+  ['~2.0', 'v2.0'],
+  [undefined, 'v2.0'],
+])('if the range becomes %s after a check, `auto` leads to %s', async (tags, tag) => {
+  const world = await released(photos({ update: { tags: '*' } }));
+  await world.check();
+  world.run(applyingApp(photos({ update: { mode: 'auto', tags } })));
+  await world.pass(3);
+  await world.finish();
+  expect(world.lab.service('web').spec.image).toBe(`photos/server:${tag}`);
+});
+
+test.each([
+  ['photos/server:v2.0', 'v2.1 v2.1-cuda', undefined],
+  ['photos/cron:v2.0', 'v2.0 v2.0-cuda', expect.stringContaining('the job cron shares its version')],
+])('beside a job with the image %s, `auto` leads to %s', async (image, tags, obstacle) => {
+  const world = await released(photos(auto));
+  world.run(applyingApp(photos(auto), { jobs: { cron: { image } } }));
+  expect([await tagsAfterCheck(world), world.update().available?.obstacle]).toEqual([tags, obstacle]);
+});
 
 test('without a range, a higher version is reported once, and never applied', async () => {
   const world = await released(photos({ update: 'auto' }));

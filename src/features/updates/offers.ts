@@ -10,7 +10,14 @@ import type { FoundImage } from '../../protocol/agent/updates.ts';
 import type { Rows } from '../../server/state/rows.ts';
 import type { Finding } from './schema.ts';
 import { appIn, currentRowOf, modeOf, whyNotUpdatable, whyTagStays } from './state/facts.ts';
-import { hasSeveralImages, imageOf, tagOf, type VersionGroup, versionIn } from './state/shared-versions.ts';
+import {
+  hasSeveralImages,
+  imageOf,
+  jobsLeftBehind,
+  tagOf,
+  type VersionGroup,
+  versionIn,
+} from './state/shared-versions.ts';
 import { obstacleToAutomatic } from './trial-plan.ts';
 
 /** What the registry of a service has said. */
@@ -95,8 +102,20 @@ function offer(
   const { name, version } = parseImageName(service.spec.image ?? '');
   const [running] = currentRowOf(rows, service)?.image?.digests ?? [];
   const current = `${name}:${version}${running === undefined ? '' : `@${parseImageName(running).version}`}`;
-  const obstacle = whyTagStays(rows, service, tag) ?? whyNotAutomatic(rows, group, service, tag);
+  const obstacle =
+    whyTagStays(rows, service, tag) ??
+    whyJobStays(rows, service, tag) ??
+    whyNotAutomatic(rows, group, service, tag);
   return { image: `${name}:${tag}@${digest}`, current, ...(obstacle && { obstacle }) };
+}
+
+function whyJobStays(rows: Rows, service: Service, tag: string): string | undefined {
+  const app = versionIn(tag) === versionIn(tagOf(service)) ? undefined : appIn(rows, appNameOf(service));
+  const [job] = app === undefined ? [] : jobsLeftBehind(app, service);
+  return (
+    job &&
+    `the job ${job.metadata.name} shares its version, and would stay at ${tagOf(job)}: change that in its file`
+  );
 }
 
 function whyNotAutomatic(rows: Rows, group: VersionGroup, service: Service, tag: string): string | undefined {

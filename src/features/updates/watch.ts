@@ -20,6 +20,7 @@ import type { UpdateTarget } from './schema.ts';
 import { appIn, currentRowOf, modeOf, obstacleToUpdate, whyNotUpdatable } from './state/facts.ts';
 import { replicasLeft } from './state/replicas.ts';
 import {
+  followsTag,
   imageOf,
   leftBehind,
   repositoryOf,
@@ -107,11 +108,13 @@ export class UpdateWatch extends LeaderLoop {
 }
 
 /** Whether `auto` may apply the newer image of the service, once its schedule allows it. */
-function mayApply(rows: Rows, { metadata, spec, status }: Service, nowMs: number): boolean {
+function mayApply(rows: Rows, app: AppMembers, service: Service, nowMs: number): boolean {
+  const { metadata, spec, status } = service;
   const { available, rejected, result } = status.update ?? {};
   if (spec.update?.mode !== 'auto' || available === undefined || available.obstacle !== undefined)
     return false;
   const { tag, digest } = partsOfImage(available.image);
+  if (!followsTag(app.services, service, tag)) return false;
   const had = rows
     .revisionsOf(metadata.name)
     .map(({ image }) => image?.digests.some((one) => one.endsWith(digest)) === true);
@@ -124,11 +127,11 @@ function mayApply(rows: Rows, { metadata, spec, status }: Service, nowMs: number
 }
 
 /** The images of a group that are due now (W1). */
-function targetsIn(rows: Rows, group: VersionGroup, nowMs: number): readonly UpdateTarget[] {
+function targetsIn(rows: Rows, app: AppMembers, group: VersionGroup, nowMs: number): readonly UpdateTarget[] {
   const minuteMs = nowMs - (nowMs % 60_000); // Ticks are remembered by their start.
   const isTime = ({ spec: { update } }: Service): boolean =>
     update?.schedule === undefined || tickAfter(update.schedule, minuteMs - updateLimits.windowMs) <= nowMs; // W3
-  const ready = group.filter((one) => mayApply(rows, one, nowMs));
+  const ready = group.filter((one) => mayApply(rows, app, one, nowMs));
   const targetsOf = (services: readonly Service[]): readonly UpdateTarget[] =>
     group.flatMap((member) => {
       const { image } =
@@ -149,7 +152,7 @@ function targetsIn(rows: Rows, group: VersionGroup, nowMs: number): readonly Upd
 
 /** The images that are due now. A running job postpones them. */
 function automaticTargets(rows: Rows, app: AppMembers, nowMs: number): readonly UpdateTarget[] {
-  const targets = versionGroups(app.services).flatMap((group) => targetsIn(rows, group, nowMs));
+  const targets = versionGroups(app.services).flatMap((group) => targetsIn(rows, app, group, nowMs));
   if (targets.length === 0 || replicasLeft(rows, app).some(isAttempt)) return [];
   if (blockingHold('automaticUpdate', scopeOfApp(app, rows.all('volume'))) !== undefined) return [];
   const names = targets.map(({ service }) => service);

@@ -16,6 +16,10 @@ const termsOf = (range: string): readonly string[] => range.trim().split(/(?<![<
 export const isTagRange = (range: string): boolean =>
   termsOf(range).every((term) => term === '*' || termPattern.test(term.replace(/\s+/, '')));
 
+/** The first number of each version that the range names. */
+export const majorsIn = (range: string): Version =>
+  termsOf(range).flatMap((term) => numbersIn(term).slice(0, 1));
+
 /**
  * The later releases of `current` among `tags`, the highest first. They have its form, and are no less stable.
  * Their version is in `range`, or without one has as many numbers as the current one.

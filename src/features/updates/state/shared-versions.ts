@@ -2,21 +2,25 @@
 // which tags came from one variable. Pure.
 
 import { groupBy } from '../../../lib/group-by.ts';
-import type { Service } from '../../../model/objects.ts';
+import type { AppMembers } from '../../../model/apps.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import { fullImageName, parseImageName } from '../../../model/services/image-name.ts';
 import { parseTag } from '../../../model/services/tag-forms.ts';
+import { higherTags, majorsIn } from '../../../model/services/tag-ranges.ts';
 import { partsOfImage } from '../../../model/services/updates.ts';
 import type { UpdateTarget } from '../schema.ts';
 
 /** Services whose images move together or not at all. */
 export type VersionGroup = readonly Service[];
 
-export const imageOf = ({ spec }: Service): string => fullImageName(spec.image ?? '');
+type Member = Service | Job;
 
-export const repositoryOf = ({ spec }: Service): string => parseImageName(spec.image ?? '').name;
+export const imageOf = ({ spec }: Member): string => fullImageName(spec.image ?? '');
+
+export const repositoryOf = ({ spec }: Member): string => parseImageName(spec.image ?? '').name;
 
 /** Also of an image that is named by a tag and a digest. */
-export const tagOf = ({ spec }: Service): string => parseImageName(spec.image?.split('@')[0] ?? '').version;
+export const tagOf = ({ spec }: Member): string => parseImageName(spec.image?.split('@')[0] ?? '').version;
 
 export const hasSeveralImages = (group: VersionGroup): boolean => groupBy(group, imageOf).size > 1;
 
@@ -40,27 +44,27 @@ export function tagInGroup(group: VersionGroup, service: Service, to: string): s
 const catalogues = /^(library|docker\.io|linuxserver|hotio|bitnami(legacy)?|binhex|jlesage|home-operations)$/;
 
 /** The first directory of the repository, or else its registry. Undefined for a catalogue. */
-function publisherOf(service: Service): string | undefined {
+function publisherOf(service: Member): string | undefined {
   const path = repositoryOf(service).split('/');
   const registry = path.length > 1 && /[.:]|^localhost$/.test(path[0] ?? '') ? path.shift() : undefined;
   const publisher = path.length > 1 ? path[0] : registry;
   return catalogues.test(publisher ?? '') ? undefined : publisher;
 }
 
-export const haveOnePublisher = (a: Service, b: Service): boolean =>
+export const haveOnePublisher = (a: Member, b: Member): boolean =>
   publisherOf(a) !== undefined && publisherOf(a) === publisherOf(b);
 
 const databaseImages =
   /(^|\/)(postg(res|is)|pg(vect|auto)|vchord|timescale|mysql|mariadb|percona|mongo|couchdb|influxdb|neo4j|clickhouse|cockroach|cassandra|redis|valkey|(elastic|open|meili)search)[^/]*$/;
 
-const hasDatabaseImage = (service: Service): boolean => databaseImages.test(repositoryOf(service));
+const hasDatabaseImage = (service: Member): boolean => databaseImages.test(repositoryOf(service));
 
-export const isDatabase = (service: Service): boolean =>
+export const isDatabase = (service: Member): boolean =>
   hasDatabaseImage(service) ||
   [service.metadata.name, repositoryOf(service)].some((name) => /(^|[-_/])(db|database)$/.test(name));
 
 /** Equal versions may be chance, as with `postgres:16` and `node:16`. So they count for one publisher, or if they are distinctive. */
-function shareVersion(a: Service, b: Service): boolean {
+function shareVersion(a: Member, b: Member): boolean {
   if (imageOf(a) === imageOf(b)) return true;
   if (versionIn(tagOf(a)) !== versionIn(tagOf(b))) return false;
   const version = parseTag(tagOf(a))?.version ?? [];
@@ -96,23 +100,41 @@ export function leftBehind(group: VersionGroup, targets: readonly UpdateTarget[]
   return moved === undefined ? [] : group.filter((one) => versionAfter(one) !== versionAfter(moved));
 }
 
+/** The jobs that share the version of `service`, but that no update moves: a job only follows a service with its image. */
+export const jobsLeftBehind = ({ services, jobs }: AppMembers, service: Service): readonly Job[] =>
+  jobs.filter(
+    (job) =>
+      job.spec.image !== undefined &&
+      shareVersion(job, service) &&
+      services.every((one) => imageOf(one) !== imageOf(job)),
+  );
+
 /**
- * The range in which `service` follows releases. A range that services with other versions have, too, was written for the whole app.
- * It keeps a database within its major version, since the next one may not read its files.
+ * The range in which `service` follows releases. A database stays within its major version, since the next one may not read its files,
+ * unless the range was written for it: no service with another version has that range, too, and it names this major version or a later one.
  */
 export function rangeOf(services: readonly Service[], service: Service): string | undefined {
-  const { metadata, spec } = service;
-  const [range, version] = [spec.update?.tags, parseTag(tagOf(service))?.version];
+  const [range, version] = [service.spec.update?.tags, parseTag(tagOf(service))?.version];
   if (range === undefined || version === undefined) return range;
+  const [major = 0] = version;
   const group = versionGroupOf(services, service);
   const others = services.filter((one) => !group.includes(one));
-  if (!others.some((one) => one.spec.update?.tags === range)) return range;
+  const isShared = others.some((one) => one.spec.update?.tags === range);
+  if (!isShared && majorsIn(range).some((named) => named >= major)) return range;
   // A database with an unknown name still has data, and a client. One that shares the version of the app is released with it.
-  const storesForOthers =
+  const storesForOthers = ({ metadata, spec }: Service): boolean =>
     (spec.volumes ?? spec.mounts) !== undefined &&
     others.some((one) => one.spec.dependsOn?.includes(metadata.name) === true);
-  const isLikely = (isDatabase(service) || storesForOthers) && !hasSeveralImages(group);
+  const isLikely =
+    !hasSeveralImages(group) && group.some((one) => isDatabase(one) || (isShared && storesForOthers(one)));
   if (!hasDatabaseImage(service) && !isLikely) return range;
-  const majorNumbers = version[0] === 0 || /mysql|mariadb|percona|mongo/.test(imageOf(service)) ? 2 : 1;
+  const majorNumbers = major === 0 || /mysql|mariadb|percona|mongo/.test(imageOf(service)) ? 2 : 1;
   return `${range} =${version.slice(0, majorNumbers).join('.')}`;
+}
+
+/** Whether `tag` is its own, or a release in its range. The range may have changed since a check found the tag. */
+export function followsTag(services: readonly Service[], service: Service, tag: string): boolean {
+  if (tag === tagOf(service)) return true;
+  const range = rangeOf(services, service);
+  return range !== undefined && higherTags(tagOf(service), [tag], range).length > 0;
 }
