@@ -56,6 +56,7 @@ test.each([
   ['^2', 'fpm-2.1.0-prod fpm-2.19.1-prod', 'apache-2.20.0-prod fpm-2.20.0-dev'],
   ['^0.3', 'pg16-v0.3 pg16-v0.3.1', 'pg17-v0.3.2 pg16-v0.4.0'],
   ['*', 'server-cuda-b999 server-cuda-b4567', 'server-b5000'],
+  ['*', 'r999 r1240', 'b1300 1400'],
   [
     '*',
     'RELEASE.2024-08-29T01-40-52Z RELEASE.2024-08-29T11-00-00Z RELEASE.2025-01-02T00-00-00Z',

@@ -32,7 +32,7 @@ const dotted = String.raw`\d{1,14}(?:\.\d{1,14})*`;
 
 /** The version is the first number that begins a word. So it is 0.3 in `pg16-v0.3`, and `alpine3.20` has none. */
 const tagPattern = new RegExp(
-  String.raw`^((?:.*?(?:[-_]|\D\.))??(?!${commit})[vVb]?)(${date}|${dotted})(.*)$`,
+  String.raw`^((?:.*?(?:[-_]|\D\.))??(?!${commit})[vVbr]?)(${date}|${dotted})(.*)$`,
 );
 const prereleasePattern = new RegExp(String.raw`^[-.]?(${stages.join('|')})[-.]?(\d{1,6})(?![\da-z])`, 'i');
 const buildPattern = new RegExp(
