@@ -19,6 +19,7 @@ const socketDepthMax = 2;
 export async function withUsableMounts(
   directory: string,
   assigned: Assigned,
+  signal: AbortSignal,
 ): Promise<{ readonly assigned: Assigned; readonly problems: readonly string[] }> {
   const { mounts: wanted, ...workload } = assigned.workload;
   const mounts: Mount[] = [];
@@ -28,7 +29,7 @@ export async function withUsableMounts(
     else if (!systemPath.test(normalPath(mount.source))) {
       const problem = await problemOf(directory, { ...assigned, workload: { ...workload, mounts: [mount] } });
       if (problem !== undefined) problems.push(problem);
-      else if (!(await mayHaveSocket(mount))) mounts.push(mount);
+      else if (!(await mayHaveSocket(mount, signal))) mounts.push(mount);
     }
   }
   return {
@@ -43,8 +44,12 @@ const problemOf = async (directory: string, assigned: Assigned): Promise<string 
   (await prepareMounts(assigned, { hasStarted: true, create: async () => {} })) ??
   (await findUnmounted(directory, assigned.workload));
 
-async function mayHaveSocket({ source }: Mount): Promise<boolean> {
+/** A directory that the agent may not read does not end the search. */
+async function mayHaveSocket({ source }: Mount, signal: AbortSignal): Promise<boolean> {
   const tests = ['-maxdepth', String(socketDepthMax), '(', '-type', 's', '-o', '-type', 'p', ')'];
-  const { stdout } = await tryRun(['find', '-H', source, ...tests, '-print', '-quit'], quickTool);
+  const find = ['find', '-H', source, ...tests, '-print', '-quit'];
+  const { stdout, error } = await tryRun(find, { ...quickTool, signal });
+  if (error !== undefined && error.kind !== 'exited')
+    throw new Error(`${source} could not be searched for sockets: ${error.reason}`);
   return stdout !== '';
 }

@@ -32,7 +32,7 @@ export function placeVolume(directory: string, name: string): string {
   return join(volumes, name, dataName);
 }
 
-/** Returns `isolated` with the paths of this node. Throws a TrialFailure if the service could not start here when live, either. */
+/** Returns `isolated` with the paths of this node. Only a rehearsal fails for what the node lacks: no image or data is at fault. */
 export async function prepareService(
   parts: TrialParts,
   isolated: Assigned,
@@ -40,10 +40,11 @@ export async function prepareService(
 ): Promise<Assigned> {
   const { directory, sources, masking } = parts;
   const { service } = isolated;
-  const { assigned: mounted, problems } = await withUsableMounts(directory, isolated);
+  const { assigned: mounted, problems } = await withUsableMounts(directory, isolated, signal);
   // A restore test also starts the services of other nodes, which have the paths.
   const missing = (purpose === 'restore' ? undefined : problems[0]) ?? missingDeviceOf(isolated);
-  if (missing !== undefined) throw new TrialFailure(`the service ${service} cannot start: ${missing}`);
+  const Failure = purpose === 'rehearsal' ? TrialFailure : Error;
+  if (missing !== undefined) throw new Failure(`the service ${service} cannot start: ${missing}`);
   const assigned = withFilePaths(directory, placed(directory, mounted));
   const problem =
     missingFileOf(directory, assigned) ??

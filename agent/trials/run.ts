@@ -10,8 +10,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { joinedServicesOf } from '../../src/model/services/container-options.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
 import { rolloutDefaults } from '../../src/model/services/rollout-policy.ts';
-import { trialPortOf } from '../../src/model/volumes/backups.ts';
+import { skipTestLabel, trialPortOf } from '../../src/model/volumes/backups.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 import { forIsolation, ImageFault, NoIsolatedNetwork, withoutNetwork } from '../runtimes/isolated.ts';
@@ -29,7 +31,7 @@ import {
 } from './check.ts';
 import { SidecarFailure, TrialFailure } from './failure.ts';
 import { createVolumes, prepareService, type Purpose, type TrialParts } from './preparation.ts';
-import { needsInternet, sidecarKindOf } from './sidecars.ts';
+import { needsInternet, networkProblem, sidecarKindOf } from './sidecars.ts';
 import { stopCleanly } from './stopping.ts';
 
 /** How each service has done in the control. */
@@ -51,11 +53,13 @@ export interface RunOptions {
   readonly onActivity: (activity: string) => void;
 }
 
+type Lack = Pick<Mount, 'source'> & { readonly target?: string | undefined };
+
 interface Member extends TrialService {
   readonly name: string;
   options: IsolateOptions;
   /** What it has in the cluster, and lacks here. */
-  readonly lacks: readonly string[];
+  readonly lacks: readonly Lack[];
   isolated?: Isolated | undefined;
   restarts: number;
 }
@@ -201,6 +205,9 @@ export class TrialRun {
         member.options = { ...options, assigned: withoutNetwork(options.assigned) };
         return this.#isolate(member);
       }
+      // It cannot join the namespace of a container that has ended.
+      for (const other of this.#members)
+        if (joinedServicesOf(options.assigned.workload).includes(other.name)) await this.#assertRuns(other);
       const problem = `the service ${name} did not start: ${messageOf(error)}`;
       const message = await this.#describe(member, problem);
       throw error instanceof ImageFault ? new TrialFailure(message) : new Error(message);
@@ -233,21 +240,25 @@ export class TrialRun {
    * if the running one did. The port of an image shows when a database has recovered, even if no manifest names it.
    */
   #awaitUnchecked(
-    { name, options, udpPorts = [] }: Member,
+    member: Member,
     isolated: Isolated,
     isPast: (ms: number) => boolean,
   ): Promise<string | undefined> {
+    const { options } = member;
     const { assigned } = options;
-    const declared = Object.entries(options.ports).flatMap(([key, port]) =>
-      udpPorts.includes(key) ? [] : port,
-    );
+    const declared = tcpPortsOf(member);
     const ports =
       declared.length > 0 || assigned.workload.volumes === undefined ? declared : isolated.exposedPorts;
-    const opened = this.#options.baseline?.get(name)?.openPorts.filter((port) => ports.includes(port));
+    const opened = this.#openedOf(member, ports);
     const isRequired = declared.length > 0 && opened !== undefined && opened.length > 0;
     const waitMs = opened?.length === 0 ? limits.closedPortMs : startMsOf(assigned, isolated);
     const isLate = (): boolean => isPast(isRequired ? Infinity : Math.max(waitMs, limits.closedPortMs));
     return awaitPort(isolated, options, { ports, isRequired, isLate });
+  }
+
+  /** Those of `ports` on which it listened in the control. Undefined in the control itself. */
+  #openedOf({ name }: Member, ports: readonly number[]): readonly number[] | undefined {
+    return this.#options.baseline?.get(name)?.openPorts.filter((port) => ports.includes(port));
   }
 
   async #awaitStep({ name, options }: Member, isolated: Isolated): Promise<string | undefined> {
@@ -300,8 +311,10 @@ export class TrialRun {
       throw await this.#errorOf(member, describeEnd(`the service ${member.name}`, end));
   }
 
-  /** Whether a member of an app has exited as its restart policy allows. */
-  async #hasCompleted({ isolated, options }: Member): Promise<boolean> {
+  /** Whether a member of an app has exited as its restart policy allows. One that served in the control must go on serving. */
+  async #hasCompleted(member: Member): Promise<boolean> {
+    const { isolated, options } = member;
+    if (this.#openedOf(member, tcpPortsOf(member))?.[0] !== undefined) return false;
     if (this.#members.length === 1 || options.assigned.workload.restart === 'always') return false;
     return (await isolated?.endOf())?.hasSucceeded === true;
   }
@@ -316,6 +329,8 @@ export class TrialRun {
   /** The control of an update only has to show what works, and restored data reaches a helper only through its dependencies. */
   #needsInternet(member: Member, problem: string): boolean {
     const { purpose, baseline } = this.#options;
+    // A leader of 0.4.0 does not say which images are new, so any service may be what the trial is about.
+    if (purpose === 'update' && this.#services.every(({ running }) => running === undefined)) return false;
     const isLenient =
       purpose === 'update' ? baseline === undefined : purpose === 'restore' && member.after.length === 0;
     return needsInternet(member, this.#services, { problem, isLenient });
@@ -323,9 +338,13 @@ export class TrialRun {
 
   async #errorOf(member: Member, problem: string): Promise<Error> {
     const message = await this.#describe(member, problem);
-    return this.#needsInternet(member, problem)
-      ? new SidecarFailure(member.name, message)
-      : new TrialFailure(message);
+    if (this.#needsInternet(member, problem)) return new SidecarFailure(member.name, message);
+    // A rehearsal must not blame its node for a mount that the isolation has withheld.
+    const missesMount = member.lacks.some(({ source, target = source }) => problem.includes(target));
+    if (missesMount && this.#options.purpose === 'rehearsal') return new Error(message);
+    const mayBeSkipped = this.#members.length > 1 && member.running === undefined;
+    const hint = `\nIf ${member.name} needs the internet, give it the label ${skipTestLabel}.`;
+    return new TrialFailure(mayBeSkipped && networkProblem.test(problem) ? message + hint : message);
   }
 
   /** Masks the secrets of all members, since one may print those of another. Then shortens the output. */
@@ -336,14 +355,20 @@ export class TrialRun {
     let detail = lines.join('\n');
     for (const { options } of this.#members) detail = await masking.output(detail, options.assigned);
     const shown = detail.length > detailCharsMax ? `...${detail.slice(-detailCharsMax)}` : detail;
-    const note = lacks.length === 0 ? '' : `${name} ran without ${lacks.join(', ')}.`;
+    const note =
+      lacks.length === 0 ? '' : `${name} ran without ${lacks.map(({ source }) => source).join(', ')}.`;
     return [summary, shown, note].filter((line) => line !== '').join('\n');
   }
 }
 
-const sourcesOf = ({ workload: { mounts = [], devices = [] } }: Assigned): readonly string[] =>
-  [...mounts, ...devices].map(({ source }) => source);
+const tcpPortsOf = ({ options, udpPorts = [] }: Member): readonly number[] =>
+  Object.entries(options.ports).flatMap(([name, port]) => (udpPorts.includes(name) ? [] : port));
 
-/** The sources of the mounts and devices of `live` that `isolated` does not have. */
-const lacksOf = (live: Assigned, isolated: Assigned): readonly string[] =>
-  sourcesOf(live).filter((source) => !sourcesOf(isolated).includes(source));
+const pathsOf = ({ workload: { mounts = [], devices = [] } }: Assigned): readonly Lack[] => [
+  ...mounts,
+  ...devices,
+];
+
+/** The mounts and devices of `live` that `isolated` does not have. */
+const lacksOf = (live: Assigned, isolated: Assigned): readonly Lack[] =>
+  pathsOf(live).filter((one) => pathsOf(isolated).every(({ source }) => source !== one.source));

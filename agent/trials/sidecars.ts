@@ -13,7 +13,7 @@ import { usesTun } from '../../src/model/services/node-mounts.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 
 /** The words of C libraries, Go, Node and common tools. */
-const networkProblem =
+export const networkProblem =
   /unreachable|no route|bad address|no such host|name resolution|not known|(not|n't|to) (resolve|reach)|\blookup\b|ENOTFOUND|EAI_AGAIN|E(NET|HOST)UNREACH|timed out|i\/o timeout|internet/i;
 
 const hasData = ({ service }: TrialService): boolean =>

@@ -25,8 +25,8 @@ const turns = new Turns();
 /** One for each trial that has not ended. */
 const trials = new Set<{ readonly isRehearsal: boolean; readonly displaced: AbortController }>();
 
-/** Rejects with the reason of the first failure, which has no secrets. Nothing runs any more when it settles. */
-export async function runTrial(parts: TrialParts, trial: Trial): Promise<void> {
+/** Returns those that T3 has left out, or rejects with the first failure, which has no secrets. Nothing runs any more by then. */
+export async function runTrial(parts: TrialParts, trial: Trial): Promise<readonly string[]> {
   const reserved = trial.services.reduce((sum, { service }) => sum + service.workload.resources.memory, 0);
   const own = { isRehearsal: trial.purpose === 'rehearsal', displaced: new AbortController() };
   trials.add(own);
@@ -35,7 +35,7 @@ export async function runTrial(parts: TrialParts, trial: Trial): Promise<void> {
       if (isRehearsal) displaced.abort(new Error('it gave way to an update or a restore test')); // T4
   try {
     own.displaced.signal.throwIfAborted();
-    await turns.take(['trial'], () =>
+    return await turns.take(['trial'], () =>
       withinMemory(reserved, (short) =>
         runAll(parts, { ...trial, signal: AbortSignal.any([trial.signal, short, own.displaced.signal]) }),
       ),
@@ -48,12 +48,14 @@ export async function runTrial(parts: TrialParts, trial: Trial): Promise<void> {
   }
 }
 
-async function runAll(parts: TrialParts, trial: Trial): Promise<void> {
+async function runAll(parts: TrialParts, trial: Trial): Promise<readonly string[]> {
   const { services, baseline } = await runControl(parts, trial, withoutAbsent(trial.services));
-  if (baseline === undefined) return;
+  const leftOut = namesOf(trial.services).filter((name) => !namesOf(services).includes(name));
+  if (baseline === undefined) return leftOut;
   const run = new TrialRun(parts, services, { ...trial, baseline });
   try {
     await run.check();
+    return leftOut;
   } catch (error) {
     // The real update would kill it, too, but that is no fault of the image.
     const stop = services
@@ -67,6 +69,9 @@ async function runAll(parts: TrialParts, trial: Trial): Promise<void> {
     await run.remove();
   }
 }
+
+const namesOf = (services: readonly TrialService[]): string[] =>
+  services.map(({ service }) => service.service);
 
 /** Returns the services that have worked and, if new images follow, how they did. */
 async function runControl(

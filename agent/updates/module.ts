@@ -41,13 +41,16 @@ export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sou
     purpose: 'update' | 'rehearsal',
     request: BodyOf<typeof tryUpdate>,
     session: AbortSignal,
-  ): Promise<ResultOf<typeof tryUpdate>> => {
+  ): Promise<ResultOf<typeof tryRunning>> => {
     const { tryImages } = await import('./trial.ts');
     const parts = { directory, runtimes, masking, sources, host: reconciler };
     return within(session, tryUpdate.timeoutMs, 'it took too long', (signal) =>
       tryImages(parts, { ...request, purpose }, signal),
     ).then(
-      (failure) => ({ failure: failure && describeError(failure) }),
+      (result) => {
+        if (result instanceof Error) return { failure: describeError(result) };
+        return purpose === 'rehearsal' ? { leftOut: [...result] } : {};
+      },
       (error: unknown) => ({ obstacle: describeError(error) }),
     );
   };

@@ -1,6 +1,7 @@
 // Gives a trial the data of an app: a holder's pinned copy, or a local generation of the owner. Neither is changed. Of large data,
 // only the files that the app opens for writing are copied.
 
+import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { mebibytes } from '../../src/model/quantity.ts';
 import type { VolumeId } from '../../src/model/services/volume-schema.ts';
@@ -46,12 +47,33 @@ export function siteFor({ layout: { sites } }: DataHost, held: readonly HeldGene
     .reduce((best, one) => (spareBytesIn(one.root) > spareBytesIn(best.root) ? one : best), sites.own);
 }
 
-/** Runs `use` with a generation of each group. */
-export async function withData(
+type Groups = readonly (readonly VolumeId[])[];
+type Use = (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<void>;
+
+/**
+ * Runs `use` with a generation of each group. Once its signal aborts, the data is released at once: a failover must not wait for a
+ * trial that awaits its turn, its engine or a share. An overlay that is still mounted cannot change that data.
+ */
+export async function withData(host: DataHost, groups: Groups, signal: AbortSignal, use: Use): Promise<void> {
+  let work: Promise<void> | undefined;
+  try {
+    await borrow(host, groups, signal, async (held, released) => {
+      released.throwIfAborted();
+      const aborted = once(released, 'abort');
+      work = use(held, released);
+      await Promise.race([work, aborted]);
+      released.throwIfAborted();
+    });
+  } finally {
+    await work?.catch(() => {});
+  }
+}
+
+async function borrow(
   host: DataHost,
-  [volumes, ...rest]: readonly (readonly VolumeId[])[],
+  [volumes, ...rest]: Groups,
   signal: AbortSignal,
-  use: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<void>,
+  use: Use,
 ): Promise<void> {
   if (volumes === undefined) return use([], signal);
   const trees = volumes.flatMap((volume) => host.liveOf(volume) ?? []);
@@ -60,9 +82,7 @@ export async function withData(
   if (trees.length > 0 && !(await host.layout.withScratch(isCheap)))
     throw new Error('the data is too large for a full copy, and its file system has no reflinks');
   return host.withGenerations(volumes, workOf(signal), (held, released) =>
-    withData(host, rest, AbortSignal.any([signal, released]), (others, all) =>
-      use([...held, ...others], all),
-    ),
+    borrow(host, rest, AbortSignal.any([signal, released]), (others, all) => use([...held, ...others], all)),
   );
 }
 

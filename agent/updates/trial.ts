@@ -20,26 +20,26 @@ const steadyMs = 10_000;
 /** A slow disk copies this much. */
 const copiedBytesPerMs = 10_000;
 
-/** Returns why a service does not work, if one does not. Rejects if the trial cannot run. */
+/** Returns why a service does not work, or else the sidecars that were left out. Rejects if the trial cannot run. */
 export async function tryImages(
   parts: UpdateParts,
   request: Request,
   outer: AbortSignal,
-): Promise<TrialFailure | undefined> {
+): Promise<TrialFailure | readonly string[]> {
   const { host } = parts;
   // An error loses its class on its way through the copier.
-  let failure: TrialFailure | undefined;
+  let result: TrialFailure | readonly string[] = [];
   await withData(host, request.groups, outer, (held, released) =>
     host.layout.withScratch(
       async (directory) => {
         try {
-          await withinSpace(directory, (full) =>
-            tryIn(parts, request, { held, directory, signal: AbortSignal.any([released, full]) }),
-          );
+          await withinSpace(directory, async (full) => {
+            const signal = AbortSignal.any([released, full]);
+            result = await tryIn(parts, request, { held, directory, signal });
+          });
         } catch (error) {
-          if (released.aborted) throw new Error(messageOf(released.reason), { cause: error });
           if (!(error instanceof TrialFailure)) throw error;
-          failure = error;
+          result = error;
         } finally {
           unmountOverlays(directory);
         }
@@ -47,7 +47,7 @@ export async function tryImages(
       siteFor(host, held),
     ),
   );
-  return failure;
+  return result;
 }
 
 /** A service that fails on a full disk is not at fault. */
@@ -62,7 +62,11 @@ function withinSpace(directory: string, work: (full: AbortSignal) => Promise<voi
   );
 }
 
-async function tryIn(parts: UpdateParts, { services, purpose }: Request, place: Place): Promise<void> {
+async function tryIn(
+  parts: UpdateParts,
+  { services, purpose }: Request,
+  place: Place,
+): Promise<readonly string[]> {
   const { directory, signal } = place;
   const { hasOverlays } = await provideData(parts.host, place);
   // A program waits while an overlay copies a file that it opens for writing. The used space shows how much that was.
@@ -70,7 +74,7 @@ async function tryIn(parts: UpdateParts, { services, purpose }: Request, place: 
   const excusedMs = (): number =>
     hasOverlays ? Math.max(0, spareBytes - spareBytesIn(directory)) / copiedBytesPerMs : 0;
   try {
-    await runTrial(parts, {
+    return await runTrial(parts, {
       purpose,
       services,
       directory,

@@ -2,16 +2,17 @@
 
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import { createServer } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ImageFault, NoIsolatedNetwork } from '../../agent/runtimes/isolated.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../../agent/runtimes/runtime.ts';
 import { findDatabases } from '../../agent/trials/copy-up.ts';
 import { TrialFailure } from '../../agent/trials/failure.ts';
 import type { Purpose, TrialParts } from '../../agent/trials/preparation.ts';
 import { runTrial } from '../../agent/trials/trial.ts';
+import { type DataHost, withData } from '../../agent/updates/trial-data.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
@@ -20,6 +21,9 @@ import { spec } from '../state/lab.ts';
 interface Conduct {
   /** It exits at once, with this output. */
   readonly exits?: string;
+  /** With status 0. */
+  readonly completes?: true;
+  readonly onStart?: () => void;
   /** So many checks fail. */
   readonly failedChecks?: number;
   readonly outlastsGrace?: true;
@@ -64,6 +68,7 @@ const updated = ({ service: running, ...rest }: TrialService): TrialService => (
 });
 
 const volumes = [{ volume: 'data', target: '/data' }];
+const upload = { source: '/mnt/nas', target: '/upload' };
 const db = service('db', { volumes });
 
 class Bench {
@@ -93,17 +98,26 @@ class Bench {
     } as unknown as TrialParts;
     const { signal } = new AbortController();
     return runTrial(parts, { purpose, services, directory, signal, onActivity: () => {} }).then(
-      () => 'passed',
+      (leftOut) => ['passed', ...leftOut].join(' without '),
       (error: unknown) => `${error instanceof TrialFailure ? 'failed' : 'impossible'}: ${messageOf(error)}`,
     );
   }
 
   #isolate({ assigned: { workload } }: IsolateOptions): Isolated {
     const { image = '' } = workload;
-    const { exits, failedChecks = 0, outlastsGrace, refusal } = this.#conducts[image] ?? {};
+    const {
+      exits,
+      completes,
+      failedChecks = 0,
+      outlastsGrace,
+      refusal,
+      onStart,
+    } = this.#conducts[image] ?? {};
+    onStart?.();
     if (refusal !== undefined && workload.container?.network !== 'none') throw refusal;
     const failure = { words: 'exited with code 1', hasSucceeded: false, output: exits ?? '' };
-    let end: BesideEnd | undefined = exits === undefined ? undefined : failure;
+    let end: BesideEnd | undefined =
+      exits === undefined ? undefined : { ...failure, hasSucceeded: completes === true };
     let checks = 0;
     this.events.push(`start ${image}`);
     this.started.push(workload);
@@ -165,8 +179,10 @@ test.each<[Purpose, string, Partial<Workload>, string]>([
   ['update', 'bye', { ports: [{ name: 'http', target: 80 }] }, 'impossible'],
   ['restore', 'lookup example.com: no such host', {}, 'passed'],
   ['restore', 'no such table', {}, 'failed'],
-  ['restore', 'Network is unreachable', { volumes }, 'failed'],
-  ['rehearsal', 'Network is unreachable', {}, 'passed'],
+  ['restore', 'Network is unreachable', { volumes }, 'failed[^]*give it the label'],
+  ['rehearsal', 'Network is unreachable', {}, 'passed without side'],
+  ['rehearsal', 'cannot write to /upload', { mounts: [upload] }, 'impossible[^]*ran without /mnt/nas'],
+  ['rehearsal', 'Illegal instruction', { mounts: [upload] }, 'failed'],
   ['rehearsal', 'Illegal instruction', {}, 'failed'],
 ])(
   'in a trial for %s, a second service that exits with "%s" and has %j',
@@ -185,7 +201,7 @@ test.skipIf(!fs.existsSync('/dev/net/tun'))(
     const behind = (name: string): TrialService =>
       service(name, { volumes, container: { network: 'service:vpn' } }, { after: ['vpn'] });
     const vpn = service('vpn', { volumes, devices: [{ source: '/dev/net/tun' }] });
-    expect(await bench.outcomeOf('rehearsal', [vpn, behind('a'), behind('b')])).toBe('passed');
+    expect(await bench.outcomeOf('rehearsal', [vpn, behind('a'), behind('b')])).toBe('passed without vpn');
     expect(bench.started.map(({ image, container }) => [image, container?.network])).toEqual([
       ['vpn:1', undefined],
       ['a:1', undefined],
@@ -217,6 +233,59 @@ test('a service gets its read-only paths, but none with a socket, and only a res
   expect(await bench.outcomeOf('rehearsal', [service('db', { mounts })])).toMatch(
     /^failed: .*missing does not exist/,
   );
+});
+
+test('a path that cannot be searched for sockets is not mounted', async () => {
+  const mounts = [{ source: scratch(), target: '/conf', readOnly: true } as const];
+  vi.stubEnv('PATH', scratch());
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await new Bench().outcomeOf('rehearsal', [service('db', { mounts })])).toMatch(
+    /^impossible: .*sockets/,
+  );
+});
+
+test('a path that vanishes after the control is no fault of the new image', async () => {
+  const source = join(scratch(), 'conf');
+  fs.writeFileSync(source, '');
+  const bench = new Bench({ 'db:1': { onStart: () => fs.rmSync(source) } });
+  const mounts = [{ source, target: '/conf', readOnly: true } as const];
+  expect(await bench.outcomeOf('update', [updated(service('db', { mounts }))])).toMatch(
+    /^impossible: .*does not exist/,
+  );
+});
+
+test('a new image may exit with status 0, unless the running one served', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const bench = new Bench({ 'web:2': { exits: 'usage', completes: true } });
+  const outcomeWith = (ports: Workload['ports']): Promise<string> =>
+    bench.outcomeOf('update', [db, updated(service('web', { ports, restart: 'on-failure' }))]);
+  expect(await outcomeWith([])).toBe('passed');
+  const { port: target } = server.address() as AddressInfo;
+  expect(await outcomeWith([{ name: 'http', target }])).toMatch(/^failed: [^]*usage/);
+});
+
+test('no service is left out for a leader of 0.4.0, which does not say whose image is new', async () => {
+  const bench = new Bench({ 'worker:1': { exits: 'bye' } });
+  expect(await bench.outcomeOf('update', [db, service('worker', {}, { after: ['db'] })])).toMatch(/^failed/);
+});
+
+test('a failover gets the copy at once from a trial that is stuck, which still cleans up', async () => {
+  const [loan, stuck] = [new AbortController(), new AbortController()];
+  const events: string[] = [];
+  const withGenerations: DataHost['withGenerations'] = (_volumes, _work, read) =>
+    read([], loan.signal).finally(() => events.push('released'));
+  const host = { liveOf: () => undefined, withGenerations } as unknown as DataHost;
+  const trial = withData(host, [[{ name: 'data', uid: 'one' }]], new AbortController().signal, async () => {
+    loan.abort(new Error('the copy has become the volume'));
+    await once(stuck.signal, 'abort');
+    events.push('cleaned up');
+  }).catch((error: unknown) => events.push(messageOf(error)));
+  await expect.poll(() => events).toEqual(['released']);
+  stuck.abort();
+  await trial;
+  expect(events).toEqual(['released', 'cleaned up', 'the copy has become the volume']);
 });
 
 test('a rehearsal pulls no image, and gives way to another trial', async () => {

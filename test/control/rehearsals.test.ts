@@ -83,6 +83,12 @@ test('the holder verifies its copy and runs the pinned images, and no replica or
   expect(rows()).toEqual(before);
 });
 
+test('a pass names the sidecars that the node has left out', async () => {
+  const world = prefetched(await runningShop());
+  world.responders['updates.tryRunning'] = () => ({ leftOut: ['web'] });
+  expect((await rehearse(world))?.message).toContain('web did not work without the internet');
+});
+
 test('a failure stays through an impossible rehearsal, and ends with a pass or a change', async () => {
   const world = prefetched(await runningShop());
   const warnings = ['the rehearsal on n2 has failed: web has exited', 'rehearsal-failed'];

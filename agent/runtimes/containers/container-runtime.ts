@@ -25,6 +25,7 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { createDirectory } from '../../mounts/directories.ts';
 import { withVolumePaths } from '../../volumes/paths.ts';
+import { wasKilledByMachine } from '../oom-log.ts';
 import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
 import { usageOf } from '../process/process-usage.ts';
 import {
@@ -391,6 +392,9 @@ export class ContainerRuntime implements Runtime {
     const endOf = async (): Promise<BesideEnd | undefined> => {
       const { Running, ExitCode } = await stateOf();
       if (Running) return undefined;
+      // The kernel prefers an isolated container, which says nothing about its image.
+      if (ExitCode === 137 && wasKilledByMachine({ pid: undefined, group: container }))
+        throw new Error(`the node ran out of memory, and killed ${assigned.service}`);
       return { words: `exited with code ${ExitCode}`, hasSucceeded: ExitCode === 0, output: await output() };
     };
     try {

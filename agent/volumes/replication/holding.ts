@@ -247,8 +247,15 @@ export class Holding {
 
   /** Reads a copy from its start, while transfers go on, and describes its damage. */
   async verifyNow(uid: string, signal: AbortSignal): Promise<string | undefined> {
-    const { bytesPerSecond } = verification;
-    const damage = await this.#options.copies.verify(uid, { signal, bytesPerSecond });
+    const { copies } = this.#options;
+    const isAmong = (whole: readonly VolumeId[]): boolean => whole.some((copy) => copy.uid === uid);
+    if (isAmong(copies.known()) && !isAmong(copies.list())) {
+      this.#options.onChange();
+      return 'its files are gone';
+    }
+    // A verification skips a copy that is missing or has a backlog. A pin applies the backlog, or throws.
+    (await copies.pin([uid])).release();
+    const damage = await copies.verify(uid, { signal, bytesPerSecond: verification.bytesPerSecond });
     this.#noteDamage(uid, damage);
     return damage;
   }

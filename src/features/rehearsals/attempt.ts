@@ -129,6 +129,10 @@ export class Attempt {
     if (response === undefined) return 'interrupted';
     if (response.obstacle !== undefined) return impossible(response.obstacle);
     if (response.failure !== undefined) return failed(response.failure);
+    const leftOut = tried
+      .map(({ service }) => service.service)
+      .filter((one) => response.leftOut?.includes(one));
+    if (leftOut.length > 0) this.#gaps.push(`${leftOut.join(', ')} did not work without the internet`);
     const proof = groups.length > 0 ? 'it works on its copy of the data' : 'it works there';
     return { result: 'passed', message: [proof, ...this.#gaps].join('; ') };
   }

@@ -5,7 +5,7 @@
 // E2. Services that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
 // E3. A node gets the secrets and the data of services that run elsewhere only if it is trusted.
 // E4. Other services that cannot work in isolation are left out, with those that depend on them: they have the engine's socket, or a
-//     device other than /dev/net/tun. One with `skipLabel` is left out alone. A service that would lack a container whose namespace
+//     device other than /dev/net/tun. One with `skipTestLabel` is left out alone. A service that would lack a container whose namespace
 //     it joins gets one of its own.
 // E5. An agent of 0.4.0 provides neither /dev/net/tun nor that namespace. There, all three are left out with their dependents.
 
@@ -20,7 +20,7 @@ import { isEngineSocket, isTun } from '../../model/services/node-mounts.ts';
 import { workloadWith } from '../../model/services/references.ts';
 import { rolloutRules } from '../../model/services/rollout-policy.ts';
 import { mountsVolume, sharesVolume, volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
-import { trialPortOf } from '../../model/volumes/backups.ts';
+import { skipTestLabel, trialPortOf } from '../../model/volumes/backups.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { TrialService } from '../../protocol/agent/backup-orders.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
@@ -29,8 +29,6 @@ import { mountRulesFor } from '../../server/state/apply/privileges.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import { verifiesTargets } from './repositories.ts';
-
-const skipLabel = 'orion/skip-restore-test';
 
 /** E1. In start order, dependencies first. Empty if no service mounts the volume. */
 export function testedServices(view: View, volume: Volume, node: string): readonly Service[] {
@@ -79,7 +77,7 @@ const isOff = ({ spec }: Service): boolean =>
 const needsNode = ({ spec: { devices = [], mounts = [] } }: Service): boolean =>
   !devices.every(isTun) || mounts.some(isEngineSocket);
 
-const isSkipped = ({ metadata }: Service): boolean => Object.hasOwn(metadata.labels, skipLabel);
+const isSkipped = ({ metadata }: Service): boolean => Object.hasOwn(metadata.labels, skipTestLabel);
 
 const dependsOn = ({ spec }: Service, other: Service): boolean =>
   dependenciesOf(spec).some(({ name }) => name === other.metadata.name);

@@ -70,6 +70,9 @@ export function backupWarnings(status: Status): readonly BackupWarning[] {
   return warnings;
 }
 
+/** Restore tests and trials leave out a service with this label. */
+export const skipTestLabel = 'orion/skip-restore-test';
+
 /** The port on which an isolated service listens. Its network namespace is its own, so any port is free. */
 export const trialPortOf = (
   { port, target }: { readonly port?: number | undefined; readonly target?: number | undefined },

@@ -89,7 +89,8 @@ export const tryRunning = agentCall({
   response: 'updates.triedRunning',
   capability: 'level5',
   body: trialBody,
-  result: trialResult,
+  /** `leftOut`: the sidecars that seem to need the internet. */
+  result: { ...trialResult, leftOut: z.array(z.string()).optional() },
   timeoutMs: trialMs,
   isCancellable: true,
 });
