@@ -1,7 +1,9 @@
 // Decides which of its read-only mounts of the node an isolated service gets (I1 of ../runtimes/isolated.ts).
 //
-// A read-only mount does not keep a program from using a socket or a pipe in it, which may lead to the live app.
+// A read-only mount does not keep a program from using a socket or a pipe in it, which may lead to the live app. And a file system
+// that is mounted below it stays writable.
 
+import { realpath } from 'node:fs/promises';
 import { normalPath } from '../../src/model/services/binding.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { isSupplied } from '../../src/model/services/node-mounts.ts';
@@ -9,6 +11,7 @@ import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { findUnreachable, prepareMounts } from '../mounts/directories.ts';
 import { findUnmounted } from '../mounts/expected-mounts.ts';
+import { mountsWithin } from '../mounts/mount-points.ts';
 
 /** They lead to the devices, processes or sockets of the whole node. */
 const systemPath = /^\/(dev|proc)(\/|$)|^\/(run|tmp|var|var\/lib|var\/run)?$/;
@@ -29,7 +32,7 @@ export async function withUsableMounts(
     else if (!systemPath.test(normalPath(mount.source))) {
       const problem = await problemOf(directory, { ...assigned, workload: { ...workload, mounts: [mount] } });
       if (problem !== undefined) problems.push(problem);
-      else if (!(await mayHaveSocket(mount, signal))) mounts.push(mount);
+      else if (!(await hasInnerMounts(mount)) && !(await mayHaveSocket(mount, signal))) mounts.push(mount);
     }
   }
   return {
@@ -43,6 +46,11 @@ const problemOf = async (directory: string, assigned: Assigned): Promise<string 
   (await findUnreachable(assigned)) ??
   (await prepareMounts(assigned, { hasStarted: true, create: async () => {} })) ??
   (await findUnmounted(directory, assigned.workload));
+
+async function hasInnerMounts({ source }: Mount): Promise<boolean> {
+  const path = await realpath(source).catch(() => source);
+  return mountsWithin(path).some((point) => point !== path);
+}
 
 /** A directory that the agent may not read does not end the search. */
 async function mayHaveSocket({ source }: Mount, signal: AbortSignal): Promise<boolean> {

@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import { ImageFault, NoIsolatedNetwork } from '../../agent/runtimes/isolated.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../../agent/runtimes/runtime.ts';
 import { findDatabases } from '../../agent/trials/copy-up.ts';
@@ -234,6 +235,16 @@ test('a service gets its read-only paths, but none with a socket, and only a res
     /^failed: .*missing does not exist/,
   );
 });
+
+test.skipIf(mountsWithin('/sys').length < 2)(
+  'a path with mounts below it is withheld, since those stay writable',
+  async () => {
+    const bench = new Bench();
+    const mounts = [{ source: '/sys', target: '/host', readOnly: true } as const];
+    expect(await bench.outcomeOf('rehearsal', [service('db', { mounts })])).toBe('passed');
+    expect(bench.started.map((one) => one.mounts)).toEqual([undefined]);
+  },
+);
 
 test('a path that cannot be searched for sockets is not mounted', async () => {
   const mounts = [{ source: scratch(), target: '/conf', readOnly: true } as const];
