@@ -10,7 +10,9 @@ import { sourceDirectory } from './images/image.ts';
 
 /** Runs `orion update` for the service and the tag that `file` names. */
 export function updateTo(machine: Machine, { name }: RealApp, file: string): Promise<Outcome> {
-  const { services } = parse(readFileSync(join(sourceDirectory, name, file), 'utf8')) as {
+  const { services } = parse(readFileSync(join(sourceDirectory, name, file), 'utf8'), {
+    logLevel: 'error',
+  }) as {
     services: Record<string, { image: string }>;
   };
   const [service, { image }] = Object.entries(services)[0] ?? assert.fail(`${file} has no service`);
