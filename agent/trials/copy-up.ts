@@ -8,6 +8,8 @@ import { join } from 'node:path';
 const depthMax = 3;
 /** The search ends after so many entries, since the volume may be a large library. */
 const searchedEntriesMax = 20_000;
+/** A slow disk copies this much. */
+const copiedBytesPerMs = 10_000;
 
 export interface Databases {
   /** Relative to the volume. */
@@ -39,6 +41,21 @@ export async function copyUp(data: string, { files }: Databases, signal: AbortSi
     signal.throwIfAborted();
     await (await fs.promises.open(join(data, file), 'r+')).close();
   }
+}
+
+/**
+ * Returns a meter of the time for which programs may have waited for the copies of other files: the time in which the disk has
+ * been filling. Others write to that disk, too, so a sudden loss of space counts for no more time than has passed.
+ */
+export function copyingTime(freeBytes: () => number, nowMs = (): number => performance.now()): () => number {
+  let last = { bytes: freeBytes(), ms: nowMs() };
+  let totalMs = 0;
+  return () => {
+    const next = { bytes: freeBytes(), ms: nowMs() };
+    totalMs += Math.min(next.ms - last.ms, Math.max(0, last.bytes - next.bytes) / copiedBytesPerMs);
+    last = next;
+    return totalMs;
+  };
 }
 
 async function findDataDirectories(data: string): Promise<string[]> {

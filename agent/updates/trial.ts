@@ -4,6 +4,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import type { BodyOf } from '../../src/protocol/agent/declare.ts';
 import type { tryUpdate } from '../../src/protocol/agent/updates.ts';
 import { whileWanted } from '../deadline.ts';
+import { copyingTime } from '../trials/copy-up.ts';
 import { TrialFailure } from '../trials/failure.ts';
 import { hasFullOverlays, unmountOverlays } from '../trials/overlays.ts';
 import type { TrialParts } from '../trials/preparation.ts';
@@ -17,8 +18,6 @@ export interface UpdateParts extends TrialParts {
 type Request = BodyOf<typeof tryUpdate> & Pick<Trial, 'purpose'>;
 
 const steadyMs = 10_000;
-/** A slow disk copies this much. */
-const copiedBytesPerMs = 10_000;
 
 /** Returns why a service does not work, or else the sidecars that were left out. Rejects if the trial cannot run. */
 export async function tryImages(
@@ -69,10 +68,7 @@ async function tryIn(
 ): Promise<readonly string[]> {
   const { directory, signal } = place;
   const { hasOverlays } = await provideData(parts.host, place);
-  // A program waits while an overlay copies a file that it opens for writing. The used space shows how much that was.
-  const spareBytes = spareBytesIn(directory);
-  const excusedMs = (): number =>
-    hasOverlays ? Math.max(0, spareBytes - spareBytesIn(directory)) / copiedBytesPerMs : 0;
+  const excusedMs = hasOverlays ? copyingTime(() => spareBytesIn(directory)) : (): number => 0;
   try {
     return await runTrial(parts, {
       purpose,

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { mountsWithin } from '../../agent/mounts/mount-points.ts';
 import { ImageFault, NoIsolatedNetwork } from '../../agent/runtimes/isolated.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../../agent/runtimes/runtime.ts';
-import { findDatabases } from '../../agent/trials/copy-up.ts';
+import { copyingTime, findDatabases } from '../../agent/trials/copy-up.ts';
 import { TrialFailure } from '../../agent/trials/failure.ts';
 import type { Purpose, TrialParts } from '../../agent/trials/preparation.ts';
 import { runTrial } from '../../agent/trials/trial.ts';
@@ -317,4 +317,21 @@ test('all files of a PostgreSQL count towards the space of a trial, and no other
   }
   const found = await findDatabases(data, new AbortController().signal);
   expect([found.files.toSorted(), found.bytes]).toEqual([files.slice(0, 2).toSorted(), 10]);
+});
+
+test('a deadline pauses while the disk fills, and a burst of other writes does not put it off', () => {
+  const disk = { free: 10e9, ms: 0 };
+  const excusedMs = copyingTime(
+    () => disk.free,
+    () => disk.ms,
+  );
+  const after = (ms: number, written: number): number => {
+    disk.ms += ms;
+    disk.free -= written;
+    return excusedMs();
+  };
+  expect(after(1_000, 0)).toBe(0);
+  expect(after(1_000, 5e6)).toBe(500);
+  expect(after(1_000, 6e9)).toBe(1_500);
+  expect(after(1_000, -1e9)).toBe(1_500);
 });
