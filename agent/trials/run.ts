@@ -10,7 +10,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { joinedServicesOf } from '../../src/model/services/container-options.ts';
+import { joinedServiceOf, joinedServicesOf } from '../../src/model/services/container-options.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { rolloutDefaults } from '../../src/model/services/rollout-policy.ts';
 import { skipTestLabel, trialPortOf } from '../../src/model/volumes/backups.ts';
@@ -244,9 +244,13 @@ export class TrialRun {
     isolated: Isolated,
     isPast: (ms: number) => boolean,
   ): Promise<string | undefined> {
-    const { options } = member;
+    const { name, options } = member;
     const { assigned } = options;
-    const declared = tcpPortsOf(member);
+    // The ports of a shared network may be those of a service that starts later.
+    const isShared = this.#services.some(
+      ({ service }) => joinedServiceOf(service.workload.container?.network) === name,
+    );
+    const declared = isShared ? [] : tcpPortsOf(member);
     const ports =
       declared.length > 0 || assigned.workload.volumes === undefined ? declared : isolated.exposedPorts;
     const opened = this.#openedOf(member, ports);

@@ -277,6 +277,19 @@ test('a new image may exit with status 0, unless the running one served', async 
   expect(await outcomeWith([{ name: 'http', target }])).toMatch(/^failed: [^]*usage/);
 });
 
+test('a service does not wait for the port of another that joins its network', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const { port: target } = server.address() as AddressInfo;
+  const { service: checked, ...rest } = service('vpn', { ports: [{ name: 'http', target }] });
+  const vpn = { ...rest, service: { ...checked, health: undefined } };
+  const web = service('web', { container: { network: 'service:vpn' } }, { after: ['vpn'] });
+  let starts = 0;
+  const bench = new Bench({ 'vpn:1': { onStart: () => ++starts === 2 && server.close() } });
+  expect(await bench.outcomeOf('update', [vpn, updated(web)])).toBe('passed');
+});
+
 test('no service is left out for a leader of 0.4.0, which does not say whose image is new', async () => {
   const bench = new Bench({ 'worker:1': { exits: 'bye' } });
   expect(await bench.outcomeOf('update', [db, service('worker', {}, { after: ['db'] })])).toMatch(/^failed/);

@@ -79,6 +79,8 @@ test.each([{}, { container: { pull: 'always' } }])(
       [undefined, 'id-1'],
       ['id-1', digestOf(2)],
     ]);
+    const live = ['db', 'web'].map((name) => world.running(name)[0]?.spec.workload);
+    expect(tried.map(({ running, service }) => (running ?? service).workload)).toEqual(live);
   },
 );
 

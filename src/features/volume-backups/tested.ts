@@ -11,6 +11,7 @@
 
 import { appNameOf } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
+import { commitVariables } from '../../model/commit.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -187,13 +188,14 @@ export function replicaOf(view: View, service: Service, node: string): Assigned 
     .filter((one) => one.status.state === 'running' && one.spec.node === node);
   const replica = assignedSet(running).find(({ desired }) => desired === 'running');
   if (replica !== undefined) return replica;
-  const { pushed, kept } = view.revisionsOf(name).at(-1) ?? {};
+  const { pushed, kept, level } = view.revisionsOf(name).at(-1) ?? {};
   const workload = workloadWith(
     spec,
     (setting) => keptSetting(kept, setting) ?? view.settings.get(setting)?.spec.data,
     view.level,
     (secret) => keptSecret(kept, secret) ?? view.table('secret').get(secret)?.spec,
   );
+  const env = { ...workload.env, ...commitVariables(status.commit) };
   const { health } = spec;
   const built = view.table('image').get(builtImageName(spec) ?? '')?.spec.variants;
   const storedImage = (pushed ?? built)?.find(({ arch }) => arch === view.nodes.get(node)?.status.arch);
@@ -203,7 +205,8 @@ export function replicaOf(view: View, service: Service, node: string): Assigned 
     index: 0,
     revision: status.revision,
     desired: 'running',
-    workload: withBuiltImage(workload),
+    // The level of its revision decides whether the HEALTHCHECK and the STOPSIGNAL of its image apply.
+    workload: { ...withBuiltImage(workload), env, ...(level !== undefined && { level }) },
     ...(health && { health }),
     ...(storedImage && { storedImage }),
     ...mountRulesFor(rowsOf(view), service),
