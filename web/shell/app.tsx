@@ -16,7 +16,7 @@ import { Empty } from '../ui/parts.tsx';
 import { Tabs } from '../ui/tabs.tsx';
 import { Toast } from '../ui/toast.tsx';
 import { Heading } from '../views/heading.tsx';
-import { openPalette } from './open-palette.tsx';
+import { openPalette } from './palette.tsx';
 import { commandsOf, mayOpen, sections, sectionsIn } from './sections.ts';
 import { startShortcuts } from './shortcuts.ts';
 import { Sidebar } from './sidebar.tsx';

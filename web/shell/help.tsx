@@ -1,18 +1,14 @@
 // The list of shortcuts, and the switch that turns them off (WCAG 2.1.4).
 
 import type { VNode } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import { commonActions, keyText } from '../../src/views/model/actions.ts';
 import { useSignal } from '../signal.ts';
-import { closeDialog, openDialog } from '../ui/modal.tsx';
-import { preference } from '../ui/preference.ts';
+import { closeDialog } from '../ui/modal.tsx';
 import { capitalized } from '../ui/text.tsx';
+import { singleKeys, terminalOnlyKeys } from './keys.tsx';
 import { sections } from './sections.ts';
-
-export const singleKeys = preference('shortcuts', 'on');
-
-/** The dashboard has no XRay, and selects earlier output in its log viewer. */
-export const terminalOnlyKeys = new Set(['x', 'p']);
 
 /** Kinds share keys, so each pair of key and hint is listed once. */
 const actionKeys = new Map(
@@ -37,9 +33,8 @@ const groups: Readonly<Record<string, readonly (readonly [string, string])[]>> =
   'On the focused row, or the object of the page': [...actionKeys.values()],
 };
 
-export const openHelp = (): void => openDialog('Keyboard shortcuts', () => <Help />);
-
-function Help(): VNode {
+export function Help(): VNode {
+  useLayoutEffect(() => document.querySelector<HTMLElement>('dialog input')?.focus(), []);
   const isOn = useSignal(singleKeys) === 'on';
   return (
     <>

@@ -1,90 +1,15 @@
-// The command palette: pages, objects and their commands by any words, and the command lines of the terminal UI, such as `scale web 3`.
+// The dialog of the command palette. Its search is loaded after the first view, but its field must take the very next key.
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { appNamesOf } from '../../src/model/apps.ts';
-import { objectKinds } from '../../src/model/kinds.ts';
-import type { Ref } from '../../src/views/model/refs.ts';
-import { objectNames, type Verb, verbs } from '../../src/views/model/verbs.ts';
 import { printable } from '../../src/views/text.ts';
-import { type Command, commandsFor, mayChange } from '../actions/commands.ts';
-import { settle } from '../actions/settle.tsx';
-import { store } from '../live/store.ts';
-import { appPath, logsPath, pathOf } from '../paths.ts';
-import { navigate } from '../router.ts';
-import { closeDialog } from '../ui/modal.tsx';
-import { commandsOf, mayOpen, sections } from './sections.ts';
+import { NotLoaded, preloaded } from '../ui/lazy.tsx';
+import { closeDialog, openDialog } from '../ui/modal.tsx';
+import type { Entry } from './palette-search.ts';
 
-const shownMax = 9;
-/** Users find these through their service or job. */
-const unlisted = new Set(['Assignment', 'Event', 'Run']);
+const loadFinder = preloaded(() => import('./palette-search.ts'));
 
-interface Entry extends Command {
-  readonly hint: string;
-}
-
-const link = (label: string, hint: string, path: string): Entry => ({
-  label,
-  hint,
-  run: () => navigate(path),
-});
-
-function allEntries(): readonly Entry[] {
-  const { objects, cluster, services } = store.world;
-  const refs: readonly Ref[] = [
-    ...objectKinds
-      .filter((kind) => !unlisted.has(kind))
-      .flatMap((kind) => Array.from(objects[kind].keys(), (name) => ({ kind, name }))),
-    ...(cluster?.peers ?? []).map(({ id }): Ref => ({ kind: 'Peer', name: id })),
-  ];
-  return [
-    ...sections.filter(mayOpen).map(({ id, title }) => link(title, 'Page', `/${id}`)),
-    ...refs.map((ref) => link(ref.name, ref.kind, pathOf(ref))),
-    ...appNamesOf([...services.values(), ...objects.Job.values()]).map((name) =>
-      link(name, 'App', appPath(name)),
-    ),
-    ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', logsPath(name))),
-    ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
-    ...refs.flatMap((ref) =>
-      commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${ref.name}`, run, hint: ref.kind })),
-    ),
-  ];
-}
-
-/** `delete` and `promote` take objects of several kinds. */
-function targetKind({ words: [word] }: Verb, name: string | undefined): Ref['kind'] {
-  if (word === 'node') return 'Node';
-  if (word === 'peer') return 'Peer';
-  return (
-    objectNames(store.world).find(({ short, long }) => name === short || name === long)?.ref.kind ?? 'Service'
-  );
-}
-
-function search(text: string): readonly Entry[] {
-  const words = text.trim().split(/\s+/);
-  const line = words.join(' ');
-  const verb = verbs.find(({ name, writes }) => writes && name === words[0]);
-  const isExact = ({ label }: Entry): number => Number(label.toLowerCase() === line.toLowerCase());
-  const entries = allEntries();
-  const found = entries
-    .filter(({ label, hint }) =>
-      words.every((word) => `${label} ${hint}`.toLowerCase().includes(word.toLowerCase())),
-    )
-    .sort((a, b) => isExact(b) - isExact(a))
-    .slice(0, shownMax);
-  // A complete command line comes first: `cordon pi-1` must never pick "Uncordon pi-1" or "Cordon pi-10".
-  const isComplete = found.length === 0 || entries.some(({ label }) => label === words[1]);
-  if (verb === undefined || !isComplete || found.some(isExact)) return found;
-  if (!mayChange(targetKind(verb, words[1]))) return found;
-  return [
-    {
-      label: line,
-      hint: `${verb.name} ${verb.usage}`,
-      run: () => settle(verb.run(words.slice(1), store.world)),
-    },
-    ...found,
-  ];
-}
+export const openPalette = (): void => openDialog('Search or run a command', () => <Palette />);
 
 function choose(entry: Entry | undefined): void {
   if (entry === undefined) return;
@@ -92,16 +17,21 @@ function choose(entry: Entry | undefined): void {
   entry.run();
 }
 
-export function Palette(): VNode {
+function Palette(): VNode {
   const [{ text, index }, setState] = useState({ text: '', index: 0 });
-  const entries = useMemo(() => search(text), [text]); // the list must not move under the user's hand
+  const [finder, setFinder] = useState<Awaited<ReturnType<typeof loadFinder>> | null>();
+  const loading = useMemo(() => loadFinder().catch(() => null), []);
+  useLayoutEffect(() => void loading.then(setFinder), [loading]);
+  const entries = useMemo(() => finder?.search(text) ?? [], [finder, text]); // the list must not move under the user's hand
   useLayoutEffect(() => {
     document.querySelector(`#entry-${index}`)?.scrollIntoView({ block: 'nearest' });
   }, [index]);
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: entries.length - 1 }[event.key];
-    if (event.key === 'Enter') choose(entries[index]);
-    else if (step === undefined || entries.length === 0) return;
+    if (event.key === 'Enter') {
+      if (finder === undefined) void loading.then((loaded) => choose(loaded?.search(text)[0]));
+      else choose(entries[index]);
+    } else if (step === undefined || entries.length === 0) return;
     else setState({ text, index: (index + step) % entries.length });
     event.preventDefault();
   };
@@ -132,7 +62,8 @@ export function Palette(): VNode {
           </li>
         ))}
       </ul>
-      {entries.length === 0 && (
+      {finder === null && <NotLoaded />}
+      {finder && entries.length === 0 && (
         <p class="dim" role="status">
           Nothing matches.
         </p>

@@ -6,8 +6,8 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { appPath, parsePath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { openHelp, singleKeys, terminalOnlyKeys } from './help.tsx';
-import { openPalette } from './open-palette.tsx';
+import { openHelp, singleKeys, terminalOnlyKeys } from './keys.tsx';
+import { openPalette } from './palette.tsx';
 import { commandsOf, sections } from './sections.ts';
 
 const focusedRow = (): Element | undefined => document.activeElement?.closest('[data-row]') ?? undefined;

@@ -1,6 +1,6 @@
 // Components whose code is loaded when they are first shown, which keeps the first view small.
 
-import type { FunctionComponent } from 'preact';
+import type { FunctionComponent, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 const preloadAfterMs = 10_000;
@@ -19,6 +19,18 @@ export function schedulePreload(): () => void {
   const timer = setTimeout(() => void preload(), preloadAfterMs);
   return () => clearTimeout(timer);
 }
+
+export function preloaded<Code>(load: () => Promise<Code>): () => Promise<Code> {
+  loaders.push(load);
+  return load;
+}
+
+export const NotLoaded = (): VNode => (
+  <p class="notice bad" role="alert">
+    This part of the dashboard did not load: {location.host} is down or was upgraded. Reload the page, or open
+    it on another peer.
+  </p>
+);
 
 export function lazy<Props extends object>(
   load: () => Promise<FunctionComponent<Props>>,
@@ -44,11 +56,6 @@ export function lazy<Props extends object>(
           Loading…
         </p>
       );
-    return (
-      <p class="notice bad" role="alert">
-        This part of the dashboard did not load: {location.host} is down or was upgraded. Reload the page, or
-        open it on another peer.
-      </p>
-    );
+    return <NotLoaded />;
   };
 }
