@@ -7,7 +7,7 @@ import { commonActions, keyText } from '../../src/views/model/actions.ts';
 import { useSignal } from '../signal.ts';
 import { closeDialog } from '../ui/modal.tsx';
 import { capitalized } from '../ui/text.tsx';
-import { singleKeys, terminalOnlyKeys } from './keys.tsx';
+import { singleKeys, terminalOnlyKeys } from './keys.ts';
 import { sections } from './sections.ts';
 
 /** Kinds share keys, so each pair of key and hint is listed once. */

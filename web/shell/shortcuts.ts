@@ -6,7 +6,8 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { appPath, parsePath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { openHelp, singleKeys, terminalOnlyKeys } from './keys.tsx';
+import { singleKeys, terminalOnlyKeys } from './keys.ts';
+import { openHelp } from './open-help.tsx';
 import { openPalette } from './palette.tsx';
 import { commandsOf, sections } from './sections.ts';
 

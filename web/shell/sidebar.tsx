@@ -12,7 +12,7 @@ import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { openDialog } from '../ui/modal.tsx';
 import { theme } from '../ui/theme.ts';
-import { openHelp } from './keys.tsx';
+import { openHelp } from './open-help.tsx';
 import { sectionsIn } from './sections.ts';
 
 const PhoneLogin = lazy(async () => (await import('../session/phone.tsx')).PhoneLogin, {
