@@ -24,6 +24,7 @@ import {
   imageOf,
   leftBehind,
   repositoryOf,
+  tagOf,
   type VersionGroup,
   versionGroups,
 } from './state/shared-versions.ts';
@@ -119,7 +120,7 @@ function mayApply(rows: Rows, app: AppMembers, service: Service, nowMs: number):
     .revisionsOf(metadata.name)
     .map(({ image }) => image?.digests.some((one) => one.endsWith(digest)) === true);
   // The image that runs may get the new tag of its group.
-  const isRetagged = had.at(-1) === true && tag !== partsOfImage(available.current).tag;
+  const isRetagged = had.at(-1) === true && tag !== tagOf(service);
   const hasHad = had.includes(true) && !isRetagged;
   const rests =
     result?.outcome === 'unchanged' && Math.abs(nowMs - Date.parse(result.time)) < updateLimits.retryMs;
