@@ -38,6 +38,7 @@ async function library() {
   Object.assign(copierLimits, {
     smallBytes: MiB,
     affordableBytes: 3 * MiB,
+    databaseBytes: 12 * MiB,
     backlogBytes: 512 * KiB,
     inheritBytes: 0,
   });
@@ -182,6 +183,17 @@ test('after a failover, kept data has its own database, and notices a lost photo
   expect(await holder.restore(present(holder.kept()[0], 'it is kept'), rig.place(), live)).toContain(
     'upload/1.jpg',
   );
+});
+
+test('a failover right after a rollout saves all files of a large database, which its recovery changes', async () => {
+  const setup = await library();
+  Object.assign(copierLimits, { databaseBytes: 24 * MiB });
+  await setup.push(keeping(1));
+  const { next } = await promote(setup);
+  overwrite(join(next.data, 'db/cold'), 0, 'recovered');
+  fs.rmSync(join(next.data, 'db/hot'));
+  expect(setup.holder.dependents()).toEqual([]);
+  await setup.expectKept();
 });
 
 test('after a failover, a library that fits gets its own files, and outlasts the loss of a photo', async () => {

@@ -1,20 +1,21 @@
 // Gives thin kept data (../thin.ts) its own blocks, because nothing saves the blocks that services overwrite in a live volume.
 //
-// A promotion detaches the entries that are quick to copy. Of the others, it saves only the busy directories, whose files the services
-// will overwrite at once. Such an entry then moves to a holder, or is detached while the services run (shared-entries.ts).
+// A promotion detaches the entries that are quick to copy. Of the others, it first saves the busy directories, whose files the services
+// will overwrite at once. A database also changes other files when it recovers, so the rest follows unless it has the size of a library.
+// An entry that is left moves to a holder, or is detached while the services run (shared-entries.ts).
 // In case both fail, the holders keep the promoted generation as a spare, which has all the shared files (findings.ts).
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
-import { markDetached } from '../thin.ts';
+import { isDetached, markDetached } from '../thin.ts';
 import { type Entry, parentOf } from './entry.ts';
 import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import { entriesOf } from './rebuild.ts';
 import { busyMarkOf } from './salvage.ts';
-import { isIndexWithin } from './sizes.ts';
+import { isIndexWithin, type Size } from './sizes.ts';
 import { withThin } from './thin-data.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -24,15 +25,21 @@ export async function detachBeforePromotion(
   copy: Base,
   work: Work,
 ): Promise<void> {
-  // The oldest first: after several attempts at a migration, that one has the good data.
-  for (const entry of entries.toReversed()) {
-    try {
-      if (await isIndexWithin('awaited', join(entry, 'index'), work)) await detach(entry, copy, work);
-      else await saveBusyDirectories(entry, copy, work);
-    } catch (error) {
-      if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
-    }
-  }
+  const isWithin = (size: Size, entry: string): Promise<boolean> =>
+    isIndexWithin(size, join(entry, 'index'), work);
+  const passes = [
+    async (entry: string): Promise<void> =>
+      (await isWithin('awaited', entry)) ? detach(entry, copy, work) : saveBusyDirectories(entry, copy, work),
+    async (entry: string): Promise<void> => {
+      if (!isDetached(entry) && (await isWithin('database', entry))) await detach(entry, copy, work);
+    },
+  ];
+  for (const pass of passes)
+    // The oldest first: after several attempts at a migration, that one has the good data.
+    for (const entry of entries.toReversed())
+      await pass(entry).catch((error: unknown) => {
+        if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
+      });
 }
 
 /** Saves all blocks that the entry takes from `base`. It stays dependent if one of them is gone. Throws DISK_FULL. */

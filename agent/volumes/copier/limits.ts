@@ -97,6 +97,8 @@ export const copierLimits = {
   inheritBytes: 2 * MiB,
   /** How long a failover saves the files that kept data shares with the copy (detaching.ts). */
   detachMs: 60_000,
+  /** It saves all files of an entry up to this size, which an SSD copies in that time. */
+  databaseBytes: 8_192 * MiB,
   /** The directories in which a holder saves parts of the earlier generations of one copy. */
   savedBlockDirectoriesMax: 64,
 } as const;

@@ -12,9 +12,9 @@ import type { Work } from './work.ts';
 
 /**
  * See limits.ts. `awaited`: services may wait for a full copy of it. That is affordable data, and more on a small disk with space.
- * `fitting`: a full copy leaves enough free space, however long it takes.
+ * `fitting`: a full copy leaves enough free space, however long it takes. `database`: it fits, and may well be a database.
  */
-export type Size = 'small' | 'affordable' | 'awaited' | 'fitting';
+export type Size = 'small' | 'affordable' | 'awaited' | 'database' | 'fitting';
 
 /** Stands for the inode of an entry, and the time that it takes to create it. */
 const entryBytes = 4_096;
@@ -22,6 +22,7 @@ const entryBytes = 4_096;
 function limitOf(size: Size, path: string): number {
   const { sizeBytes, freeBytes } = readDiskSpaceSync(path);
   if (size === 'fitting') return freeBytes * copierLimits.freeShare;
+  if (size === 'database') return Math.min(copierLimits.databaseBytes, freeBytes * copierLimits.freeShare);
   if (size !== 'awaited')
     return Math.min(copierLimits[`${size}Bytes`], sizeBytes * copierLimits[`${size}Share`]);
   const { affordableBytes, affordableShare, freeShare } = copierLimits;
