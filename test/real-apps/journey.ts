@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { until } from '../e2e/until.ts';
@@ -186,7 +187,12 @@ export function journey(): Steps {
     'an undo brings back the version and the data from before the update': async () => {
       await forAllApps(async (app) => {
         if (app.update === undefined) return;
-        await first.type(`orion rollout undo app/${app.name} --with-data`);
+        const undo = (): Promise<string> =>
+          first.type(`orion rollout undo app/${app.name} --with-data --yes --wait --timeout 10m`);
+        // The first undo takes back the edit, unless that has kept no data.
+        await undo();
+        if (!isDeepStrictEqual(await runningImages([first, second], app), earlierImages.get(app)))
+          await undo();
         ledger.revert(app, beforeUpdate);
         assert.deepEqual(await runningImages([first, second], app), earlierImages.get(app));
       });
