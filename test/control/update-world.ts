@@ -40,6 +40,7 @@ export class UpdateWorld extends OperationWorld {
   /** The highest version of `web` that has run on the data. */
   schema = 1;
   readonly calls: string[] = [];
+  taskError = (_id: string): string | undefined => undefined;
   /** The calls with a pending response whose signal has aborted. */
   readonly cancelled: string[] = [];
   /** By request. Undefined: the agent does not respond. */
@@ -273,7 +274,7 @@ export class UpdateWorld extends OperationWorld {
         state.copies.push(...this.#copiesOn(node, volume));
         if (volume.status.node === node) {
           if (fence !== undefined) state.fences.push(fence.id);
-          state.results.push(...tasks.map(({ id }) => ({ uid, id })));
+          state.results.push(...tasks.map(({ id }) => ({ uid, id, error: this.taskError(id) })));
           state.directories.push({ name, uid, epoch });
         }
         for (const [id] of [...this.#kept].filter(([, kept]) => kept.node === node))

@@ -105,6 +105,19 @@ test.each([
   expect(noticesOf(world)).toEqual(['update-failed']);
 });
 
+test.each([
+  [2, 'updated'],
+  [3, 'unchanged'],
+])('after %i failed copies for the trial, the app is %s', async (failures, outcome) => {
+  const world = await UpdateWorld.copied(shop(), { name: 'data' });
+  const ids = new Set<string>();
+  world.taskError = (id) => ([...ids.add(id)].indexOf(id) < failures ? 'the pause took too long' : undefined);
+  world.responders['updates.try'] = (_body, node) =>
+    node === world.volume().node ? { obstacle: 'it is too large' } : {};
+  world.start();
+  expect(await world.finish()).toBe(outcome);
+});
+
 test('a large volume without the space for its copy ends the update before the app stops', async () => {
   const world = await UpdateWorld.running(shop(), {}, 5);
   const before = world.running('web');

@@ -34,6 +34,7 @@ export const updateLimits = {
   keepAgainMs: 2_000,
   /** For the copy before a trial. */
   copyMs: hourMs,
+  copyAttemptsMax: 3,
   /** For the node with the kept data to return. */
   keeperMs: 5 * minuteMs,
   /** A change of the leader ends a restore, which is then begun again. */

@@ -235,21 +235,29 @@ export class Preparation {
 
   /** Brings the holders up to date. Returns why that failed. */
   async #copy(groups: readonly VolumeGroup[]): Promise<string | undefined> {
-    const { view, propose, newId } = this.#parts;
     for (const { volumes } of groups) {
       const name = volumes.find(isCopied)?.metadata.name;
-      if (name === undefined) continue;
-      const id = newId();
-      const status = () => view.table('volume').get(name)?.status;
-      const isIdle = (): boolean => status()?.tasks?.some(({ kind }) => kind === 'copy') !== true;
-      await this.#until(isIdle, updateLimits.copyMs);
-      const { result } = await propose(this.#term, { kind: 'volume.startTask', name, id, task: 'copy' });
-      if (result.kind === 'refused') return result.message;
-      if (!(await this.#until(isIdle, updateLimits.copyMs))) return 'its copy took too long';
-      const error = status()?.results?.find((one) => one.id === id)?.error;
-      if (error !== undefined) return `its copy failed: ${error}`;
+      const obstacle = name === undefined ? undefined : await this.#copyOf(name);
+      if (obstacle !== undefined) return obstacle;
     }
     return undefined;
+  }
+
+  /** A busy database may outlast the pause of a copy. The next attempt has less left to send. */
+  async #copyOf(name: string, attempt = 1): Promise<string | undefined> {
+    const { view, propose, newId } = this.#parts;
+    const id = newId();
+    const status = () => view.table('volume').get(name)?.status;
+    const isIdle = (): boolean => status()?.tasks?.some(({ kind }) => kind === 'copy') !== true;
+    await this.#until(isIdle, updateLimits.copyMs);
+    const { result } = await propose(this.#term, { kind: 'volume.startTask', name, id, task: 'copy' });
+    if (result.kind === 'refused') return result.message;
+    if (!(await this.#until(isIdle, updateLimits.copyMs))) return 'its copy took too long';
+    const error = status()?.results?.find((one) => one.id === id)?.error;
+    if (error === undefined) return undefined;
+    return attempt < updateLimits.copyAttemptsMax
+      ? this.#copyOf(name, attempt + 1)
+      : `its copy failed: ${error}`;
   }
 
   /** Calls an agent, and again if its session has ended meanwhile. */
