@@ -93,7 +93,7 @@ export function verifiedMounts(
       const resolved = fs.readlinkSync(`/proc/self/fd/${file}`);
       verify(resolved);
       const needsPin = canPin() && fs.statSync(engineSocket).uid === 0;
-      return { ...mount, source: needsPin ? pinIn(pins, file) : resolved };
+      return { ...mount, source: needsPin ? pinIn(pins, file, mount) : resolved };
     } finally {
       fs.closeSync(file);
     }
@@ -101,14 +101,22 @@ export function verifiedMounts(
   return (assigned.workload.mounts ?? []).map(verified);
 }
 
-/** G2. A pin is named after its inode, so restarts and hooks share it. */
-function pinIn(directory: string, file: number): string {
+/** G2. A pin is named after its inode, so restarts and hooks share it. Only with a shared propagation do mounts in it reach the node. */
+function pinIn(directory: string, file: number, { propagation }: Mount): string {
+  const isShared = propagation === 'shared' || propagation === 'rshared';
   const stats = fs.fstatSync(file, { bigint: true });
-  const pin = join(directory, inodeOf(stats));
+  const pin = join(directory, inodeOf(stats) + (isShared ? '-shared' : ''));
   if (isPinned(pin, inodeOf(stats))) return pin;
   fs.mkdirSync(stats.isDirectory() ? pin : directory, { recursive: true, mode: 0o700 });
   if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));
-  const bind = ['mount', '--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin];
+  const bind = [
+    'mount',
+    '--no-canonicalize',
+    '--rbind',
+    isShared ? '--make-rshared' : '--make-rslave',
+    '/proc/self/fd/3',
+    pin,
+  ];
   runSync(bind, { ...mountTool, descriptors: [file] });
   return pin;
 }

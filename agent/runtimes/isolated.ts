@@ -36,7 +36,9 @@ export function forIsolation(assigned: Assigned, position: number): Assigned {
     mountRules,
   } = assigned;
   const { app: _app, mounts: all = [], devices: _devices, container = {}, ...rest } = workload;
-  const mounts = all.filter((one) => one.readOnly === true && !isEngineSocket(one));
+  const mounts = all
+    .filter((one) => one.readOnly === true && !isEngineSocket(one))
+    .map(({ propagation: _propagation, ...mount }) => mount);
   const placed = workload.runtime === 'container' && {
     app: isolatedApp,
     container: inApp(container),

@@ -59,7 +59,7 @@ export async function prepareService(
 }
 
 function missingDeviceOf({ workload: { devices = [] } }: Assigned): string | undefined {
-  const missing = devices.find(({ source }) => !fs.existsSync(source));
+  const missing = devices.find(({ source, optional }) => optional !== true && !fs.existsSync(source));
   return missing && `this node has no device ${missing.source}`;
 }
 

@@ -368,8 +368,9 @@ export class TrialRun {
 const tcpPortsOf = ({ options, udpPorts = [] }: Member): readonly number[] =>
   Object.entries(options.ports).flatMap(([name, port]) => (udpPorts.includes(name) ? [] : port));
 
-const pathsOf = ({ workload: { mounts = [], devices = [] } }: Assigned): readonly Lack[] => [
+const pathsOf = ({ workload: { mounts = [], devices = [], container } }: Assigned): readonly Lack[] => [
   ...mounts,
+  ...(container?.shares ?? []).map(({ device, target }) => ({ source: device, target })),
   ...devices,
 ];
 

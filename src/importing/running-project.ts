@@ -12,7 +12,7 @@ export function runningProject(name: string, facts: DataFacts, labels: readonly 
   const names = new Names(name);
   const project = { name, directory: '/' };
   const paths = hostPathsOf(
-    services.flatMap(({ mounts }) => mounts),
+    services.flatMap(({ mounts, everyNode }) => mounts.map((one) => ({ ...one, everyNode }))),
     {
       project,
       storage: {

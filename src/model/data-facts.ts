@@ -26,6 +26,8 @@ const serviceFactsSchema = z.object({
       readOnly: z.literal(true).optional(),
       shared: z.literal(true).optional(),
       remote: z.literal(true).optional(),
+      relabel: z.string().optional(),
+      propagation: z.string().optional(),
     }),
   ),
   /** Where it has secrets and settings. */
@@ -40,6 +42,8 @@ const serviceFactsSchema = z.object({
   /** The node that has its data. */
   node: z.string().optional(),
   isProtected: z.boolean(),
+  optionalDevices: z.array(z.string()).optional(),
+  everyNode: z.literal(true).optional(),
   imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
 });
 
@@ -66,6 +70,8 @@ const volumeFactsSchema = z.object({
 export const dataFactsSchema = z.object({
   /** The cluster keeps its quorum after the loss of any one machine. */
   keepsQuorum: z.boolean(),
+  /** Release 0.4.0 sends none. */
+  level: z.int().optional(),
   services: z.array(serviceFactsSchema),
   volumes: z.array(volumeFactsSchema),
 });
@@ -100,6 +106,7 @@ export function dataFactsOf(
   const imported = new Set(services.filter(({ metadata }) => importLabel in metadata.labels).map(appNameOf));
   return {
     keepsQuorum: voters >= 3,
+    level,
     services: services.filter((one) => app === undefined || appNameOf(one) === app).map(serviceFactsOf),
     volumes: volumes.map((one) => volumeFactsOf(one, imported)),
   };
@@ -121,6 +128,10 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(typeof labelledNode === 'string' && { labelledNode }),
     ...(typeof node === 'string' && { node }),
     isProtected: protectLabel in metadata.labels,
+    ...(spec.devices && {
+      optionalDevices: spec.devices.filter(({ optional }) => optional).map(({ source }) => source),
+    }),
+    ...(spec.everyNode === true && { everyNode: true }),
     ...(spec.imageVolumes && {
       imageVolumes: { isAutomatic: failsOverByItself(spec.imageVolumes) },
     }),

@@ -97,7 +97,9 @@ const rolloutLevels = { drainSeconds: 3 } as const;
 
 const publishLevels = { address: 3 } as const;
 
-const mountLevels = { shared: 3, remote: 4 } as const satisfies Partial<Record<keyof Mount, number>>;
+const mountLevels = { shared: 3, remote: 4, relabel: 5, propagation: 5 } as const satisfies Partial<
+  Record<keyof Mount, number>
+>;
 
 const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
   Math.max(
@@ -105,12 +107,18 @@ const levelIn = (part: object, levels: Readonly<Record<string, number>>): number
     ...Object.entries(levels).map(([field, level]) => (Object.hasOwn(part, field) ? level : firstLevel)),
   );
 
-const containerLevels = { healthcheck: 3, substitute: 4, executable: 4, retry: 4 } as const;
+const containerLevels = { healthcheck: 3, substitute: 4, executable: 4, retry: 4, shares: 5 } as const;
 
-const containerLevel = ({ mounts = [], container = {} }: Pick<ServiceSpec, 'mounts' | 'container'>): number =>
+const deviceLevels = { optional: 5 } as const;
+
+const containerLevel = ({
+  mounts = [],
+  devices = [],
+  container = {},
+}: Pick<ServiceSpec, 'mounts' | 'devices' | 'container'>): number =>
   mounts.reduce(
     (level, mount) => Math.max(level, levelIn(mount, mountLevels)),
-    levelIn(container, containerLevels),
+    Math.max(levelIn(container, containerLevels), ...devices.map((one) => levelIn(one, deviceLevels))),
   );
 
 /** Of the container options for apps, and of variables such as `cluster.size`. */

@@ -60,6 +60,19 @@ test('a container gets each device of a directory, and does not start without it
   expect(() => devicesPart(asking('/dev/ttyUSB0'), docker, root)).toThrow('/dev/ttyUSB0');
 });
 
+test('a container runs without an optional device, with a warning', () => {
+  const replica = assigned('a', script('', { devices: [{ source: '/dev/dri', optional: true }] }));
+  expect(devicesPart(replica, docker, rootWith('/dev/dri/card0'))).toMatchObject({
+    host: { Devices: [{ PathInContainer: '/dev/dri/card0' }] },
+    warnings: [],
+  });
+  expect(devicesPart(replica, docker, rootWith())).toMatchObject({
+    host: { Devices: [] },
+    warnings: ['it runs without /dev/dri, which this node lacks'],
+  });
+  expect(devicesMatter([{ spec: replica.workload }], { status: {} } as Node, ['/dev/dri/card0'])).toBe(true);
+});
+
 test.each([
   ['GPU-1a', undefined, { DeviceRequests: [{ Driver: 'nvidia', DeviceIDs: ['GPU-1a'] }] }],
   ['GPU-1a', '5.4.2', { DeviceRequests: [{ Driver: 'cdi', DeviceIDs: ['nvidia.com/gpu=GPU-1a'] }] }],
@@ -76,13 +89,14 @@ test('an older Podman gets a warning instead of a CDI name', () => {
   expect(devicesPart(replica, { podman: '4.9.3' }).warnings).toEqual([expect.stringContaining('5.4')]);
 });
 
-test("with SELinux, the engine relabels the agent's files, and not those of the user", () => {
+test("with SELinux, the engine relabels the agent's files, and those of the user only on request", () => {
   const mounted = [
     { source: '/var/lib/orion/a', target: '/etc/app.conf', readOnly: true, isOwn: true },
     { source: '/srv/photos', target: '/data' },
+    { source: '/srv/db', target: '/db', relabel: 'private', propagation: 'rslave' } as const,
   ];
   expect(mountsOf({}, mounted, true)).toMatchObject({
-    Binds: ['/var/lib/orion/a:/etc/app.conf:ro,z'],
+    Binds: ['/var/lib/orion/a:/etc/app.conf:ro,z', '/srv/db:/db:rw,Z,rslave'],
     Mounts: [{ Source: '/srv/photos' }],
   });
   expect(mountsOf({}, mounted, false).Binds).toEqual([]);

@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -73,5 +73,27 @@ test.skipIf(!canMount)(
     await guard.release(directory.assignmentId);
     expect(fs.readdirSync(at('pins/agent'))).toEqual([]);
     expect(fs.readFileSync(at('srv/app/moved/row'), 'utf8')).toBe('kept');
+  },
+);
+
+test.skipIf(!canMount)(
+  'only with rshared does a mount in a pin reach the node, and it outlasts the pin (needs root)',
+  async () => {
+    const { at, guard, replica, sourceOf } = await node('root');
+    const mount = (...args: string[]): unknown => execFileSync('mount', ['-t', 'tmpfs', '--mkdir', ...args]);
+    mount('--make-shared', 'none', at('disk/app'));
+    onTestFinished(() => void execFileSync('umount', ['--recursive', '--lazy', at('disk/app')]));
+    const plain = replica('srv/app');
+    const mounts = [{ source: at('srv/app'), target: '/data', propagation: 'rshared' as const }];
+    const pins = {
+      own: await sourceOf(plain),
+      cloud: await sourceOf({ ...plain, workload: { ...plain.workload, mounts } }),
+    };
+    for (const [name, pin] of Object.entries(pins)) {
+      mount('none', join(pin, name));
+      fs.writeFileSync(join(pin, name, 'file'), '');
+    }
+    await guard.release(plain.assignmentId);
+    expect(['own', 'cloud'].map((name) => fs.readdirSync(at(`srv/app/${name}`)))).toEqual([[], ['file']]);
   },
 );

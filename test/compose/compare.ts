@@ -451,9 +451,11 @@ class Comparison {
         );
       if (type === 'volume' && external === true)
         this.#same('external volume', source, undefined, 'external volume');
+      const { relabel, propagation } = spec.mounts?.find((one) => one.target === target) ?? {};
+      const passed: JsonMap = { selinux: relabel && (relabel === 'shared' ? 'z' : 'Z'), propagation };
       for (const [option, value] of Object.entries(options)) {
         if (option !== 'create_host_path')
-          this.#same(`volumes.${option}`, value, undefined, value === true ? option : textOf(value));
+          this.#same(`volumes.${option}`, value, passed[option], value === true ? option : textOf(value));
       }
     }
     for (const one of tmpfs)

@@ -432,3 +432,21 @@ test('members start although planning their apps takes longer than a turn', asyn
   await world.settle();
   expect(world.created).toHaveLength(2);
 });
+
+test('a service with everyNode runs on each node, next to the app of its manifest', async () => {
+  const world = await running({ agent: { everyNode: true }, ...shop });
+  expect(world.created.toSorted()).toEqual(['agent@n1', 'agent@n2', 'agent@n3', ...shopOn('n1')]);
+});
+
+test.each([
+  [['/dev/dri/card0'], 'n3'],
+  [[], 'n1'],
+])('an app prefers a node with its optional device, and runs without one (%j)', async (devices, node) => {
+  const world = new AppWorld();
+  world.connect('n3', {
+    runtimes: ['container'],
+    facts: { arch: 'x64', gpus: [], disks: [], runtimes: [], devices },
+  });
+  await world.deployApp({ tv: { devices: [{ source: '/dev/dri', optional: true }] } });
+  expect(world.created).toEqual([`tv@${node}`]);
+});

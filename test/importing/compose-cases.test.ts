@@ -28,7 +28,7 @@ test.each(names.filter((name) => /^(?!16|25)[012]/.test(name)))(
     const app = imported(name);
     expect(refusalsOf(app)).toEqual([]);
     expect(app.manifest.services.filter(({ spec }) => spec.app !== 'app')).toEqual([]);
-    expect(app.edits).toHaveLength(name.startsWith('18') ? 1 : 0);
+    expect(app.edits).toEqual([]);
   },
 );
 
@@ -142,12 +142,11 @@ test('17: labels of Traefik in a list are a route', () => {
   expect(portsOf(app, 'feeds')).toMatchObject([{ name: 'tcp-8080', target: 8080, publish: undefined }]);
 });
 
-test('18: an NFS volume never becomes an empty directory, and a comment names the share', () => {
+test('18: an NFS volume becomes a share that the engine mounts', () => {
   const app = imported('18-volume-elsewhere');
-  expect(app.service('films').mounts).toEqual([
-    { source: '/mnt/app-library', target: '/films', shared: true },
+  expect(app.service('films').container?.shares).toEqual([
+    { type: 'nfs', device: ':/export/films', options: 'addr=192.0.2.20,ro', target: '/films' },
   ]);
-  expect(app.edits).toEqual([expect.stringContaining('192.0.2.20:/export/films /mnt/app-library')]);
 });
 
 test('19: variables are filled in within .env and env_file', () => {

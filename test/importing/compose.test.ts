@@ -126,11 +126,12 @@ test('a port that two services publish, and a very large range, need an edit', (
   expect([app.service('b').ports, app.edits.length]).toEqual([[], 2]);
 });
 
-test('external volumes and shares need an edit, whose comment has no password', () => {
+test('below level 5, external volumes and shares need an edit, whose comment has no password', () => {
   const share = { driver_opts: { type: 'cifs', o: 'user=me,password=hunter2', device: '//nas/films' } };
   const app = appOf(
     { web: { volumes: ['old:/old', 'films:/films'] } },
     { volumes: { old: { external: true, name: 'legacy' }, films: share } },
+    clusterWith(),
   );
   expect(app.edits).toEqual([expect.stringContaining('legacy'), expect.stringContaining('//nas/films')]);
   expect(app.text).not.toContain('hunter2');

@@ -38,7 +38,6 @@ test('apps and dependencies of jobs need level 3, and together: false does not',
 const fixed = { ports: [{ name: 'http', port: 8080 }] };
 
 test.each<[string, Members]>([
-  ['services[0].everyNode', { a: { everyNode: true } }],
   ['services[0].placement.apart', { a: { placement: { apart: true } } }],
   ['services[0].placement.spreadBy', { a: { placement: { spreadBy: 'zone' } } }],
   ['services[0].placement.plugin', { a: { placement: { plugin: 'cheap' } } }],

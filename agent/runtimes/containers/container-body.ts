@@ -18,6 +18,7 @@ import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
+import { shareVolumesOf } from './share-volumes.ts';
 import { substituted } from './substitution.ts';
 
 export interface ContainerBody {
@@ -44,6 +45,12 @@ export const labelNames = {
   command: 'orion.command',
   /** `removable` if its anonymous volumes are removed with it, otherwise `adopted`. Containers of released agents lack it. */
   volumes: 'orion.volumes',
+} as const;
+
+/** Watchtower and Ouroboros skip a container with these labels. A replacement would run outside the agent's control. */
+const updaterLabels = {
+  'com.centurylinklabs.watchtower.enable': 'false',
+  'com.ouroboros.enable': 'false',
 } as const;
 
 export interface Ulimit {
@@ -94,10 +101,13 @@ export function bodyOf(options: BodyOptions): {
   const filePaths = filePathsOf(workload.namedFiles);
   const mounts = options.mounts.map((mount) => ({
     ...mount,
+    // A private label would lock out the replica, which runs next to a hook or a trial.
+    ...(mount.relabel && options.command !== undefined && { relabel: 'shared' as const }),
     isOwn:
       workload.volumes?.some(({ target }) => target === mount.target) ||
       filePaths.some(({ inContainer }) => inContainer === mount.target),
   }));
+  const { Binds, Mounts } = mountsOf(volumes, [...mounts, ...options.files, ...devices.mounts]);
   const body = {
     Image: image,
     ...(disablesCheck && { Healthcheck: { Test: ['NONE'] } }),
@@ -109,13 +119,14 @@ export function bodyOf(options: BodyOptions): {
     ...(!isHook && { Tty: hasTerminal(workload), OpenStdin: container.stdin }),
     ...(workload.run?.input !== undefined && { OpenStdin: true, AttachStdin: true, StdinOnce: true }),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
-    Labels: { ...(!isHook && container.labels), ...labelsOf(options) },
+    Labels: { ...(!isHook && container.labels), ...updaterLabels, ...labelsOf(options) },
     ...network.config,
     HostConfig: {
       ...network.host,
       ...devices.host,
       ...securityPart(assigned, engine, options.isSecure).host,
-      ...mountsOf(volumes, [...mounts, ...options.files, ...devices.mounts]),
+      Binds,
+      Mounts: [...Mounts, ...shareVolumesOf(workload).map(({ mount }) => mount)],
       Tmpfs: tmpfsOf(workload),
       // If memory runs out, the kernel kills it before a live replica.
       ...(isIsolatedId(assigned.assignmentId) && { OomScoreAdj: 1_000 }),
@@ -179,21 +190,24 @@ export function mountsOf(
   hasSelinux = existsSync('/sys/fs/selinux/enforce'),
 ): { readonly Binds: readonly string[]; readonly Mounts: readonly object[] } {
   const relabelled = mounted.filter(
-    ({ source, target, isOwn }) => hasSelinux && isOwn === true && !`${source}${target}`.includes(':'),
+    ({ source, target, isOwn, relabel }) =>
+      hasSelinux && (isOwn === true || relabel !== undefined) && !`${source}${target}`.includes(':'),
   );
   return {
     Binds: relabelled.map(
-      ({ source, target, readOnly }) => `${source}:${target}:${readOnly ? 'ro' : 'rw'},z`,
+      ({ source, target, readOnly, relabel, propagation }) =>
+        `${source}:${target}:${[readOnly ? 'ro' : 'rw', relabel === 'private' ? 'Z' : 'z', propagation ?? []].flat().join(',')}`,
     ),
     Mounts: [
       ...Object.entries(volumes).map(([path, name]) => ({ Type: 'volume', Source: name, Target: path })),
       ...mounted
         .filter((one) => !relabelled.includes(one))
-        .map(({ source, target, readOnly = false }) => ({
+        .map(({ source, target, readOnly = false, propagation }) => ({
           Type: 'bind',
           Source: source,
           Target: target,
           ReadOnly: readOnly,
+          ...(propagation !== undefined && { BindOptions: { Propagation: propagation } }),
         })),
     ],
   };

@@ -16,7 +16,7 @@ export interface DevicesPart extends BodyPart {
   readonly groups: readonly string[];
 }
 
-/** Throws if a device is missing. `root`: the root directory of the machine. */
+/** Throws if a device is missing that is not optional. `root`: the root directory of the machine. */
 export function devicesPart({ workload, gpus = [] }: Assigned, engine: EngineKind, root = '/'): DevicesPart {
   const existing = (...paths: readonly string[]): readonly Device[] =>
     paths.flatMap((source) => (fs.existsSync(join(root, source)) ? [{ source }] : []));
@@ -25,7 +25,13 @@ export function devicesPart({ workload, gpus = [] }: Assigned, engine: EngineKin
   const shared = gpus.length > nvidia.length ? existing('/dev/dri', '/dev/kfd') : [];
   const ofGpus = [...shared, ...(gpus.includes(jetsonId) ? existing('/dev/nvmap') : [])];
   const groups = ofGpus.flatMap((one) => nodesOf(one, root)).map(({ source }) => fs.statSync(source).gid);
-  const nodes = [...shared, ...(workload.devices ?? [])].flatMap((one) => nodesOf(one, root));
+  const { devices = [] } = workload;
+  const forgone = devices.filter(
+    ({ source, optional }) => optional && findDevices(join(root, source)).length === 0,
+  );
+  const nodes = [...shared, ...devices.filter((one) => !forgone.includes(one))].flatMap((one) =>
+    nodesOf(one, root),
+  );
   const unique = [...new Map(nodes.map((one) => [one.target, one])).values()];
   // Podman cannot parse a colon in the path of a device, and ignores the devices of a privileged container.
   const isMounted = ({ source, target }: Mounted): boolean =>
@@ -37,10 +43,13 @@ export function devicesPart({ workload, gpus = [] }: Assigned, engine: EngineKin
     PathInContainer: isMounted(one) ? one.source : one.target,
     CgroupPermissions: 'rwm',
   }));
-  const { host, warnings } = nvidiaPart(nvidia, engine);
+  const { host, warnings = [] } = nvidiaPart(nvidia, engine);
   return {
     host: { ...host, Devices },
-    warnings,
+    warnings: [
+      ...warnings,
+      ...forgone.map(({ source }) => `it runs without ${source}, which this node lacks`),
+    ],
     mounts: unique.filter(isMounted),
     groups: [...new Set(groups)].filter((gid) => gid !== 0).map(String),
   };

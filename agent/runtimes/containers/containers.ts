@@ -52,6 +52,7 @@ import type { Images } from './images.ts';
 import type { ContainerState } from './live-container.ts';
 import { LogPositionFile } from './log-position.ts';
 import { callWithSecrets } from './secret-call.ts';
+import { shareVolumesOf } from './share-volumes.ts';
 
 /** C4: higher than any Linux pid. */
 const endedPid = 2 ** 22;
@@ -601,6 +602,7 @@ export class Containers {
     });
     const path = await this.#engine.versioned(`/containers/create?name=${this.#nameOf(assigned, place)}`);
     const opening = secrets.writeRequest(assigned);
+    await this.#createShareVolumes(workload, opening);
     shareWithEngine({ ...files, mounted }, this.#engine.socket, this.#options.machine.user);
     const call = {
       kind: 'create',
@@ -615,6 +617,28 @@ export class Containers {
         ? await this.#engine.ask<Made>({ method: 'POST', path, body })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
     return { container: Id, owners, warnings: [...warnings, ...(Warnings ?? [])] };
+  }
+
+  /** V1 of share-volumes.ts. Both engines accept a volume that exists. */
+  async #createShareVolumes(workload: Assigned['workload'], opening: string | undefined): Promise<void> {
+    const [path, { socket }] = ['/volumes/create', this.#engine];
+    for (const { body, password } of shareVolumesOf(workload)) {
+      if (password === undefined) await this.#engine.perform({ method: 'POST', path, body });
+      else if (opening === undefined)
+        throw new Error(`the cluster has not sent the secret "${password}" to this node`);
+      else
+        await text(
+          await callWithSecrets({
+            kind: 'share',
+            socket,
+            opening,
+            path: await this.#engine.versioned(path),
+            body,
+            password,
+            timeoutMs: answerMs,
+          }),
+        );
+    }
   }
 
   async #unpackFiles(
@@ -632,6 +656,7 @@ export class Containers {
       findUser: () => this.ownerOf(assigned),
       others: [
         ...(workload.mounts ?? []),
+        ...(workload.container?.shares ?? []),
         ...files,
         ...Object.keys({ ...facts.Config?.Volumes, ...volumes }).map((target) => ({ target })),
         ...Object.keys(tmpfsOf(workload)).map((target) => ({ target, isTmpfs: true }) as const),

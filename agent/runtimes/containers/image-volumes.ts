@@ -9,7 +9,7 @@
 import * as fs from 'node:fs';
 import { join, posix } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
-import { tmpfsOf } from '../../../src/model/services/container-options.ts';
+import { optionTargetsOf } from '../../../src/model/services/container-options.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { keptVolumesSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -19,6 +19,7 @@ import type { RuntimeOptions } from '../runtime.ts';
 import { labelNames, type VolumeNames } from './container-body.ts';
 import type { ImageFacts } from './image-defaults.ts';
 import type { ContainerState } from './live-container.ts';
+import { isShareVolume } from './share-volumes.ts';
 
 type Options = Pick<RuntimeOptions, 'directory' | 'clusterId' | 'nodeId'>;
 
@@ -91,7 +92,9 @@ export class ImageVolumes {
   adopt(replica: string, { Mounts = [] }: ContainerState): VolumeNames {
     const names = Object.fromEntries(
       Mounts.flatMap(({ Type, Name, Destination }) =>
-        Type === 'volume' && Name !== undefined ? [[normalised(Destination), Name] as const] : [],
+        Type === 'volume' && Name !== undefined && !isShareVolume(Name)
+          ? [[normalised(Destination), Name] as const]
+          : [],
       ),
     );
     this.#record(replica, names);
@@ -134,6 +137,6 @@ function uncovered({ workload }: Assigned, declared: readonly string[]): readonl
   const covered = new Set(
     [...(workload.mounts ?? []), ...(workload.mountedFiles ?? [])].map(({ target }) => normalised(target)),
   );
-  for (const path of Object.keys(tmpfsOf(workload))) covered.add(normalised(path));
+  for (const path of optionTargetsOf(workload)) covered.add(normalised(path));
   return [...new Set(declared.map(normalised))].filter((path) => !covered.has(path));
 }

@@ -8,8 +8,9 @@ import { requestStream, type StreamedResponse } from '../../../src/platform/net/
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
 import { agentLimits } from '../../limits.ts';
 import { makePrivate } from '../../private-directory.ts';
-import { loginOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
+import { lineOf, loginOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
+import { withPassword } from './share-volumes.ts';
 import { substituted } from './substitution.ts';
 
 await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Buffer> {
@@ -48,6 +49,12 @@ function withSecrets(
 ): { readonly headers: Record<string, string>; readonly body?: string } {
   if (call.kind === 'pull')
     return { headers: { 'x-registry-auth': registryAuth(call.credentials, secretOf) } };
+  const headers = { 'content-type': 'application/json' };
+  if (call.kind === 'share')
+    return {
+      headers,
+      body: JSON.stringify(withPassword(call.body, lineOf(secretOf(call.password)).toString())),
+    };
   const Env = [...call.body.Env, ...variables()];
   const values = Object.fromEntries(Env.map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
   const filled = (text: string): string => substituted(text, call.substitute, values);
@@ -64,7 +71,7 @@ function withSecrets(
     Entrypoint: Entrypoint?.map(filled),
     Cmd: Cmd?.map(filled),
   });
-  return { headers: { 'content-type': 'application/json' }, body };
+  return { headers, body };
 }
 
 /** Docker's form: JSON in base64 for URLs, with its padding. */

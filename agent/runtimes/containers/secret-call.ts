@@ -8,6 +8,7 @@ import { streamHelper } from '../../../src/platform/process/call-helper.ts';
 import { readLine } from '../../../src/platform/process/read-line.ts';
 import { bulkTool } from '../../../src/platform/process/run.ts';
 import type { ContainerBody } from './container-body.ts';
+import type { ShareVolume } from './share-volumes.ts';
 
 interface CallBase {
   readonly socket: string;
@@ -30,6 +31,8 @@ export type SecretCall = CallBase &
         /** `container.substitute`. */
         readonly substitute?: readonly string[] | undefined;
       }
+    /** `password`: name of the secret for the share. */
+    | { readonly kind: 'share'; readonly body: ShareVolume['body']; readonly password: string }
     /** `credentials`: name of the secret for the registry. */
     | { readonly kind: 'pull'; readonly credentials: string }
   );

@@ -164,6 +164,7 @@ function previewContainer(
     sysctls: omit('sysctls'),
     securityOptions: omit('securityOptions'),
     // These lead to servers of production.
+    shares: omit('shares'),
     extraHosts: omit('extraHosts'),
     dnsSearch: omit('dnsSearch'),
     // Programs such as Traefik would send it the traffic of production.

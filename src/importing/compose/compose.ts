@@ -19,6 +19,7 @@ import { checkClientAddresses } from './translate/client-addresses.ts';
 import { addContentFiles } from './translate/content-files.ts';
 import { UnsetVariables } from './translate/coolify.ts';
 import { labelsOf, readEnvironment } from './translate/environment.ts';
+import { setEveryNode } from './translate/every-node.ts';
 import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
 import { markKnownFailures } from './translate/known-failures.ts';
@@ -73,6 +74,7 @@ export function convertCompose(
     name: validName(project.name),
     project,
     cluster,
+    adapts: options.adapts === true,
     unset,
     findings,
     members: membersOf(project, findings),
@@ -128,6 +130,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
   const { project, findings } = app;
   const members = [...app.members.values()];
   const steps = oneShotStepsOf(app);
+  for (const member of members) setEveryNode(member, app);
   for (const member of members) {
     setProgram(member, app);
     setOptions(member, app);

@@ -16,6 +16,11 @@ const updateSchema = writtenUpdateSchema
   .optional()
   .describe('Whether newer images are reported or applied. Default: notify.');
 
+const optionalSchema = z
+  .array(z.string().startsWith('/dev/', 'only devices can be optional: write a path below /dev'))
+  .optional()
+  .describe('Devices that are used where the node has them, such as /dev/dri.');
+
 export const projectExtensionSchema = z.strictObject({
   protect: z
     .boolean()
@@ -27,6 +32,7 @@ export const projectExtensionSchema = z.strictObject({
     .optional()
     .describe('Settings of single volumes, each by its name or its path in this file.'),
   local: z.array(z.string()).optional().describe('Paths that stay directories of the node.'),
+  optional: optionalSchema,
   update: updateSchema,
 });
 
@@ -38,6 +44,8 @@ export const serviceExtensionSchema = z.strictObject({
     .optional()
     .describe('Host name of a route with `tls: auto`, or several.'),
   port: z.int().min(1).max(65_535).optional().describe('Port in the container. Default: its only one.'),
+  everyNode: z.boolean().optional().describe('Runs it on each node, outside the private network of its app.'),
+  optional: optionalSchema,
   update: updateSchema,
 });
 

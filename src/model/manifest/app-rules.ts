@@ -24,8 +24,8 @@ export function appIssues(manifest: unknown, members: readonly Member[]): readon
       issues.push({ path: [...path, ...field], message });
     };
     const { name, everyNode, replicas, scale, ports } = fields;
+    if (everyNode === true) continue; // It is outside the app.
     const placement = isRaw(fields['placement']) ? fields['placement'] : {};
-    if (everyNode === true) add(['everyNode'], oneNode);
     if (placement['apart'] === true) add(['placement', 'apart'], oneNode);
     if (placement['spreadBy'] !== undefined) add(['placement', 'spreadBy'], oneNode);
     if (placement['plugin'] !== undefined)

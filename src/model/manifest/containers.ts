@@ -58,7 +58,7 @@ export interface Surroundings {
 
 export function containerIssues(service: Raw, around: Surroundings): readonly RuleIssue[] {
   const options = optionsOf(service);
-  const issues = [...networkIssues(service, around), ...deviceIssues(service), ...tmpfsIssues(service)];
+  const issues = [...networkIssues(service, around), ...deviceIssues(service), ...targetIssues(service)];
   if (around.isTogether && service['runtime'] === 'container') issues.push(...appIssues(service, around));
   for (const option of namespaceOptions) {
     const message = joiningProblem(service, joinedServiceOf(options[option]), around);
@@ -162,21 +162,25 @@ function deviceIssues({ devices, runtime }: Raw): readonly RuleIssue[] {
       return [
         { path: ['devices', at, 'target'], message: 'only a container can see a device at another path' },
       ];
+    if (device['optional'] === true && runtime !== 'container')
+      return [{ path: ['devices', at, 'optional'], message: 'only a container has optional devices' }];
     if (targets.has(target)) return [{ path: ['devices', at], message: 'another device has this path' }];
     targets.add(target);
     return [];
   });
 }
 
-function tmpfsIssues(service: Raw): readonly RuleIssue[] {
+function targetIssues(service: Raw): readonly RuleIssue[] {
   const targets = new Set(itemsOf(service['mounts']).map((mount) => isRaw(mount) && mount['target']));
-  return itemsOf(optionsOf(service)['tmpfs']).flatMap((entry, at): RuleIssue[] => {
-    const [path] = String(entry).split(':');
-    if (targets.has(path))
-      return [{ path: ['container', 'tmpfs', at], message: 'another mount has this path' }];
-    targets.add(path);
-    return [];
-  });
+  return ['tmpfs', 'shares'].flatMap((option) =>
+    itemsOf(optionsOf(service)[option]).flatMap((entry, at): RuleIssue[] => {
+      const path = isRaw(entry) ? entry['target'] : String(entry).split(':')[0];
+      if (targets.has(path))
+        return [{ path: ['container', option, at], message: 'another mount has this path' }];
+      targets.add(path);
+      return [];
+    }),
+  );
 }
 
 /** Without options that say the same as their absence, so that `privileged: false` needs neither a role nor a level. */
@@ -187,5 +191,8 @@ export const storedContainer = (options: ContainerOptions): ContainerOptions =>
     ),
   );
 
-export const storedDevice = ({ source, target = source }: Device): Device =>
-  target === source ? { source } : { source, target };
+export const storedDevice = ({ source, target = source, optional }: Device): Device => ({
+  source,
+  ...(target !== source && { target }),
+  ...(optional && { optional }),
+});

@@ -104,7 +104,9 @@ export function readManifests(
     const { routes = [], jobs = [], imageVolumes } = spec;
     const sections = sectionsIn(spec);
     const inApp = <T extends ManifestService | ManifestJob>(member: T): T =>
-      spec.together === true ? { ...member, spec: { ...member.spec, app: metadata.name } } : member;
+      spec.together === true && !('everyNode' in member.spec)
+        ? { ...member, spec: { ...member.spec, app: metadata.name } }
+        : member;
     const withSettings = (service: ManifestService): ManifestService =>
       imageVolumes !== undefined && service.spec.runtime === 'container'
         ? { ...service, spec: { ...service.spec, imageVolumes } }

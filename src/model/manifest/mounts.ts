@@ -53,6 +53,8 @@ export const manifestMountSchema = z.strictObject({
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
   remote: describedAs(mountSchema.shape.remote, z.boolean().optional()),
+  relabel: mountSchema.shape.relabel,
+  propagation: mountSchema.shape.propagation,
   subPath: describedAs(volumeMountSchema.shape.subPath, subPathSchema.optional()),
 });
 
@@ -63,7 +65,18 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
   const mounts: Mount[] = [];
   const volumes: VolumeMount[] = [];
   const mountedFiles: Stored['mountedFiles'] = [];
-  for (const { source, volume, files, target, readOnly, shared, remote, subPath } of written) {
+  for (const {
+    source,
+    volume,
+    files,
+    target,
+    readOnly,
+    shared,
+    remote,
+    relabel,
+    propagation,
+    subPath,
+  } of written) {
     const access = readOnly === true && { readOnly };
     if (typeof files === 'object') {
       mountedFiles.push({ files, target: normalPath(present(target, 'a mount of files has a target')) });
@@ -74,6 +87,8 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
         ...access,
         ...(shared === true && { shared }),
         ...(remote === true && { remote }),
+        ...(relabel !== undefined && { relabel }),
+        ...(propagation !== undefined && { propagation }),
       });
     } else {
       volumes.push({
@@ -123,6 +138,10 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
       issues.push({ path: ['exclude'], message: 'it needs a local path in files' });
     if (mount['remote'] === true && (mount['shared'] !== true || mount['source'] === undefined))
       issues.push({ path: ['remote'], message: 'it needs a source, and shared: true' });
+    for (const option of ['relabel', 'propagation'].filter((one) => mount[one] !== undefined)) {
+      if (isVolume(mount) || service['runtime'] !== 'container')
+        issues.push({ path: [option], message: 'it needs a source, and runtime: container' });
+    }
     const place = mount[field];
     if (typeof place === 'string') {
       const earlier = places.get(normalPath(place));

@@ -96,8 +96,9 @@ export const programsOf = (value: unknown): readonly Program[] =>
 
 export const routesOf = (value: unknown): readonly unknown[] => listOf(value, 'routes');
 
-const surroundingsOf = (value: unknown): Surroundings => ({
-  isTogether: isRaw(value) && isRaw(value['spec']) && value['spec']['together'] === true,
+const surroundingsOf = (value: unknown, { everyNode }: Raw): Surroundings => ({
+  isTogether:
+    everyNode !== true && isRaw(value) && isRaw(value['spec']) && value['spec']['together'] === true,
   services: listOf(value, 'services').filter(isRaw),
 });
 
@@ -107,7 +108,7 @@ function programIssues({ path, fields: service }: Program, document: SourceDocum
     issues.push(issueAt(document, [...path, ...field], message));
   };
   const { env, files, ports, runtime } = service;
-  const around = surroundingsOf(document.value);
+  const around = surroundingsOf(document.value, service);
   const portList: readonly unknown[] = Array.isArray(ports) ? ports : [];
   issues.push(...duplicateIssues(portList, [...path, 'ports'], document));
   const fixed = new Set<unknown>();

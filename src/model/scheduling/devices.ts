@@ -6,6 +6,7 @@
 
 import { modelLimits } from '../limits.ts';
 import type { Node, ServiceSpec } from '../objects.ts';
+import type { Device } from '../services/container-schema.ts';
 
 const unlisted =
   /^\/dev\/((tty|vcs[au]?|loop|ram|nbd)\d[^/]*|std(in|out|err)|(pts|fd|char|block|cpu|bus|disk\/by-(diskseq|loop-\w+))(\/.*)?)$/;
@@ -15,14 +16,23 @@ export const isUnlistedDevice = (path: string): boolean => unlisted.test(path);
 type Asking = Pick<ServiceSpec, 'devices'>;
 
 /** `devices`: the list of a node. A directory counts if it has a device. */
-export function missingDevices(
-  { devices: asked = [] }: Asking,
-  devices: readonly string[] = [],
-): readonly string[] {
+function absentDevices({ devices: asked = [] }: Asking, devices: readonly string[] = []): readonly Device[] {
   const has = (path: string): boolean => devices.some((one) => one === path || one.startsWith(`${path}/`));
   if (devices.length === modelLimits.devicesMax) return [];
-  return asked.map(({ source }) => source).filter((path) => !isUnlistedDevice(path) && !has(path));
+  return asked.filter(({ source }) => !isUnlistedDevice(source) && !has(source));
 }
+
+/** Those without which it cannot run. */
+export const missingDevices = (spec: Asking, devices?: readonly string[]): readonly string[] =>
+  absentDevices(spec, devices).flatMap(({ source, optional }) => (optional === true ? [] : source));
+
+/** How many optional devices `programs` would lack on `node`. Of two nodes that are as good otherwise, the one with fewer is chosen. */
+export const countForgone = (
+  programs: readonly { readonly spec: Asking }[],
+  node: Node | undefined,
+): number =>
+  programs.flatMap(({ spec }) => absentDevices(spec, node?.status.devices)).filter(({ optional }) => optional)
+    .length;
 
 /** Whether it matters to one of `programs` that a node now has `devices`. */
 export const devicesMatter = (
@@ -31,5 +41,6 @@ export const devicesMatter = (
   devices: readonly string[],
 ): boolean =>
   programs.some(
-    ({ spec }) => missingDevices(spec, status.devices).join() !== missingDevices(spec, devices).join(),
+    ({ spec }) =>
+      JSON.stringify(absentDevices(spec, status.devices)) !== JSON.stringify(absentDevices(spec, devices)),
   );

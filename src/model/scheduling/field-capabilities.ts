@@ -6,7 +6,7 @@
 import { type Capability, listsCapability } from '../capabilities.ts';
 import { proxyProtocolPorts } from '../network/published-ports.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
-import { appOptionsOf } from '../services/container-options.ts';
+import { appOptionsOf, hasMountOptions } from '../services/container-options.ts';
 import { isComponent, isFirstRuntime } from '../services/runtime-names.ts';
 
 /** The capability for each field that agents of the first release do not know. */
@@ -64,6 +64,9 @@ type Field =
   | 'wasi:http'
   | 'ports.proxyProtocol'
   | 'mounts.remote'
+  | 'mount options'
+  | 'devices.optional'
+  | 'container.shares'
   | 'container.substitute'
   | 'container.executable'
   | 'container.retry'
@@ -85,6 +88,9 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   'wasi:http': 'level3',
   'ports.proxyProtocol': 'level3',
   'mounts.remote': 'level4',
+  'mount options': 'level5',
+  'devices.optional': 'level5',
+  'container.shares': 'level5',
   'container.substitute': 'level4',
   'container.executable': 'level4',
   'container.retry': 'level4',
@@ -99,6 +105,9 @@ export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] 
   ...(isComponent(workload) ? (['wasi:http'] as const) : []),
   ...(proxyProtocolPorts(workload) === undefined ? [] : (['ports.proxyProtocol'] as const)),
   ...(workload.mounts?.some(({ remote }) => remote) === true ? (['mounts.remote'] as const) : []),
+  ...(workload.mounts?.some(hasMountOptions) === true ? (['mount options'] as const) : []),
+  ...(workload.devices?.some(({ optional }) => optional) === true ? (['devices.optional'] as const) : []),
+  ...(workload.container?.shares === undefined ? [] : (['container.shares'] as const)),
   ...(workload.container?.substitute === undefined ? [] : (['container.substitute'] as const)),
   ...(workload.container?.executable === undefined ? [] : (['container.executable'] as const)),
   ...(workload.container?.retry === undefined ? [] : (['container.retry'] as const)),

@@ -79,6 +79,8 @@ export const optionRoles: Readonly<Record<keyof ContainerOptions, 'developer' | 
   pid: 'admin',
   // `host` would show the node's /dev/shm to root in the container.
   ipc: 'admin',
+  // The kernel mounts it, with any options.
+  shares: 'admin',
   ulimits: 'ulimits',
   // A container without `target` ports is on the node's network anyway.
   network: 'developer',

@@ -11,6 +11,7 @@ import { acmeSetting } from '../network/acme-options.ts';
 import { dnsSetting } from '../network/dns-zones.ts';
 import type { Job, Service, ServiceSpec, Setting, Workload } from '../objects.ts';
 import type { Reason } from '../refusals/reason.ts';
+import { hasMountOptions } from '../services/container-options.ts';
 import type { ContainerOptions, Mount, MountRules } from '../services/container-schema.ts';
 import { developerUlimits, fieldRoles, optionRoles } from './field-roles.ts';
 
@@ -60,7 +61,9 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
     const outside = containerMounts(program).find(
       (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
     );
-    return outside && ['mounts', outside.source];
+    if (outside !== undefined) return ['mounts', outside.source];
+    const special = containerMounts(program).find(hasMountOptions);
+    return special && ['mounts-with-options', special.source];
   },
   // It reaches every port of containers that orion does not run, and can answer under their names.
   networks: ({ networks = [] }, { level }) => {

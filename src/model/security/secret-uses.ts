@@ -110,6 +110,9 @@ export function programUses(spec: SecretFields): readonly SecretUse[] {
   return [
     ...files.map(({ secret }, at) => use('program', pathOf(at), secret)),
     field('program', 'container.credentials')(container?.credentials),
+    ...(container?.shares ?? []).map(({ password }, at) =>
+      field('program', `container.shares[${at}].password`)(password),
+    ),
     field('model', 'model.secret')(model?.secret),
     ...Object.values(dockerfile?.secrets ?? {}).map((secret) => use('program', 'dockerfile.secrets', secret)),
     ...Object.entries(env).flatMap(([name, value]) =>

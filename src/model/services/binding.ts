@@ -9,7 +9,7 @@
 
 import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
 import { placeProblem } from '../volumes/places.ts';
-import { tmpfsOf } from './container-options.ts';
+import { optionTargetsOf } from './container-options.ts';
 import type { Mount } from './container-schema.ts';
 import type { Binding, ReplicaData } from './data-schema.ts';
 import { isHeld, isReady } from './replica.ts';
@@ -51,7 +51,7 @@ export function keptVolumesOf(
   const targets = new Set(
     [...mounts, ...volumes, ...mountedFiles].map(({ target = '' }) => normalPath(target)),
   );
-  for (const path of Object.keys(tmpfsOf({ container }))) targets.add(normalPath(path));
+  for (const path of optionTargetsOf({ container })) targets.add(normalPath(path));
   return imageVolumes.filter((path) => !targets.has(normalPath(path)));
 }
 

@@ -39,5 +39,17 @@ export const tmpfsOf = ({ container }: Program): Readonly<Record<string, string>
     }),
   );
 
+/** Whether `mount` changes the SELinux labels or the mounts of its node, or sees those. */
+export const hasMountOptions = (mount: {
+  readonly relabel?: string | undefined;
+  readonly propagation?: string | undefined;
+}): boolean => (mount.relabel ?? mount.propagation) !== undefined;
+
+/** The paths at which its options mount something. */
+export const optionTargetsOf = (program: Program): readonly string[] => [
+  ...Object.keys(tmpfsOf(program)),
+  ...(program.container?.shares ?? []).map(({ target }) => target),
+];
+
 /** Names that a shell can set. Only containers may have other variables. */
 export const shellVariablePattern = /^[A-Za-z_]\w*$/;

@@ -2,6 +2,10 @@
 
 import { z } from 'zod';
 
+export const propagations = ['private', 'shared', 'rshared', 'slave', 'rslave'] as const;
+
+export const shareTypes = ['nfs', 'nfs4', 'cifs', 'smb3'] as const;
+
 export const mountSchema = z.strictObject({
   source: z.string().describe('Absolute path on the node.'),
   target: z.string().describe('Absolute path at which the program sees it.'),
@@ -16,6 +20,11 @@ export const mountSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('With `shared`: only nodes on which the source is on a network file system will do.'),
+  relabel: z
+    .enum(['shared', 'private'])
+    .optional()
+    .describe('The engine gives the source an SELinux label for all containers (:z), or for this one (:Z).'),
+  propagation: z.enum(propagations).optional().describe('How mounts below it propagate. Absent: rprivate.'),
 });
 
 /** Entries in one list or map of options. */
@@ -93,6 +102,23 @@ const deviceSchema = z.strictObject({
   target: matching(devicePath, 'an absolute path, without .. and without commas')
     .optional()
     .describe('Path at which a container sees it. Absent: the same.'),
+  optional: z.literal(true).optional().describe('A container runs without it on a node that lacks it.'),
+});
+
+const shareSchema = z.strictObject({
+  type: z.enum(shareTypes).describe('Its file system.'),
+  device: matching(/^\P{C}+$/u, 'a share, such as :/export or //nas/films').describe(
+    'The share, as for the `local` driver of the engine.',
+  ),
+  options: matching(/^\P{C}+$/u, 'mount options, such as addr=192.168.1.5,ro')
+    .optional()
+    .describe('Mount options, with commas between them.'),
+  password: z.string().optional().describe('Name of the secret for the option `password`.'),
+  target: matching(devicePath, 'an absolute path, without .. and without commas').describe(
+    'Path at which the program sees it.',
+  ),
+  readOnly: z.literal(true).optional().describe('Mounts it read-only. Absent: writable.'),
+  noCopy: z.literal(true).optional().describe('An empty share does not get the files of the image.'),
 });
 
 export const devicesSchema = listOf(deviceSchema).describe(
@@ -176,6 +202,8 @@ export const containerSchema = z.strictObject({
     .describe(
       'false: with `restart: on-failure`, it stays ended after it has exited with a status from 1 to 127.',
     ),
+  // This needs the capability `level5`.
+  shares: listOf(shareSchema).describe('NFS and CIFS shares that the engine mounts.'),
 });
 
 export const mountRulesSchema = z.strictObject({
@@ -192,4 +220,5 @@ export const mountRulesSchema = z.strictObject({
 export type MountRules = z.infer<typeof mountRulesSchema>;
 export type Mount = z.infer<typeof mountSchema>;
 export type ContainerOptions = z.infer<typeof containerSchema>;
+export type Share = z.infer<typeof shareSchema>;
 export type Device = z.infer<typeof deviceSchema>;

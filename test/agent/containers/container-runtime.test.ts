@@ -99,6 +99,50 @@ describe.skipIf(obstacle !== undefined)(
       expect(await outputOf(new RuntimeRig(make, container({ args })))).toBe('other\n');
     });
 
+    test('Watchtower skips a container, even one that asks for updates', async () => {
+      const label = 'com.centurylinklabs.watchtower.enable';
+      const rig = new RuntimeRig(make, shell(forever, { container: { labels: { [label]: 'true' } } }));
+      handleOf((await rig.start(rig.runtime(), {})).started);
+      const listed = (value: string): unknown =>
+        engine?.podman('ps', '--quiet', `--filter=label=${label}=${value}`);
+      expect([listed('true'), listed('false')]).toEqual(['', expect.stringMatching(/\w/)]);
+    });
+
+    test('a mount with propagation shows what the node mounts later', async () => {
+      const [source, inner] = [temporaryDirectory(), 'disk'];
+      execFileSync('mount', ['-t', 'tmpfs', '--make-shared', 'none', source]);
+      onTestFinished(() => void execFileSync('umount', ['--recursive', '--lazy', source]));
+      const waits = `echo started; until cat /data/${inner}/file 2>/dev/null; do sleep 0.05; done`;
+      const rig = new RuntimeRig(
+        make,
+        shell(waits, { mounts: [{ source, target: '/data', propagation: 'rslave' }] }),
+      );
+      handleOf((await rig.start(rig.runtime(), {})).started);
+      await rig.hasWritten('started\n');
+      execFileSync('mount', ['-t', 'tmpfs', '--mkdir', 'none', join(source, inner)]);
+      writeFileSync(join(source, inner, 'file'), 'mounted\n');
+      await rig.hasWritten('started\nmounted\n');
+    });
+
+    test('the engine mounts a share, at each start', async () => {
+      // A file system that needs no server.
+      const shares = [{ type: 'tmpfs' as 'nfs', device: 'tmpfs', options: 'mode=713', target: '/films' }];
+      const workload = shell('busybox grep /films /proc/mounts', { container: { shares } });
+      for (const _ of [1, 2]) expect(await outputOf(new RuntimeRig(make, workload))).toContain('mode=713');
+    });
+
+    test('a share gets its password, and a container does not start without its share', async () => {
+      const shares = [
+        { type: 'cifs' as const, device: 'no-share', options: 'user=me', password: 'nas', target: '/films' },
+      ];
+      const usedSecrets = { versions: versionsOf('nas'), env: {}, files: [], bytes: 9 };
+      const rig = new RuntimeRig(make, shell('echo ran', { container: { shares }, usedSecrets }));
+      giveSecrets(rig, { nas: 'hunter,2\n' });
+      const { started } = await rig.start(rig.runtime(), {});
+      expect(JSON.stringify(started)).toMatch(/mounting volume/);
+      expect(engine?.podman('volume', 'ls', '--format={{.Options}}')).toContain('user=me,password=hunter,,2');
+    });
+
     test('a model server gets its port in its command, arguments and variables', async () => {
       const fields = { ports: [{ name: 'http' }], args: ['${port}'], env: { AT: ':${port}' } };
       const rig = new RuntimeRig(make, shell('echo ${port} $1 $AT', { ...fields, servesModel: true }));

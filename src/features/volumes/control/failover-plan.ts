@@ -2,6 +2,7 @@
 // The route, the automatic failover, the status and all hints use this one plan. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
+import { countForgone } from '../../../model/scheduling/devices.ts';
 import { countPrefetched } from '../../../model/services/prefetched.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
@@ -89,6 +90,7 @@ function optionsOf(
   facts: VolumeFacts,
 ): readonly Option[] {
   if (isInPlace) return [{ to: group.node, rank: 0, isHome: true }];
+  const forgone = ({ to }: Option): number => countForgone(group.users, facts.view.nodes.get(to));
   const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, context, facts) });
   const images = ({ to }: Option): number => countPrefetched(group.users, to);
   if (copied.length === 0) {
@@ -100,7 +102,10 @@ function optionsOf(
     };
     return usableNodes(facts)
       .map((node) => unlessCordoned(optionOn(node)))
-      .sort((a, b) => byFitness(a, b) || isOwner(a) - isOwner(b) || images(b) - images(a));
+      .sort(
+        (a, b) =>
+          byFitness(a, b) || isOwner(a) - isOwner(b) || forgone(a) - forgone(b) || images(b) - images(a),
+      );
   }
   const usable = usableNodes(facts);
   const candidates = candidatesOf({ ...group, volumes: copied }, facts).filter(({ to }) =>
@@ -121,6 +126,7 @@ function optionsOf(
         isAhead(b) - isAhead(a) ||
         newerFirst(a.candidate, b.candidate) ||
         Number(b.isHome) - Number(a.isHome) ||
+        forgone(a) - forgone(b) ||
         images(b) - images(a),
     );
 }

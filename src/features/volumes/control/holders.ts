@@ -9,6 +9,7 @@
 // H6. A holder whose copy a user moves leaves as in H2. It stays if its successor turns out to be unfit.
 
 import type { Node } from '../../../model/objects.ts';
+import { countForgone } from '../../../model/scheduling/devices.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { obstacleToSync } from '../../../model/volumes/mirrors.ts';
@@ -204,6 +205,7 @@ export class HolderPass {
           canRun(group, name, view),
           node.status.arch === owner.status.arch,
           !this.#isTooSmall(group, name),
+          countForgone(group.users, node) === 0,
           !isCrowded(node, load),
           hasCurrentCopy(group, name, states),
           reusesFiles(group.volumes, name, this.#facts),

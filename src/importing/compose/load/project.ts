@@ -28,6 +28,8 @@ export interface LoadOptions {
   readonly isExact?: boolean | undefined;
   /** The files of the given directory, instead of those that Compose would choose. */
   readonly files?: readonly string[] | undefined;
+  /** New services get the settings of `x-orion` that suit a cluster, unless the file has them. Later starts keep these. */
+  readonly adapts?: boolean | undefined;
 }
 
 export interface Project {

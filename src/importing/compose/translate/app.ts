@@ -97,6 +97,8 @@ export interface App {
   readonly name: string;
   readonly project: Project;
   readonly cluster: Cluster | undefined;
+  /** See `LoadOptions.adapts`. */
+  readonly adapts: boolean;
   readonly unset: Unset;
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;
@@ -124,6 +126,10 @@ export function definitionOf({ model }: Project, section: string, reference: Fie
 
 /** Such as `web` for `ghcr.io/me/web:3`. Empty if it names no image. */
 export const imageNameOf = ({ service }: Member): string => shortNameOf(service.get('image')?.text() ?? '');
+
+/** Whether its services may have shares, SELinux labels and mount propagation. Otherwise the result is that of release 0.4.0. */
+export const mayUseMountOptions = ({ cluster, storage }: App): boolean =>
+  storage.hasLevel5 && cluster?.stacks?.isAdmin !== false;
 
 /** Adds to an option of the container that is a list. */
 export function addToOption({ container }: Member, option: string, values: readonly string[]): void {

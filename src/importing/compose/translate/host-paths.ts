@@ -7,6 +7,7 @@ import { utf8Bytes } from '../../../lib/utf8.ts';
 import { nodeLabel } from '../../../model/data-facts.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
+import type { Mount as NodeMount } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import {
   localPathLabel,
@@ -18,7 +19,7 @@ import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 
-export interface Mount {
+export interface Mount extends Pick<NodeMount, 'relabel' | 'propagation'> {
   readonly source?: string;
   readonly volume?: string;
   readonly files?: string;
@@ -48,6 +49,8 @@ export interface Bind {
   readonly place: Place;
   /** It must not be stored without encryption. */
   readonly isSecret: boolean;
+  /** They apply while it stays a path of the node. */
+  readonly options?: Pick<Mount, 'relabel' | 'propagation'>;
 }
 
 const engineSocket = /\/(?:docker|podman)\.sock$/;
@@ -64,11 +67,14 @@ export function bindOf(member: Member, { storage }: App, field: Field, place: Pl
 
 /** The mount that `bind` becomes, followed by those that it implies. `written`: the paths to which services of the app write. */
 export function mountsOfBind(bind: Bind, written: readonly string[], app: App): readonly (Mount | File)[] {
-  if (isSystemPath(bind.hostPath)) return [systemMount(bind, app)];
+  if (isSystemPath(bind.hostPath)) return [{ ...systemMount(bind, app), ...bind.options }];
   const below = written.filter((path) => path !== bind.hostPath && isWithin(path, [bind.hostPath]));
   const inner = [...below, ...sharedBelow(bind, written, app)];
   const own = volumeMount(bind, app) ?? sentMount(bind, { written, inner }, app) ?? nodeMount(bind, app);
-  return [own, ...('target' in own ? innerMounts(bind, own, inner, app) : [])];
+  return [
+    'source' in own ? { ...own, ...bind.options } : own,
+    ...('target' in own ? innerMounts(bind, own, inner, app) : []),
+  ];
 }
 
 /** S3 of storage.ts. The originals below `bind` whose volumes it shows, besides those of `written`. It reports the others. */

@@ -19,7 +19,11 @@ const known: readonly (readonly [keys: RegExp, urgency: Urgency, hint?: string])
   [/^healthcheck\b/, 'check', 'The health check of its image applies as it is.'],
   [/^deploy\.placement\b/, 'check', 'Label the nodes, and write placement.'],
   [/^platform$/, 'check', "It runs the image for its node's architecture."],
-  [/^volumes\.(?:options|bind|volume)\b/, 'check', 'Mounts have no SELinux labels, propagation or nocopy.'],
+  [
+    /^volumes\.(?:options|bind|volume)\b/,
+    'check',
+    'SELinux labels and propagation apply only to paths that an admin adds to a service.',
+  ],
   [
     /^(?:cpu\w*|mem\w*|oom_\w*|pids_limit|blkio_config|storage_opt|cgroup\w*|uts|isolation|pull_refresh_after)\b/,
     'check',

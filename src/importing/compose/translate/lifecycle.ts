@@ -4,6 +4,7 @@ import { composeDefaultsLabel } from '../../../model/services/compose-defaults.t
 import { sharesPorts } from '../../../model/services/container-options.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
+import { isOnEveryNode } from './every-node.ts';
 
 const completion = 'service_completed_successfully';
 
@@ -70,7 +71,8 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   const replicas = counts.find((count) => count !== undefined);
   if (replicas !== 1) draft.set('replicas', replicas);
   const mode = service.get('deploy')?.get('mode')?.text() ?? 'replicated';
-  if (mode !== 'replicated') draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
+  if (mode !== 'replicated' && !isOnEveryNode(member))
+    draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
   // Below level 4, the result must be that of release 0.3.0.
   if (app.storage.hasLevel4) {
     setUpdateOrder(member, replicas ?? 1);
@@ -148,10 +150,11 @@ function setRestart({ service, draft, container }: Member, { project, storage }:
 }
 
 function setDependencies(
-  { service, draft }: Member,
+  member: Member,
   { project, members, storage }: App,
   steps: ReadonlySet<string>,
 ): void {
+  const { service, draft } = member;
   const dependencies = dependenciesOf(service);
   const names = dependencies.flatMap(({ title, condition, isRequired, field }) => {
     const other = members.get(title);
@@ -178,9 +181,13 @@ function setDependencies(
     return [other.draft.name];
   });
   if (names.length > 0) draft.set('dependsOn', names);
-  const restarting = dependencies.flatMap(
-    ({ title, restarts }) => (restarts && members.get(title)?.draft.name) || [],
-  );
+  const restarting = dependencies.flatMap(({ title, restarts }) => {
+    const other = restarts ? members.get(title) : undefined;
+    if (other === undefined) return [];
+    if (![member, other].some(isOnEveryNode)) return other.draft.name;
+    draft.note(`It is not restarted with ${title}, since one of the two runs on every node.`, 'dependsOn');
+    return [];
+  });
   if (restarting.length === 0) return;
   if (storage.hasLevel4) draft.set('restartWith', restarting);
   else draft.note('It is not restarted with its dependencies until the cluster is upgraded.', 'dependsOn');

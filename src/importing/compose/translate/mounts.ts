@@ -3,12 +3,15 @@
 import { normalize } from '../../../lib/posix-path.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { normalPath } from '../../../model/services/binding.ts';
+import type { Device, Share } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { byTarget } from '../../../model/volumes/conversion.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
+import { withBindOptions } from './bind-options.ts';
 import { commitMounts } from './commit-mounts.ts';
+import { isOnEveryNode } from './every-node.ts';
 import { filesOf } from './files.ts';
 import {
   type Bind,
@@ -21,6 +24,7 @@ import {
 } from './host-paths.ts';
 import { namedMount } from './named-volumes.ts';
 import { hostPathsOf, reportNodeData } from './node-data.ts';
+import { isOptional } from './optional-devices.ts';
 import { parseBytes } from './units.ts';
 
 type Item = Mount | File | Bind;
@@ -33,7 +37,8 @@ export function setMounts(app: App): void {
     if (place.readOnly !== true && !isSystemPath(hostPath)) storage.written.add(hostPath);
   const written = [...storage.written];
   project.model.spend(costOfSearch(binds.length * binds.length));
-  const all = [...items].flatMap(([{ draft }, own]) => {
+  const all = [...items].flatMap(([member, own]) => {
+    const { draft } = member;
     const lists = own.map((one) => ('hostPath' in one ? mountsOfBind(one, written, app) : [one]));
     const files = lists.flat().filter((one) => 'path' in one);
     const mounts = withoutCovered(lists, draft);
@@ -42,7 +47,7 @@ export function setMounts(app: App): void {
     );
     if (mounts.length > 0) draft.set('mounts', isConverted ? inConvertedOrder(mounts) : mounts);
     if (files.length > 0) draft.set('files', files);
-    return mounts;
+    return mounts.map((one) => ({ ...one, everyNode: isOnEveryNode(member) }));
   });
   storage.paths = hostPathsOf(all, app);
   reportNodeData(app);
@@ -75,6 +80,7 @@ function itemsOf(member: Member, app: App): readonly Item[] {
   const { service, draft, container } = member;
   const tmpfs = [...(service.get('tmpfs')?.texts() ?? [])];
   const all: Item[] = [];
+  const shares: Share[] = [];
   const anonymous = new Map<string, string>();
   for (const [target, { item, owner, isReadOnly }] of volumesOf(member, app)) {
     const type = item.get('type')?.text() ?? 'volume';
@@ -82,8 +88,15 @@ function itemsOf(member: Member, app: App): readonly Item[] {
     const readOnly = item.get('read_only')?.flag() === true || isReadOnly;
     const place = { target, ...(readOnly && { readOnly }) };
     if (type === 'tmpfs') tmpfs.push(tmpfsOf(item, target, readOnly));
-    else if (type === 'bind' && source !== undefined) all.push(...bindMounts(member, app, source, place));
-    else if (type !== 'volume') {
+    else if (type === 'bind' && source !== undefined) {
+      if (addOptionalDevice(member, app, source.text(), target)) item.accept();
+      else
+        all.push(
+          ...bindMounts(member, app, source, place).map((one) =>
+            'hostPath' in one ? withBindOptions(one, item, app) : one,
+          ),
+        );
+    } else if (type !== 'volume') {
       item.accept();
       draft.todo(`Left out: the mount of type ${type} at ${target}.`);
     } else if (source === undefined || source.text() === '') {
@@ -93,22 +106,40 @@ function itemsOf(member: Member, app: App): readonly Item[] {
       anonymous.set(normalPath(target), volume);
     } else {
       const subPath = item.get('volume')?.get('subpath')?.text();
-      const named = namedMount(member, app, source, { ...place, subPath });
-      all.push(...('path' in named ? bindMounts(member, app, named.path, named.place) : [named]));
+      const noCopy = (): boolean => item.get('volume')?.get('nocopy')?.flag() === true;
+      const named = namedMount(member, app, source, { ...place, subPath, noCopy });
+      if ('device' in named) shares.push(named);
+      else all.push(...('path' in named ? bindMounts(member, app, named.path, named.place) : [named]));
     }
   }
-  container['tmpfs'] = tmpfs;
+  Object.assign(container, { tmpfs, shares });
   const items = [...all, ...filesOf(member, app)];
-  const targets = [...items.map(targetOf), ...tmpfs.map((one) => one.replace(/:.*/, ''))];
+  const targets = [
+    ...items.map(targetOf),
+    ...shares.map(({ target }) => target),
+    ...tmpfs.map((one) => one.replace(/:.*/, '')),
+  ];
   app.storage.composeServices.push({
     title: member.title,
     name: draft.name,
     images: imagesOf(member, app),
     targets: targets.map((one) => normalPath(one)),
     anonymous,
-    hasOneReplica: Number(draft.get('replicas') ?? 1) <= 1,
+    hasOneReplica: !isOnEveryNode(member) && Number(draft.get('replicas') ?? 1) <= 1,
   });
   return items;
+}
+
+/** A mount needs its source, so one of an optional device becomes a device. False for any other. */
+function addOptionalDevice(member: Member, app: App, source: string, target: string): boolean {
+  if (!source.startsWith('/dev/') || !isOptional(member, app, source)) return false;
+  const others = (member.draft.get('devices') ?? []) as readonly (string | Device)[];
+  if (!others.some((one) => (typeof one === 'string' ? one : one.target) === normalPath(target)))
+    member.draft.set('devices', [
+      ...others,
+      { source: normalPath(source), target: normalPath(target), optional: true },
+    ]);
+  return true;
 }
 
 const targetOf = (item: Item): string =>

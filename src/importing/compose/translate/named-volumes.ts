@@ -2,21 +2,20 @@
 
 import { join } from '../../../lib/posix-path.ts';
 import { nameFrom } from '../../../model/names.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
+import type { Share } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
-import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import { type App, definitionOf, externalNameOf, mayUseMountOptions, type Member } from './app.ts';
 import type { Mount, Place } from './host-paths.ts';
 import { validName } from './names.ts';
 import { protectCommandOf } from './node-data.ts';
+import { shareOf, type SharePlace } from './shares.ts';
 
-/** A mount, or the field of a path and the place at which it is bound. */
-type Named = Mount | { readonly path: Field; readonly place: Place };
+/** A mount, a share, or the field of a path and the place at which it is bound. */
+type Named = Mount | Share | { readonly path: Field; readonly place: Place };
 
-export function namedMount(
-  member: Member,
-  app: App,
-  source: Field,
-  { subPath, ...place }: Place & { readonly subPath: string | undefined },
-): Named {
+export function namedMount(member: Member, app: App, source: Field, written: SharePlace): Named {
+  const { subPath, noCopy: _noCopy, ...place } = written;
   const { project, findings, volumeNames, storage } = app;
   const key = source.text();
   const definition = definitionOf(project, 'volumes', source);
@@ -40,6 +39,13 @@ export function namedMount(
   if (driver !== 'local' || options.size > 0) {
     // A shared source is never created, so the service cannot start on an empty directory.
     const path = `/mnt/${volumeNames.of(key)}`;
+    // S1 of storage.ts.
+    const isMounted = storage.services.some(({ mounts }) =>
+      mounts.some((one) => isWithin(one.source, [path])),
+    );
+    const mayShare = driver === 'local' && device !== undefined && !isMounted && mayUseMountOptions(app);
+    const share = mayShare ? shareOf(member, app, { key, type, device, options: flags }, written) : undefined;
+    if (share !== undefined) return share;
     const shownFlags = flags.replaceAll(/(pass\w*=)[^,]*/g, '$1...');
     const remote =
       device?.startsWith(':') === true ? `${/addr=([^,]*)/.exec(flags)?.[1] ?? ''}${device}` : device;

@@ -3,6 +3,7 @@
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
+import { isOnEveryNode } from './every-node.ts';
 import { containerNameOf } from './members.ts';
 import { canShareNetworks, isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
 
@@ -24,7 +25,7 @@ export function setNames(member: Member, app: App): void {
     dnsSearch: service.get('dns_search')?.texts().filter(Boolean),
     extraHosts: service.get('extra_hosts')?.items().flatMap(hostsOf),
   });
-  if (network !== undefined) return;
+  if (network !== undefined || isOnEveryNode(member)) return;
   const isNamed = service.get('container_name') !== undefined || isMentioned(app, containerName);
   const aliases = [
     title,

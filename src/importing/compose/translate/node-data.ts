@@ -10,6 +10,9 @@ interface Mount {
   readonly source?: string;
   readonly readOnly?: boolean | undefined;
   readonly shared?: true | undefined;
+  readonly propagation?: string | undefined;
+  /** Of its service. */
+  readonly everyNode?: boolean | undefined;
 }
 
 /** Paths that a comment names. */
@@ -41,6 +44,9 @@ export function hostPathsOf(
   const mounted = storage.services.flatMap((service) => service.mounts.map(({ source }) => source));
   const obstacleOf = (path: string): string | undefined => {
     if (storage.isLocal(path) || storage.hasLocalWithin(path)) return 'x-orion.local says so';
+    const inner = own.filter(({ source = '/' }) => isWithin(source, [path]));
+    if (inner.some(({ everyNode }) => everyNode)) return 'a service has it on every node';
+    if (inner.some(({ propagation }) => propagation)) return 'other mounts propagate through it';
     const isWide = isWideDirectory(path) || isBelow(project.directory, [path]);
     return isWide ? 'it holds more than the data of one app' : undefined;
   };

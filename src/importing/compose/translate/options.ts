@@ -1,9 +1,11 @@
 // The options of a container that pass to the engine as they are, its devices, and its resources.
 
 import { resolve } from '../../../lib/posix-path.ts';
+import type { Device } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, type Member, withoutAbsent } from './app.ts';
 import { joinedTitle, namespaceKeys } from './members.ts';
+import { isOptional } from './optional-devices.ts';
 import { sizeOf } from './units.ts';
 
 const flag = (field: Field): true | undefined => field.flag() || undefined;
@@ -47,7 +49,8 @@ const options: Readonly<Record<string, readonly [string, (field: Field) => unkno
 /** Modes of namespaces that every container of an app has anyway. */
 const usualModes = new Set(['', 'bridge', 'default', 'private', 'shareable']);
 
-export function setOptions(member: Member, { project, members }: App): void {
+export function setOptions(member: Member, app: App): void {
+  const { project, members } = app;
   const { service, draft, container } = member;
   for (const [key, option] of Object.entries(namespaceKeys)) {
     const mode = service.get(key)?.text() ?? '';
@@ -77,7 +80,7 @@ export function setOptions(member: Member, { project, members }: App): void {
     );
   }
   setResources(member);
-  setDevices(member);
+  setDevices(member, app);
 }
 
 const coresOf = (field: Field | undefined): number | undefined =>
@@ -98,10 +101,11 @@ function setResources({ service, draft }: Member): void {
 /** A name of the Container Device Interface, such as `nvidia.com/gpu=all`. */
 const gpuName = /^[\w.-]+\/gpu=/;
 
-function setDevices({ service, draft, placement }: Member): void {
+function setDevices(member: Member, app: App): void {
+  const { service, draft, placement } = member;
   /** The GPUs that it asks for: numbers of them, and their names. */
   const wanted: (number | string)[] = [];
-  const devices = (service.get('devices')?.items() ?? []).flatMap((device) => {
+  const devices = (service.get('devices')?.items() ?? []).flatMap((device): (string | Device)[] => {
     const source = device.get('source')?.text() ?? '';
     const target = device.get('target')?.text() ?? source;
     const permissions = device.get('permissions')?.text() ?? 'rwm';
@@ -113,6 +117,7 @@ function setDevices({ service, draft, placement }: Member): void {
       draft.todo(`Left out: the device ${source}, which is not below /dev.`);
     else {
       const [from, to] = [resolve('/', source), resolve('/', target)];
+      if (isOptional(member, app, from)) return [{ source: from, target: to, optional: true }];
       return [from === to ? from : { source: from, target: to }];
     }
     return [];

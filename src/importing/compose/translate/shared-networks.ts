@@ -2,6 +2,7 @@
 
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, imageNameOf, type Member } from './app.ts';
+import { isOnEveryNode } from './every-node.ts';
 import { containerNameOf } from './members.ts';
 
 export interface JoinedNetwork {
@@ -27,9 +28,9 @@ export function networksOf({ service }: Member): readonly (readonly [string, Fie
   return listed.length > 0 ? listed : [['default', service.part(null)]];
 }
 
-/** Empty for a container without a network of its own. Throws INVALID for a network that is not defined. */
+/** Empty for a container that is not on the network of its app. Throws INVALID for a network that is not defined. */
 export function joinedNetworksOf(member: Member, { project }: App): readonly JoinedNetwork[] {
-  if (member.container['network'] !== undefined) return [];
+  if (member.container['network'] !== undefined || isOnEveryNode(member)) return [];
   const joined =
     joinedByMember.get(member) ??
     networksOf(member).map(([key, options]): JoinedNetwork => {

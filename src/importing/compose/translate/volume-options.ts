@@ -20,6 +20,7 @@ export function volumeOptionsOf(app: App): VolumeOptions {
     protect: _protect,
     volumes: _volumes,
     local: _local,
+    optional: _optional,
     update: _update,
     ...written
   } = storage.extension;

@@ -33,6 +33,7 @@ import {
   combinedReservation,
 } from '../../../model/scheduling/app.ts';
 import { failureOf } from '../../../model/scheduling/avoidance.ts';
+import { countForgone } from '../../../model/scheduling/devices.ts';
 import {
   type FreeCapacity,
   hasReportedPaths,
@@ -289,7 +290,7 @@ function rankByTrials(replicas: readonly Assignment[]): (site: Site) => number {
   };
 }
 
-/** After its trials, prefers the node of the app's running replicas, then that of its data, then one with its engine networks, and then goes by usage (P4). */
+/** After its trials, prefers the node of the app's running replicas, then that of its data, then one with its engine networks, then one with its optional devices, and then goes by usage (P4). */
 function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
   const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);
@@ -312,6 +313,7 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
     joinable(b) - joinable(a) ||
+    countForgone(members, a.node) - countForgone(members, b.node) ||
     (running.length > 0 ? 0 : crowding(a) - crowding(b) || b.images - a.images) ||
     memoryRank(a) - memoryRank(b) ||
     direction * byUse(a.use, b.use) ||

@@ -186,7 +186,11 @@ export function refusedApps(overlay: Overlay, manifests: readonly Manifest[]): A
   if (overlay.level < 3) return undefined;
   return manifests
     .map((one, number) =>
-      refusedApp(overlay, programsIn(one)[0]?.spec.app, `${rootOf(manifests, number)}spec.together`),
+      refusedApp(
+        overlay,
+        programsIn(one).find(({ spec }) => spec.app !== undefined)?.spec.app,
+        `${rootOf(manifests, number)}spec.together`,
+      ),
     )
     .find((refusal) => refusal !== undefined);
 }

@@ -1,0 +1,216 @@
+// What whole Docker hosts have: monitors, shares, options of mounts, and devices that an app can do without.
+
+import { describe, expect, test } from 'vitest';
+import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import { announcedCapabilities } from '../../src/model/capabilities.ts';
+import { dataFactsOf } from '../../src/model/data-facts.ts';
+import { stackFactsOf } from '../../src/model/network/stack-facts.ts';
+import type { Service } from '../../src/model/objects.ts';
+import { missingDevices } from '../../src/model/scheduling/devices.ts';
+import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
+import { privilegeOf } from '../../src/model/security/privileges.ts';
+import { programUses } from '../../src/model/security/secret-uses.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
+import { appOf, ComposeApp } from './compose-app.ts';
+import { folderWith } from './folder.ts';
+
+/** A cluster in which `running` has been started. */
+function clusterWith(running?: ComposeApp, { level = 5, isAdmin = true } = {}): Cluster {
+  const services = (running?.manifest.services ?? []).map(
+    ({ name, labels, spec }) => ({ metadata: { name, labels, owner: 'app' }, spec, status: {} }) as Service,
+  );
+  return {
+    isSecure: true,
+    settings: new Set(),
+    volumes: new Set(),
+    mountSources: new Set(),
+    localNodes: { kind: 'all' },
+    data: dataFactsOf({ level, voters: 3, services, volumes: [] }),
+    stacks: stackFactsOf({ level, isAdmin, routes: [] }, services, []),
+  };
+}
+
+const adapted = (services: object): ComposeApp =>
+  new ComposeApp(
+    folderWith({ 'compose.yaml': JSON.stringify({ services }) }),
+    { adapts: true },
+    clusterWith(),
+  );
+
+describe('everyNode', () => {
+  const monitor = {
+    image: 'henrygd/beszel-agent',
+    volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro'],
+  };
+  const everywhere = { 'x-orion': { everyNode: true } };
+
+  test('the service leaves the app and its networks, and its paths stay directories', () => {
+    const app = appOf(
+      {
+        agent: {
+          ...monitor,
+          ...everywhere,
+          volumes: ['/srv/agent:/data'],
+          networks: ['edge'],
+          expose: ['80'],
+        },
+        hub: { links: ['agent'] },
+      },
+      { networks: { edge: { external: true } } },
+      clusterWith(),
+    );
+    expect(app.edits).toEqual([]);
+    expect(app.service('agent').everyNode).toBe(true);
+    expect([app.service('agent').app, app.service('agent').networks]).toEqual([undefined, undefined]);
+    expect(app.service('hub')).toMatchObject({ app: 'app', dependsOn: ['app-agent'] });
+    expect(app.service('hub').restartWith).toBeUndefined();
+    expect(app.data.paths).toMatchObject([{ obstacle: 'a service has it on every node' }]);
+  });
+
+  test('it is offered for a monitor, until the file decides', () => {
+    const isOffered = (service: object): boolean =>
+      appOf({ service }).summary.join().includes('everyNode: true');
+    const declined = { ...monitor, 'x-orion': { everyNode: false } };
+    expect([monitor, declined, { ...monitor, image: 'traefik' }].map(isOffered)).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  test('an adapted monitor stays on every node until the file says otherwise', () => {
+    const agent = { ...monitor, network_mode: 'host' };
+    const first = adapted({ agent, other: monitor });
+    expect([first.service('agent').everyNode, first.service('other').everyNode]).toEqual([true, undefined]);
+    expect(appOf({ agent }, {}, clusterWith(first)).service('agent')).toEqual(first.service('agent'));
+    const declined = { agent: { ...agent, 'x-orion': { everyNode: false } } };
+    expect(appOf(declined, {}, clusterWith(first)).service('agent').app).toBe('app');
+  });
+
+  test('it cannot have a volume, or share a namespace', () => {
+    const withVolume = appOf({ agent: { ...everywhere, volumes: ['/data'] } });
+    expect(withVolume.edits.join()).toContain('mount a directory');
+    expect(() => appOf({ vpn: everywhere, web: { network_mode: 'service:vpn' } })).toThrow(
+      'namespace with web',
+    );
+  });
+});
+
+/** Where the import must be that of release 0.4.0. */
+const earlier = [clusterWith(undefined, { isAdmin: false }), clusterWith(undefined, { level: 4 })];
+
+const olderAgent = announcedCapabilities.split(',').filter((name) => name !== 'level5');
+
+const permitted = { directories: ['/srv', '/mnt'], inherited: [], level: 5 };
+
+const levelOfApp = ({ manifest }: ComposeApp): number =>
+  levelOf({ kind: 'manifest.apply', manifests: [manifest], prune: false });
+
+describe('shares', () => {
+  const volumes = {
+    films: { driver_opts: { type: 'cifs', o: 'password=hunter,,2,user=me', device: '//nas/films' } },
+    music: { driver_opts: { type: 'nfs', o: 'addr=192.0.2.20', device: ':/music' } },
+  };
+  const part = {
+    type: 'volume',
+    source: 'music',
+    target: '/jazz',
+    volume: { subpath: 'jazz', nocopy: true },
+  };
+  const appIn = (cluster: Cluster): ComposeApp =>
+    appOf({ web: { volumes: ['films:/films:ro', part] } }, { volumes }, cluster);
+
+  test('the engine mounts them for an admin, and the password is a secret', () => {
+    const app = appIn(clusterWith());
+    const spec = app.service('web');
+    const password = 'app-volume-films-password';
+    expect(spec.container?.shares).toEqual([
+      { type: 'cifs', device: '//nas/films', options: 'user=me', password, target: '/films', readOnly: true },
+      { type: 'nfs', device: ':/music/jazz', options: 'addr=192.0.2.20', target: '/jazz', noCopy: true },
+    ]);
+    expect([app.summary, app.stored]).toEqual([[], [{ kind: 'secret', name: password, data: 'hunter,2' }]]);
+    expect(app.text).not.toContain('hunter');
+    expect(programUses(spec)).toHaveLength(1);
+    expect([levelOfApp(app), privilegeOf(spec, permitted)]).toEqual([5, ['sets-option', 'shares']]);
+    expect(unsupportedFields(spec, olderAgent)).toEqual(['container.shares']);
+    expect(appIn(clusterWith(app)).service('web')).toEqual(spec);
+  });
+
+  test.each(earlier)('otherwise the user mounts them, also after an upgrade (%#)', (cluster) => {
+    const app = appIn(cluster);
+    expect(app.service('web').mounts).toMatchObject([
+      { source: '/mnt/app-films' },
+      { source: '/mnt/app-music/jazz' },
+    ]);
+    expect(app.edits.join()).toContain('mount -t cifs');
+    expect(app.text).not.toContain('hunter');
+    expect(appIn(clusterWith(app)).service('web')).toEqual(app.service('web'));
+  });
+});
+
+describe('options of bind mounts', () => {
+  const long = {
+    type: 'bind',
+    source: '/mnt/cloud',
+    target: '/c',
+    bind: { propagation: 'rshared', selinux: 'z' },
+  };
+  const appIn = (cluster: Cluster): ComposeApp =>
+    appOf({ web: { volumes: ['/srv/a:/a:ro,Z', '/srv/b:/b:rslave', long] } }, {}, cluster);
+
+  test('they are passed on for an admin', () => {
+    const app = appIn(clusterWith());
+    const spec = app.service('web');
+    expect(spec.mounts).toEqual([
+      { source: '/srv/a', target: '/a', readOnly: true, relabel: 'private' },
+      { source: '/srv/b', target: '/b', propagation: 'rslave' },
+      { source: '/mnt/cloud', target: '/c', relabel: 'shared', propagation: 'rshared' },
+    ]);
+    expect(app.summary.join()).not.toContain('Left out');
+    expect(app.data.paths.at(-1)?.obstacle).toBe('other mounts propagate through it');
+    expect([levelOfApp(app), privilegeOf(spec, permitted)]).toEqual([5, ['mounts-with-options', '/srv/a']]);
+    expect(unsupportedFields(spec, olderAgent)).toEqual(['mount options']);
+    expect(appIn(clusterWith(app)).service('web')).toEqual(spec);
+  });
+
+  test.each(earlier)('otherwise they are left out, also after an upgrade (%#)', (cluster) => {
+    const app = appIn(cluster);
+    expect([levelOfApp(app), privilegeOf(app.service('web'), permitted)]).toEqual([4, undefined]);
+    expect(app.summary.join()).toContain('Left out: volumes.');
+    expect(appIn(clusterWith(app)).service('web')).toEqual(app.service('web'));
+  });
+});
+
+describe('optional devices', () => {
+  const tv = { image: 'app:1', devices: ['/dev/dri/renderD128', '/dev/ttyUSB0'] };
+  const optional = { 'x-orion': { optional: ['/dev/dri'] } };
+
+  test('the list of the project or of the service applies, also to a mount', () => {
+    const services = {
+      tv,
+      mounted: { volumes: ['/dev/dri:/dev/dri'] },
+      strict: { ...tv, 'x-orion': { optional: [] } },
+    };
+    const app = appOf(services, optional, clusterWith());
+    expect(app.service('tv').devices).toEqual([
+      { source: '/dev/dri/renderD128', optional: true },
+      { source: '/dev/ttyUSB0' },
+    ]);
+    expect([app.service('mounted').devices, app.service('mounted').mounts]).toEqual([
+      [{ source: '/dev/dri', optional: true }],
+      undefined,
+    ]);
+    expect(missingDevices(app.service('strict'))).toEqual(tv.devices);
+    expect([levelOfApp(app), levelOfApp(appOf(services, optional, earlier[1]))]).toEqual([5, 4]);
+  });
+
+  test('an adapted service keeps /dev/dri optional at later starts', () => {
+    const first = adapted({ tv });
+    expect(missingDevices(first.service('tv'))).toEqual(['/dev/ttyUSB0']);
+    expect(appOf({ tv }, {}, clusterWith(first)).service('tv')).toEqual(first.service('tv'));
+  });
+
+  test('a path of data is refused', () => {
+    expect(() => appOf({ tv }, { 'x-orion': { optional: ['/srv/films'] } })).toThrow('below /dev');
+  });
+});
