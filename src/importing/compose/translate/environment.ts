@@ -9,7 +9,10 @@ import type { Project } from '../load/project.ts';
 import type { App, Member } from './app.ts';
 
 /** Fills `member.env` with the values that Compose would give the container. */
-export function readEnvironment({ service, draft, env, unsetIn }: Member, { project, unset }: App): void {
+export function readEnvironment(
+  { service, draft, env, unsetIn }: Member,
+  { project, unset }: Pick<App, 'project' | 'unset'>,
+): void {
   const own = new Map<string, string | undefined>();
   for (const [name, field] of service.get('environment')?.entries() ?? []) {
     const value = field.content === null ? field.variable(name) : field.text();

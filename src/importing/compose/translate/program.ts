@@ -100,7 +100,7 @@ const unescaped = (text: string): string =>
  * Splits a `command` or `entrypoint` that is written as one text. Compose uses no shell, and its rules differ from a shell's: a
  * backslash escapes any character outside single quotes, and the command ends at the first operator.
  */
-function commandLineOf(field: Field): CommandLine {
+export function commandLineOf(field: Field): CommandLine {
   if (Array.isArray(field.content)) return { words: field.texts(), discarded: '' };
   const text = field.text();
   const words: string[] = [];

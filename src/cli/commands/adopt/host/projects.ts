@@ -1,0 +1,182 @@
+// Finds the projects of an engine, each with a Compose file that gives its containers. The containers are the truth: the user's
+// file counts only if it agrees with them. It changes nothing.
+
+import { resolve } from 'node:path';
+import type { LoadOptions } from '../../../../importing/compose/load/project.ts';
+import { validName } from '../../../../importing/compose/translate/names.ts';
+import { composeFileOf } from '../../../../importing/containers/compose-file.ts';
+import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
+import { mountsOf, networksOf, portsOf } from '../../../../importing/containers/facts.ts';
+import {
+  composeLabelOf,
+  type Container,
+  type Group,
+  isRunning,
+  nameOf,
+  type RestartPolicy,
+  serviceOf,
+} from '../../../../importing/containers/inspected.ts';
+import { obstaclesIn } from '../../../../importing/containers/obstacles.ts';
+import { OrionError } from '../../../../lib/errors.ts';
+import { groupBy } from '../../../../lib/group-by.ts';
+import { type Engine, ignoreMissing } from '../../../../platform/engine/engine.ts';
+import { localDisk } from '../../../../project/import/compose/local-disk.ts';
+import type { Environment } from '../../../connection/context-file.ts';
+import { readContainers, readHost } from './engine-state.ts';
+import { type Unsaved, unsavedOf } from './unsaved.ts';
+import { writtenFileOf } from './written-file.ts';
+
+export interface HostContainer {
+  readonly id: string;
+  readonly name: string;
+  readonly service: string;
+  readonly state: string;
+  readonly isRunning: boolean;
+  readonly startedAt: string;
+  readonly networkMode: string;
+  readonly restart: RestartPolicy;
+  readonly image: string;
+  readonly imageId: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly networks: readonly string[];
+  readonly mounts: readonly {
+    readonly type: string;
+    readonly source: string;
+    readonly volume: string | undefined;
+    readonly target: string;
+    readonly readOnly: boolean;
+  }[];
+  readonly ports: readonly {
+    readonly address: string;
+    readonly published: number;
+    readonly target: number;
+    readonly protocol: string;
+  }[];
+}
+
+interface ProjectFile {
+  readonly source: 'file' | 'containers';
+  readonly paths: readonly string[];
+  readonly options: LoadOptions;
+  /** Of the file that was written from the containers (written-file.ts). */
+  readonly text: string | undefined;
+  /** Why the user's file is not used. */
+  readonly differences: readonly string[];
+  /** Why the project must stay as it is. */
+  readonly obstacles: readonly string[];
+}
+
+export interface HostProject extends ProjectFile {
+  readonly name: string;
+  /** Includes those that are stopped. */
+  readonly containers: readonly HostContainer[];
+  /** Where Compose was run, which may have been in another container. */
+  readonly directory: string | undefined;
+  readonly unsaved: readonly Unsaved[];
+}
+
+/** Sorted by name. Throws EngineError or EngineGone. */
+export async function readProjects(engine: Engine, env: Environment): Promise<readonly HostProject[]> {
+  const [host, all] = await Promise.all([readHost(engine), readContainers(engine)]);
+  const groups = [...groupBy(all, (one) => composeLabelOf(one, 'project') ?? one).values()].map(
+    (containers): Group => ({ name: projectNameOf(containers), containers, host }),
+  );
+  const projects: HostProject[] = [];
+  for (const group of groups) {
+    const { name, containers } = group;
+    const file = fileOf(group, env);
+    const obstacles = [...obstaclesIn(group), ...file.obstacles, ...nameConflictsOf(group, groups)];
+    const unsaved: Unsaved[] = [];
+    for (const container of obstacles.length === 0 ? containers.filter(isRunning) : [])
+      unsaved.push(...((await unsavedOf(engine, container).catch(ignoreMissing)) ?? []));
+    const directory = labelOf(containers, 'project.working_dir');
+    projects.push({ ...file, name, containers: containers.map(summaryOf), directory, obstacles, unsaved });
+  }
+  return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** That of a running container counts first. */
+const labelOf = (containers: readonly Container[], name: string): string | undefined =>
+  [...containers.filter(isRunning), ...containers].map((one) => composeLabelOf(one, name)).find(Boolean);
+
+/** It is also the name of a directory, and any container can have any label. */
+const projectNameOf = (containers: readonly Container[]): string =>
+  (labelOf(containers, 'project') ?? containers.map(nameOf).join(''))
+    .toLowerCase()
+    .replaceAll(/[^\w-]/g, '-');
+
+const nameConflictsOf = (group: Group, groups: readonly Group[]): readonly string[] =>
+  groups
+    .filter((other) => other !== group && validName(other.name) === validName(group.name))
+    .flatMap(({ containers }) => containers.filter(isRunning).slice(0, 1))
+    .map((other) => `its app would have the same name as that of ${nameOf(other)}: rename a container`);
+
+function fileOf(group: Group, env: Environment): ProjectFile {
+  const { name, containers } = group;
+  const directory = labelOf(containers, 'project.working_dir') ?? '/';
+  const pathsIn = (label: string): readonly string[] | undefined =>
+    labelOf(containers, `project.${label}`)
+      ?.split(',')
+      .map((path) => resolve(directory, path));
+  const paths = pathsIn('config_files');
+  const options = { env, name, profiles: [], isExact: true, envFiles: pathsIn('environment_file') };
+  const own = paths && compared(paths, options, group);
+  if (paths !== undefined && own?.differences.length === 0)
+    return { source: 'file', paths, options: own.options, text: undefined, differences: [], obstacles: [] };
+  const { text, stopped, obstacles } = composeFileOf(group);
+  const copied = (own?.copied ?? []).map(
+    (path) => `its file differs from its containers, and only the file has ${path}: run docker compose up -d`,
+  );
+  return {
+    source: 'containers',
+    paths: [writtenFileOf(name, env)],
+    options: { env: {}, name, profiles: [], isExact: true },
+    text,
+    differences: [
+      ...(own?.differences ?? []),
+      ...stopped.map((title) => `${title} is stopped, and stays so`),
+    ],
+    obstacles: [...obstacles, ...copied],
+  };
+}
+
+function compared(paths: readonly string[], options: LoadOptions, group: Group): Comparison {
+  const disk = localDisk();
+  const unusable = (why: string): Comparison => ({ options, differences: [why], copied: [] });
+  const missing = paths.find((path) => !disk.isFile(path));
+  if (missing !== undefined) return unusable(`its file ${missing} is not on this machine`);
+  try {
+    return compareProject(disk, paths, options, group);
+  } catch (error) {
+    if (!(error instanceof OrionError)) throw error;
+    return unusable(`its file cannot be read: ${error.message}`);
+  }
+}
+
+const summaryOf = (container: Container): HostContainer => ({
+  id: container.Id,
+  name: nameOf(container),
+  service: serviceOf(container),
+  state: container.State.Status,
+  isRunning: isRunning(container),
+  startedAt: container.State.StartedAt,
+  networkMode: container.HostConfig.NetworkMode,
+  restart: container.HostConfig.RestartPolicy,
+  image: container.Config.Image ?? '',
+  imageId: container.Image,
+  labels: container.Config.Labels ?? {},
+  networks: networksOf(container),
+  mounts: mountsOf(container).map(({ Type, Source, Name, Destination, RW }) => ({
+    type: Type,
+    source: Source,
+    volume: Name,
+    target: Destination,
+    readOnly: !RW,
+  })),
+  ports: portsOf(container).map(({ address, published, port }) => ({
+    address,
+    published: Number.parseInt(published, 10) || 0,
+    target: Number.parseInt(port, 10),
+    protocol: port.split('/')[1] ?? 'tcp',
+  })),
+});

@@ -1,0 +1,146 @@
+// The mounts and networks of containers as keys of their Compose services, and the definitions that those refer to.
+
+import { isAnonymous, mountsOf, networksOf } from './facts.ts';
+import {
+  type Container,
+  type Group,
+  isUnset,
+  joinedIn,
+  type Mount,
+  type MountRequest,
+  nameOf,
+  serviceOf,
+} from './inspected.ts';
+import type { Keys } from './settings.ts';
+
+const given = <T>(value: T): T | undefined => (isUnset(value) ? undefined : value);
+
+export class Attachments {
+  /** The top-level `volumes` and `networks` of the containers so far. */
+  readonly volumes = new Map<string, Keys>();
+  readonly networks = new Map<string, Keys>();
+  readonly #group: Group;
+
+  constructor(group: Group) {
+    this.#group = group;
+  }
+
+  /** `hasReplicas`: each container of the service has anonymous volumes of its own. */
+  keysOf(container: Container, hasReplicas: boolean): Keys {
+    const { NetworkMode, PidMode = '', IpcMode = '', Mounts, Tmpfs } = container.HostConfig;
+    const requestFor = ({ Destination }: Mount): MountRequest | undefined =>
+      Mounts?.find(({ Target }) => Target.replace(/(?<=.)\/$/, '') === Destination);
+    const networks = networksOf(container);
+    return {
+      volumes: mountsOf(container)
+        .filter(({ Destination }) => Tmpfs?.[Destination] === undefined)
+        .map((mount) => this.#mountOf(mount, requestFor(mount), hasReplicas)),
+      tmpfs: Object.entries(Tmpfs ?? {}).map(([path, options]) =>
+        options === '' ? path : `${path}:${options}`,
+      ),
+      network_mode: networks.length > 0 ? undefined : (this.#modeOf(NetworkMode) ?? 'bridge'),
+      networks: Object.fromEntries(networks.map((name) => this.#endpointOf(container, name))),
+      ...this.#linksOf(container),
+      pid: this.#modeOf(PidMode),
+      ipc: this.#modeOf(IpcMode) ?? (this.#isIpcShared(container) ? 'shareable' : undefined),
+    };
+  }
+
+  #modeOf(mode: string): string | undefined {
+    const owner = joinedIn(this.#group, mode);
+    if (owner !== undefined) return `service:${serviceOf(owner)}`;
+    return /^(?:host$|none$|container:)/.test(mode) ? mode : undefined;
+  }
+
+  #isIpcShared(container: Container): boolean {
+    const group = this.#group;
+    return group.containers.some(({ HostConfig }) => joinedIn(group, HostConfig.IpcMode ?? '') === container);
+  }
+
+  #mountOf(mount: Mount, request: MountRequest | undefined, hasReplicas: boolean): Keys {
+    const { Type: type, Destination: target, Name = '', Propagation = '' } = mount;
+    const flags = mount.Mode?.split(',') ?? [];
+    const common = { target, read_only: given(!mount.RW) };
+    if (type === 'tmpfs') {
+      const { SizeBytes: size, Mode: mode } = request?.TmpfsOptions ?? {};
+      return { type, ...common, tmpfs: given({ size, mode }) };
+    }
+    if (type === 'volume') {
+      const source = hasReplicas && isAnonymous(mount) ? undefined : this.#volumeOf(Name);
+      const { NoCopy = flags.includes('nocopy'), Subpath: subpath } = request?.VolumeOptions ?? {};
+      return { type, source, ...common, volume: given({ nocopy: given(NoCopy), subpath }) };
+    }
+    const bind = {
+      propagation: ['', 'rprivate'].includes(Propagation) ? undefined : Propagation,
+      selinux: flags.find((flag) => /^z$/i.test(flag)),
+    };
+    return { type, source: mount.Source, ...common, bind: given(bind) };
+  }
+
+  /** Returns its key. */
+  #volumeOf(name: string): string {
+    const { Driver = 'local', Options } = this.#group.host.volumes.find(({ Name }) => Name === name) ?? {};
+    const short = this.#shortOf(name);
+    const key = this.#group.host.volumes.some(({ Name }) => Name === short) ? name : short;
+    this.volumes.set(key, {
+      name: key === name ? name : undefined,
+      driver: Driver === 'local' ? undefined : Driver,
+      driver_opts: given(Options),
+    });
+    return key;
+  }
+
+  #endpointOf(container: Container, name: string): readonly [string, Keys] {
+    const { Aliases, IPAMConfig, DriverOpts } = container.NetworkSettings.Networks?.[name] ?? {};
+    const implied = new Set([container.Id.slice(0, 12), nameOf(container), serviceOf(container)]);
+    const endpoint = {
+      aliases: given(Aliases?.filter((alias) => !implied.has(alias))),
+      ipv4_address: given(IPAMConfig?.IPv4Address),
+      ipv6_address: given(IPAMConfig?.IPv6Address),
+      link_local_ips: given(IPAMConfig?.LinkLocalIPs),
+      driver_opts: given(DriverOpts),
+    };
+    return [this.#networkOf(name), endpoint];
+  }
+
+  /** Returns its key. Only a network that Compose has named after the project is private to it. */
+  #networkOf(name: string): string {
+    const { name: project, host, containers } = this.#group;
+    const network = host.networks.find(({ Name }) => Name === name);
+    const key = this.#shortOf(name);
+    const isOwn = key !== name && network?.Labels?.['com.docker.compose.project'] === project;
+    if (!isOwn) {
+      const free = host.networks.some(({ Name }) => Name === `${project}_${name}`)
+        ? `${name}.external`
+        : name;
+      this.networks.set(free, { name, external: true });
+      return free;
+    }
+    const hasFixed = containers.some((one) => !isUnset(one.NetworkSettings.Networks?.[name]?.IPAMConfig));
+    this.networks.set(key, {
+      internal: given(network.Internal),
+      enable_ipv6: given(network.EnableIPv6),
+      driver_opts: given(network.Options),
+      ipam: hasFixed
+        ? { config: network.IPAM?.Config?.map(({ Subnet }) => ({ subnet: Subnet })) }
+        : undefined,
+    });
+    return key;
+  }
+
+  #shortOf(name: string): string {
+    const prefix = `${this.#group.name}_`;
+    return (name.startsWith(prefix) && name.slice(prefix.length)) || name;
+  }
+
+  #linksOf({ NetworkSettings }: Container): Keys {
+    const [links, external] = [new Set<string>(), new Set<string>()];
+    for (const link of Object.values(NetworkSettings.Networks ?? {}).flatMap(({ Links }) => Links ?? [])) {
+      const [name = '', alias = name] = link.split(':');
+      const target = joinedIn(this.#group, `container:${name}`);
+      if (target === undefined) external.add(link);
+      else links.add(`${serviceOf(target)}:${alias}`);
+    }
+    return { links: [...links], external_links: [...external] };
+  }
+}

@@ -1,0 +1,206 @@
+// Compares a Compose project with its containers. Both are reduced to facts: texts by a title, such as "the mount at /data".
+//
+// D1. A difference names its title and never a value, which may be a password.
+
+import { groupBy } from '../../lib/group-by.ts';
+import { resolve } from '../../lib/posix-path.ts';
+import { agentVariables } from '../../model/manifest/rules.ts';
+import type { Disk } from '../compose/load/disk.ts';
+import type { Field } from '../compose/load/field.ts';
+import { type LoadOptions, loadProject, type Project } from '../compose/load/project.ts';
+import { definitionOf, externalNameOf, type Member } from '../compose/translate/app.ts';
+import { UnsetVariables } from '../compose/translate/coolify.ts';
+import { readEnvironment } from '../compose/translate/environment.ts';
+import { targetOf } from '../compose/translate/files.ts';
+import { joinedTitle, membersOf } from '../compose/translate/members.ts';
+import { commandLineOf } from '../compose/translate/program.ts';
+import { networksOf as networkKeysOf } from '../compose/translate/shared-networks.ts';
+import { Findings } from '../draft.ts';
+import {
+  canonicalImage,
+  entrypointOf,
+  isAnonymous,
+  mountsOf,
+  networksOf,
+  requestedPortsOf,
+  variablesIn,
+  variablesOf,
+} from './facts.ts';
+import { type Config, type Container, type Group, isRunning, joinedIn, serviceOf } from './inspected.ts';
+
+type Fact = readonly [title: string, value: string | undefined];
+
+export interface Comparison {
+  /** With the profiles that the containers show. */
+  readonly options: LoadOptions;
+  readonly differences: readonly string[];
+  /** The files that Compose has copied into containers, from `content` or `environment`. No mount shows them. */
+  readonly copied: readonly string[];
+}
+
+/** Throws like {@link loadProject}. */
+export function compareProject(
+  disk: Disk,
+  paths: readonly string[],
+  given: LoadOptions,
+  group: Group,
+): Comparison {
+  const unset = new UnsetVariables(given);
+  const byService = groupBy(group.containers, serviceOf);
+  const profiles = profilesOf(
+    loadProject(disk, paths, { ...given, profiles: ['*'] }, unset.textFor),
+    byService,
+  );
+  const options = { ...given, profiles };
+  const project = loadProject(disk, paths, options, unset.textFor);
+  const members = membersOf(project, new Findings(() => {}));
+  const differences = [...byService]
+    .filter(([title, containers]) => !members.has(title) && containers.some(isRunning))
+    .map(([title]) => `${title} runs, but the file does not give it`);
+  for (const [title, member] of members) {
+    readEnvironment(member, { project, unset });
+    const containers = byService.get(title) ?? [];
+    const { service } = member;
+    const replicas = (service.get('deploy')?.get('replicas') ?? service.get('scale'))?.number() ?? 1;
+    if (containers.length !== replicas)
+      differences.push(
+        `${title}: the number of containers is ${containers.length}, and ${replicas} in the file`,
+      );
+    if (member.build !== undefined || service.get('pull_policy')?.text() === 'always')
+      differences.push(
+        `${title}: the file builds or pulls an image, which may differ from the one that runs`,
+      );
+    for (const container of containers) {
+      const wanted = new Map(factsOfService(member, project, container.image?.Config ?? {}));
+      const actual = new Map(factsOfContainer(container, group));
+      for (const fact of new Set([...wanted.keys(), ...actual.keys()]))
+        if (wanted.get(fact) !== actual.get(fact))
+          differences.push(`${title}: ${fact} differs from the file`);
+    }
+  }
+  const copied = [...members.values()].flatMap(({ service }) =>
+    filesOf(service, project).flatMap(([target, file]) => (file === undefined ? [target] : [])),
+  );
+  return { options, differences: [...new Set(differences)], copied };
+}
+
+/** Those whose services all have containers. */
+function profilesOf({ services }: Project, existing: ReadonlyMap<string, unknown>): readonly string[] {
+  const pairs = [...services].flatMap(([title, service]) =>
+    (service.get('profiles')?.texts() ?? []).map((profile) => ({ profile, title })),
+  );
+  return [...groupBy(pairs, ({ profile }) => profile)]
+    .filter(([, all]) => all.every(({ title }) => existing.has(title)))
+    .map(([profile]) => profile);
+}
+
+const variableFacts = (variables: Iterable<readonly [string, string | undefined]>): readonly Fact[] =>
+  [...variables]
+    .filter(([name]) => !agentVariables.includes(name))
+    .map(([name, value]) => [`the variable ${name}`, value]);
+
+const mountFact = (target: string, source: string, isReadOnly = false): Fact => [
+  `the mount at ${resolve('/', target)}`,
+  source + (isReadOnly ? ' read-only' : ''),
+];
+
+const volumeText = (name: string, options: Iterable<readonly [string, string]>, subpath = ''): string =>
+  JSON.stringify([name, subpath, ...[...options].map((pair) => pair.join('=')).toSorted()]);
+
+const portFact = (address: string, published: string, port: string): Fact => [
+  `the port ${[address.replace(/^0\.0\.0\.0$/, ''), published.replace(/^0$/, ''), port].filter(Boolean).join(':')}`,
+  'published',
+];
+
+function factsOfContainer(container: Container, group: Group): readonly Fact[] {
+  const { Config, HostConfig, hasCurrentImage } = container;
+  const owner = joinedIn(group, HostConfig.NetworkMode);
+  const mode = ['host', 'none'].includes(HostConfig.NetworkMode) ? HostConfig.NetworkMode : undefined;
+  const mounts = mountsOf(container).map((mount) => {
+    const { Type, Name = '', Source, Destination, RW } = mount;
+    if (Type !== 'volume') return mountFact(Destination, Type === 'bind' ? resolve('/', Source) : Type, !RW);
+    const options = group.host.volumes.find((one) => one.Name === Name)?.Options ?? {};
+    const subpath = HostConfig.Mounts?.find(({ Target }) => Target === Destination)?.VolumeOptions?.Subpath;
+    const text = isAnonymous(mount) ? 'anonymous' : volumeText(Name, Object.entries(options), subpath);
+    return mountFact(Destination, text, !RW);
+  });
+  return [
+    ['the image', hasCurrentImage ? canonicalImage(Config.Image ?? '') : container.Image],
+    ['the command', JSON.stringify([...entrypointOf(container, group.host), ...(Config.Cmd ?? [])])],
+    ['the user', Config.User || undefined],
+    ...variableFacts(variablesOf(container, group.host)),
+    ...mounts,
+    ...Object.keys(HostConfig.Tmpfs ?? {}).map((target) => mountFact(target, 'tmpfs')),
+    ...requestedPortsOf(container).map(({ address, published, port }) => portFact(address, published, port)),
+    ['the network mode', owner === undefined ? mode : serviceOf(owner)],
+    ...networksOf(container).map((name): Fact => [`the network ${name}`, 'joined']),
+  ];
+}
+
+function factsOfService(member: Member, project: Project, image: Config): readonly Fact[] {
+  const { service, env } = member;
+  const name = service.get('image')?.text() || `${project.name}-${member.title}`;
+  const [entrypoint, command] = ['entrypoint', 'command'].map((key) => {
+    const field = service.get(key);
+    return field && commandLineOf(field).words;
+  });
+  const usual = entrypoint === undefined ? (image.Cmd ?? []) : [];
+  const words = [...(entrypoint ?? image.Entrypoint ?? []), ...(command?.length ? command : usual)];
+  const mode = service.get('network_mode')?.text() || undefined;
+  const networks = (mode === undefined ? networkKeysOf(member) : []).map(([key, options]) => {
+    const definition = project.model.get('networks')?.get(key) ?? options.part(null);
+    return engineNameOf(project, definition, key);
+  });
+  return [
+    ['the image', canonicalImage(name)],
+    ['the command', JSON.stringify(words)],
+    ['the user', service.get('user')?.text() || image.User || undefined],
+    ...variableFacts([...variablesIn(image), ...env]),
+    ...Object.keys(image.Volumes ?? {}).map((target) => mountFact(target, 'anonymous')),
+    ...mountsOfService(service, project),
+    ...(service.get('tmpfs')?.texts() ?? []).map((one) => mountFact(one.replace(/:.*/, ''), 'tmpfs')),
+    ...filesOf(service, project).flatMap(([target, file]) => (file ? [mountFact(target, file, true)] : [])),
+    ...(service.get('ports')?.items() ?? []).flatMap(portsOfItem),
+    ['the network mode', mode === 'bridge' ? undefined : (joinedTitle(project, mode ?? '') ?? mode)],
+    ...networks.map((network): Fact => [`the network ${network}`, 'joined']),
+  ];
+}
+
+const engineNameOf = (project: Project, definition: Field, key: string): string =>
+  externalNameOf(definition, key) ?? (definition.get('name')?.text() || `${project.name}_${key}`);
+
+/** The targets of its secrets and configs, each with the file that is mounted there. */
+const filesOf = (service: Field, project: Project): readonly (readonly [string, string | undefined])[] =>
+  (['secrets', 'configs'] as const).flatMap((section) =>
+    (service.get(section)?.items() ?? []).map((item) => {
+      const definition = definitionOf(project, section, item.get('source') ?? item);
+      return [targetOf(section, item), definition.get('file')?.filePath()] as const;
+    }),
+  );
+
+/** The mounts of `volumes_from` are not listed, so they count as differences, and a written file spells them out. */
+const mountsOfService = (service: Field, project: Project): readonly Fact[] =>
+  (service.get('volumes')?.items() ?? []).map((item) => {
+    const [type, source] = [item.get('type')?.text() ?? 'volume', item.get('source')];
+    const fact = (text: string): Fact =>
+      mountFact(item.get('target')?.text() ?? '', text, item.get('read_only')?.flag());
+    if (source === undefined || source.text() === '') return fact(type === 'volume' ? 'anonymous' : type);
+    if (type !== 'volume') return fact(source.filePath());
+    const definition = definitionOf(project, 'volumes', source);
+    const options = (definition.get('driver_opts')?.entries() ?? []).map(
+      ([key, one]) => [key, one.text()] as const,
+    );
+    const subpath = item.get('volume')?.get('subpath')?.text();
+    return fact(volumeText(engineNameOf(project, definition, source.text()), options, subpath));
+  });
+
+function portsOfItem(item: Field): readonly Fact[] {
+  const textOf = (key: string): string => item.get(key)?.text() ?? '';
+  const [address, published] = [textOf('host_ip').replace(/^\[(.*)\]$/, '$1'), textOf('published')];
+  const [first = 0, last = first] = textOf('target').split('-').map(Number);
+  const protocol = textOf('protocol').toLowerCase() || 'tcp';
+  return Array.from({ length: Math.min(last - first + 1, 2 ** 16) }, (_, at) => {
+    const own = first === last || published === '' ? published : String(Number.parseInt(published, 10) + at);
+    return portFact(address, own, `${first + at}/${protocol}`);
+  });
+}

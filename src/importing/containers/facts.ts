@@ -1,0 +1,83 @@
+// The parts of a container that are both compared with a file and written to one, in the same form for Docker and Podman.
+
+import type { Config, Container, Host, Inspected, Mount } from './inspected.ts';
+
+export interface Binding {
+  /** Empty for all addresses. */
+  readonly address: string;
+  /** Empty, or a range, if the engine chooses. */
+  readonly published: string;
+  /** Such as `80/tcp`. */
+  readonly port: string;
+}
+
+const listed = (bindings: Inspected['HostConfig']['PortBindings']): readonly Binding[] =>
+  Object.entries(bindings ?? {}).flatMap(([port, all]) =>
+    (all ?? []).map(({ HostIp, HostPort }) => ({ address: HostIp, published: HostPort, port })),
+  );
+
+export const requestedPortsOf = ({ HostConfig }: Inspected): readonly Binding[] =>
+  listed(HostConfig.PortBindings);
+
+/** With the numbers that the engine has chosen, at which clients find it today. */
+export function portsOf(container: Inspected): readonly Binding[] {
+  const fixed = requestedPortsOf(container).filter(({ published }) => /^[1-9]\d*$/.test(published));
+  const actual = listed(container.NetworkSettings.Ports);
+  if (actual.length === 0) return requestedPortsOf(container);
+  const chosen = actual
+    .filter((one) => !fixed.some(({ port, published }) => port === one.port && published === one.published))
+    .map(({ address, published, port }) => ({
+      address: ['0.0.0.0', '::'].includes(address) ? '' : address,
+      published,
+      port,
+    }));
+  return [...fixed, ...new Map(chosen.map((one) => [JSON.stringify(one), one])).values()];
+}
+
+/** A name without a value unsets a variable of the image. */
+export const variablesIn = (config: Config | null | undefined): Map<string, string | undefined> =>
+  new Map(
+    (config?.Env ?? []).map((pair) => {
+      const [name = '', value] = pair.split(/=(.*)/s);
+      return [name, value];
+    }),
+  );
+
+/** Includes those of its image, but not those that Podman adds. */
+export function variablesOf(
+  { Config, image }: Container,
+  { isPodman }: Host,
+): Map<string, string | undefined> {
+  const [variables, ofImage] = [variablesIn(Config), variablesIn(image?.Config)];
+  const added = { container: 'podman', TERM: 'xterm', HOSTNAME: Config.Hostname, HOME: '/root' };
+  for (const [name, value] of isPodman ? Object.entries(added) : [])
+    if (variables.get(name) === value && !ofImage.has(name)) variables.delete(name);
+  return variables;
+}
+
+export function entrypointOf({ Config, Path, Args }: Inspected, { isPodman }: Host): readonly string[] {
+  const words = Config.Entrypoint ?? [];
+  if (words.join('') === '') return [];
+  if (!isPodman || words.length === 1) return words;
+  // Podman 4 reports the entrypoint split at each space.
+  const all = [Path, ...(Args ?? [])];
+  return all.slice(0, all.length - (Config.Cmd?.length ?? 0));
+}
+
+/** Sorted, because the engine's order is random. */
+export const mountsOf = ({ Mounts }: Inspected): readonly Mount[] =>
+  (Mounts ?? []).toSorted((a, b) => (a.Destination < b.Destination ? -1 : 1));
+
+export const isAnonymous = ({ Name = '' }: Mount): boolean => /^[0-9a-f]{64}$/.test(Name);
+
+/** The names of its networks, without the engine's default one. */
+export const networksOf = ({ NetworkSettings }: Inspected): readonly string[] =>
+  Object.keys(NetworkSettings.Networks ?? {})
+    .filter((name) => !['bridge', 'podman', 'host', 'none', 'pasta', 'slirp4netns'].includes(name))
+    .toSorted();
+
+/** Such as `nginx:latest` for `docker.io/library/nginx`. */
+export function canonicalImage(name: string): string {
+  const short = name.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
+  return /[:@][^/]*$/.test(short) ? short : `${short}:latest`;
+}
