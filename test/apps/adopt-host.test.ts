@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type HostProject, readProjects } from '../../src/cli/commands/adopt/host/projects.ts';
 import { diskOf, saveFile } from '../../src/cli/commands/adopt/host/written-file.ts';
@@ -167,6 +167,10 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
     importImage(image);
     return lone.close;
   });
+  afterEach(() => {
+    const ids = cli('ps', '--all', '--quiet').match(/\w+/g);
+    if (ids !== null) cli('rm', '--force', ...ids);
+  });
 
   test.skipIf(!canCompose)('Compose recreates a container with random options from its file', async () => {
     cli('network', 'create', '--subnet=10.99.0.0/24', 'shared');
@@ -325,6 +329,5 @@ secrets: { key: { file: live.env } }
       { container: 'writer', path: '/db', bytes: 11 * 2 ** 20 },
       { container: 'writer', path: '/var', bytes: 12 * 2 ** 20 },
     ]);
-    cli('rm', '--force', 'writer');
   });
 });

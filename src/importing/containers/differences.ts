@@ -72,7 +72,7 @@ export function compareProject(
       );
     for (const container of containers) {
       const wanted = new Map(factsOfService(member, project, container.image?.Config ?? {}));
-      const actual = new Map(factsOfContainer(container, group));
+      const actual = new Map(factsOfContainer(container, group, wanted));
       for (const fact of new Set([...wanted.keys(), ...actual.keys()]))
         if (wanted.get(fact) !== actual.get(fact))
           differences.push(`${title}: ${fact} differs from the file`);
@@ -112,7 +112,12 @@ const portFact = (address: string, published: string, port: string): Fact => [
   'published',
 ];
 
-function factsOfContainer(container: Container, group: Group): readonly Fact[] {
+/** The name of an anonymous volume counts only if `wanted` gives one. */
+function factsOfContainer(
+  container: Container,
+  group: Group,
+  wanted: ReadonlyMap<string, unknown>,
+): readonly Fact[] {
   const { Config, HostConfig, hasCurrentImage } = container;
   const owner = joinedIn(group, HostConfig.NetworkMode);
   const mode = ['host', 'none'].includes(HostConfig.NetworkMode) ? HostConfig.NetworkMode : undefined;
@@ -121,8 +126,9 @@ function factsOfContainer(container: Container, group: Group): readonly Fact[] {
     if (Type !== 'volume') return mountFact(Destination, Type === 'bind' ? resolve('/', Source) : Type, !RW);
     const options = group.host.volumes.find((one) => one.Name === Name)?.Options ?? {};
     const subpath = HostConfig.Mounts?.find(({ Target }) => Target === Destination)?.VolumeOptions?.Subpath;
-    const text = isAnonymous(mount) ? 'anonymous' : volumeText(Name, Object.entries(options), subpath);
-    return mountFact(Destination, text, !RW);
+    const [title, anonymous] = mountFact(Destination, 'anonymous', !RW);
+    if (isAnonymous(mount) && wanted.get(title) === anonymous) return [title, anonymous] as const;
+    return mountFact(Destination, volumeText(Name, Object.entries(options), subpath), !RW);
   });
   return [
     ['the image', hasCurrentImage ? canonicalImage(Config.Image ?? '') : container.Image],
