@@ -184,7 +184,7 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
         saveFile(project);
         cli('rm', '--force', 'random');
         compose(['-f', ...project.paths, 'up', '-d']);
-        expect(reportOf('random'), project.text).toEqual(before);
+        expect(reportOf('random')).toEqual(before);
         expect(await projectOf('random')).toMatchObject({ source: 'file', differences: [] });
       } finally {
         cli('rm', '--force', 'random');

@@ -92,7 +92,12 @@ export class Attachments {
 
   #endpointOf(container: Container, name: string): readonly [string, Keys] {
     const { Aliases, IPAMConfig, DriverOpts } = container.NetworkSettings.Networks?.[name] ?? {};
-    const implied = new Set([container.Id.slice(0, 12), nameOf(container), serviceOf(container)]);
+    const implied = new Set([
+      container.Id.slice(0, 12),
+      container.Config.Hostname,
+      nameOf(container),
+      serviceOf(container),
+    ]);
     const endpoint = {
       aliases: given(Aliases?.filter((alias) => !implied.has(alias))),
       ipv4_address: given(IPAMConfig?.IPv4Address),
