@@ -22,7 +22,8 @@ const composeProgram = join(programs, 'compose/bin/docker-compose');
 const canCompose = isDocker && fs.existsSync(composeProgram);
 const image = 'localhost/defaults:1';
 const defaults = [
-  'ENV PATH=/bin OF_IMAGE=1',
+  'ENV PATH=/bin',
+  'ENV OF_IMAGE=1',
   'ENTRYPOINT ["env"]',
   'CMD ["sleep","1000"]',
   'LABEL of.image=1',
