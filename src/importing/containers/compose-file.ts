@@ -15,7 +15,7 @@ import {
 } from './inspected.ts';
 import { type Keys, settingsOf, unknownSettingsOf } from './settings.ts';
 
-export interface WrittenFile {
+interface WrittenFile {
   readonly text: string;
   /** Its services that do not start, because their containers are stopped. */
   readonly stopped: readonly string[];

@@ -2,7 +2,7 @@
 
 import type { Config, Container, Host, Inspected, Mount } from './inspected.ts';
 
-export interface Binding {
+interface Binding {
   /** Empty for all addresses. */
   readonly address: string;
   /** Empty, or a range, if the engine chooses. */

@@ -137,13 +137,13 @@ export interface Container extends Inspected {
   readonly hasCurrentImage: boolean;
 }
 
-export interface Volume {
+interface Volume {
   readonly Name: string;
   readonly Driver: string;
   readonly Options?: TextMap;
 }
 
-export interface Network {
+interface Network {
   readonly Name: string;
   readonly Driver: string;
   readonly Internal?: boolean;

@@ -26,7 +26,7 @@ import { readContainers, readHost } from './engine-state.ts';
 import { type Unsaved, unsavedOf } from './unsaved.ts';
 import { writtenFileOf } from './written-file.ts';
 
-export interface HostContainer {
+interface HostContainer {
   readonly id: string;
   readonly name: string;
   readonly service: string;
