@@ -102,6 +102,11 @@ export const commands: readonly CommandEntry[] = [
     takesApps: true,
   },
   {
+    path: 'adopt',
+    load: async () => (await import('./commands/adopt/adopt.ts')).AdoptCommand,
+    words: ['file'],
+  },
+  {
     path: 'stop',
     load: async () => (await import('./commands/services/stop.ts')).StopCommand,
     words: ['service'],

@@ -7,12 +7,21 @@ import type { Finding, Leftovers } from '../model/volumes/conversion-schema.ts';
 import { validName } from './compose/translate/names.ts';
 import type { HostPath } from './compose/translate/storage.ts';
 
+/** What `orion adopt` knows about the other projects of the machine. */
+export interface Neighbours {
+  /** The containers of backup tools and file managers. The user has been told that they lose sight of the data. */
+  readonly tools: readonly string[];
+  /** The paths that other projects need, whether or not they have containers. */
+  readonly mounts: readonly { readonly project: string; readonly source: string }[];
+}
+
 export interface Surroundings {
   readonly project: { readonly name: string; readonly directory: string };
   readonly facts: DataFacts;
   readonly node: string | undefined;
   /** Undefined if the node has not searched for the project's containers. */
   readonly leftovers?: Leftovers | undefined;
+  readonly neighbours?: Neighbours | undefined;
 }
 
 export interface OtherUser {
@@ -36,7 +45,7 @@ export function otherUsersOf(
   finding: Finding,
   surroundings: Surroundings,
 ): readonly OtherUser[] {
-  const { project, facts, leftovers } = surroundings;
+  const { project, facts, leftovers, neighbours } = surroundings;
   const { within = [], above = [], foreignMounts = [] } = finding;
   // A file manager that mounts all projects would otherwise prevent every conversion.
   const fromAbove = (title: string, parent: string): OtherUser | [] =>
@@ -67,9 +76,14 @@ export function otherUsersOf(
     .filter((one) => !isOwn(one) && !isTakenOver(one))
     .flatMap(({ container, project: name, isRunning, isWritable, parent }) => {
       const title = `the container ${container}`;
+      if (parent !== undefined && neighbours?.tools.includes(container) === true)
+        return { title, needsFiles: false };
       if (parent !== undefined) return fromAbove(title, parent);
       // A stopped writer without a project may be the app itself, from before it had a Compose file.
       return { title, needsFiles: name !== undefined || isRunning || !isWritable };
     });
-  return [...apps, ...containers];
+  const projects = (neighbours?.mounts ?? [])
+    .filter(({ source }) => path && (isWithin(source, [path.path]) || isWithin(path.path, [source])))
+    .map((one) => ({ title: `the project ${one.project}`, needsFiles: true }));
+  return [...apps, ...containers, ...projects];
 }

@@ -22,7 +22,7 @@ import { defaultPlace } from '../model/volumes/places.ts';
 import { uncopiedHint } from '../model/volumes/policy.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
-import { isOfProject, otherUsersOf, servicesOn } from './other-users.ts';
+import { isOfProject, type Neighbours, otherUsersOf, servicesOn } from './other-users.ts';
 
 export interface Project {
   readonly name: string;
@@ -82,6 +82,7 @@ export interface Situation {
   /** Its findings are in the order of the candidates. */
   readonly survey: Survey;
   readonly leftovers?: Leftovers | undefined;
+  readonly neighbours?: Neighbours | undefined;
   readonly isMove: boolean;
   /** Whether a path of the project has files on this machine, which is not that node. */
   readonly hasFilesElsewhere: (path: string) => boolean;

@@ -8,6 +8,7 @@ import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
 import { lossesText, variablesFor } from '../../../importing/losses.ts';
+import type { Neighbours } from '../../../importing/other-users.ts';
 import type { ProtectionPlan } from '../../../importing/protection.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
@@ -46,6 +47,7 @@ export interface ComposeRequest {
   readonly protect: boolean;
   readonly move: boolean;
   readonly yes: boolean;
+  readonly neighbours?: Neighbours;
 }
 
 export interface Terminal {
@@ -277,6 +279,7 @@ export class ComposeStart {
       localNodes: cluster.localNodes,
       localNode,
       isMove: this.#request.move,
+      neighbours: this.#request.neighbours,
     };
   }
 
@@ -336,7 +339,7 @@ export class ComposeStart {
 
 const settingsOf = ({ lists, imageVolumes }: ComposeDraft): string => JSON.stringify([lists, imageVolumes]);
 
-async function readCluster(client: OrionClient): Promise<ClusterState> {
+export async function readCluster(client: OrionClient): Promise<ClusterState> {
   const [{ mode }, status, settings, { items: services }, { items: nodes }, volumes, jobs] =
     await Promise.all([
       client.security(),

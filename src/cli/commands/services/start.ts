@@ -3,24 +3,13 @@
 import { Option } from 'clipanion';
 import { existsSync, statSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
-import {
-  documentOfDraft,
-  findingsOf,
-  hasBuild,
-  type ManifestDraft,
-  namedPath,
-  programsOf,
-  summaryOf,
-} from '../../../importing/draft.ts';
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { hasBuild } from '../../../importing/draft.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
-import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Job, Service } from '../../../model/objects.ts';
-import { isUnknown } from '../../../model/services/replica.ts';
-import { rolloutOf } from '../../../model/services/rollout.ts';
 import { imageProgram } from '../../../project/detect/images.ts';
 import { startedJob } from '../../../project/detect/job.ts';
-import { hasSameOrigin, labelAsImported } from '../../../project/detect/origin.ts';
+import { hasSameOrigin } from '../../../project/detect/origin.ts';
 import { detectedIn, programAt } from '../../../project/detect/paths.ts';
 import { processFileAt } from '../../../project/detect/process-files.ts';
 import type { Program } from '../../../project/detect/program.ts';
@@ -28,28 +17,18 @@ import { startedService } from '../../../project/detect/service.ts';
 import { isCompose } from '../../../project/import/compose/file-names.ts';
 import { draftOfFile } from '../../../project/import/importing.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
-import type { ApplyResponse } from '../../../protocol/api/api.ts';
-import { protectHint, survivalLine } from '../../../views/apps/survival.ts';
-import { printable } from '../../../views/text.ts';
 import { parseCount, parsePublishedPort, parseVariables } from '../../arguments.ts';
-import { confirm } from '../../confirm.ts';
-import { readEndpoints } from '../../connection/endpoints.ts';
 import { exitInterrupted } from '../../exit.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { adaptProgram, hasEngine } from '../../project/adapt-program.ts';
-import { replicaUrl } from '../../project/replica-url.ts';
 import { maybeStartApps } from '../apps/actions.ts';
-import { findObject, objectsNow } from '../inspect/observe.ts';
+import { findObject } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
-import { FollowCommand } from './follow-command.ts';
-import { settledApp } from './protect/progress.ts';
+import { ImportingCommand, type ImportRequest } from './importing-command.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
-import type { ComposeStart } from './start-compose.ts';
-import { changeOfFiles, type Imported, recordFiles } from './start-files.ts';
-import { assertSameProject, isListed, ownerOf, programsIn } from './start-owner.ts';
 import { changedServices } from './trace-ids.ts';
 
-export class StartCommand extends FollowCommand {
+export class StartCommand extends ImportingCommand {
   static override paths = [['start']];
   static override usage = {
     category: 'Services',
@@ -128,7 +107,11 @@ export class StartCommand extends FollowCommand {
     const file = isNew ? await this.#processFile(client, first) : undefined;
     if (file !== undefined) {
       const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
-      return this.#startImported(client, { ...draft, name: this.#nameOf(draft), files: [file] });
+      return this.startImported(
+        client,
+        { ...draft, name: this.#nameOf(draft), files: [file] },
+        this.#request,
+      );
     }
     if (this.prune)
       throw new OrionError('USAGE', '--prune is for Compose files, ecosystem files and Procfiles');
@@ -155,6 +138,10 @@ export class StartCommand extends FollowCommand {
   async #protect(client: OrionClient, path: string): Promise<void> {
     if (await this.#isCompose(client, path)) return this.#startCompose(client);
     throw new OrionError('USAGE', `${path} runs as a single program: --protect is for its Compose file`);
+  }
+
+  get #request(): ImportRequest {
+    return { paths: this.names, isNamed: this.name !== undefined, prune: this.prune, yes: this.yes };
   }
 
   /** The given options that apply only to a new program. */
@@ -226,149 +213,11 @@ export class StartCommand extends FollowCommand {
     }
     try {
       await compose.plan();
-      await this.#startImported(client, compose.draft, compose);
+      await this.startImported(client, compose.draft, this.#request, compose);
     } catch (error) {
       if (!(error instanceof Detached)) throw error;
       this.exitCode = exitInterrupted;
       this.say('detached; the copy continues. Run the same command again to finish.');
-    }
-  }
-
-  /** Applies the manifest of an import, and follows its rollout. */
-  async #startImported(client: OrionClient, draft: Imported, compose?: ComposeStart): Promise<void> {
-    const { prune } = this;
-    const given = this.names.join(' ');
-    const names = draft.services.map(({ name }) => name);
-    for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
-    if (programsOf(draft).length === 0) {
-      throw new OrionError('USAGE', `nothing in ${given} can be started: orion import ${given} says why`);
-    }
-    const programs = await programsIn(client);
-    assertSameProject(draft, programs, { given, isNamed: this.name !== undefined });
-    const { env } = this.context;
-    const change = changeOfFiles(draft, programs, { given: this.names, env });
-    if (change !== undefined) {
-      if (this.yes) this.say(`warning: ${printable(change)}`);
-      else await confirm(this.context, change);
-    }
-    if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
-      await confirm(this.context, `${given} needs an edit; see EDIT above, and orion import ${given}`);
-    }
-    const response = await this.#apply(client, draft, compose);
-    recordFiles(draft, await programsIn(client), { env, say: (text) => this.say(text) });
-    const members = programs.filter((one) => ownerOf(one) === draft.name);
-    for (const one of members) {
-      const { name } = one.metadata;
-      if (isListed(draft, one)) {
-        if (one.kind === 'Service' && one.spec.stopped === true) await client.start(name);
-      } else if (!prune)
-        this.say(`note: ${objectName(one.kind, name)} is not in the file, and stays: --prune deletes it`);
-    }
-    if (members.some(isStoppedJob)) await this.#startJobs(client, draft.name);
-    await this.show(response, applyViews);
-    await this.#retryFailed(client, response);
-    this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
-    await this.sayTraces(client, changedServices(response));
-    if (this.wait !== false && names.length > 0) {
-      await this.follow(client, names);
-      await this.#printUrls(client, names, { orReplica: false });
-    }
-    if (this.exitCode !== 0) return;
-    for (const note of (await compose?.closingNotes()) ?? []) this.say(`note: ${printable(note)}`);
-    const automatic = await compose?.withFailover();
-    if (automatic !== undefined) await this.#apply(client, automatic);
-    await this.#saySurvival(client, draft.name, compose);
-  }
-
-  /** The jobs of an app start with its last stopped service. But the file may lack that one, or none may have been stopped. */
-  async #startJobs(client: OrionClient, app: string): Promise<void> {
-    const members = (await programsIn(client)).filter((one) => ownerOf(one) === app);
-    if (!members.some(isStoppedJob)) return;
-    const stopped = members.find((one) => one.kind === 'Service' && one.spec.stopped === true);
-    if (stopped === undefined) await client.startApp(app);
-    else
-      this.say(
-        `warning: the jobs of ${app} stay stopped like ${stopped.metadata.name}: \`orion start app/${app}\` starts them all`,
-      );
-  }
-
-  async #apply(client: OrionClient, draft: ManifestDraft, compose?: ComposeStart): Promise<ApplyResponse> {
-    const options = { prune: this.prune, bindTo: compose?.bindTo, stderr: this.context.stderr };
-    labelAsImported(draft);
-    try {
-      const files = await ManifestFiles.of(documentOfDraft(draft), this.context);
-      await compose?.prepare(files.manifests, () => applyFiles(client, files, { ...options, dryRun: true }));
-      return await applyFiles(client, files, options);
-    } catch (error) {
-      if (!isOrionError(error) || error.issues.length === 0) throw error;
-      // The user has no manifest to which lines could refer.
-      const issues = error.issues.map(({ path, message }) => ({ path: namedPath(draft, path), message }));
-      throw new OrionError(error.code, `${this.names.join(' ')} cannot be started:`, {
-        issues,
-        cause: error,
-      });
-    }
-  }
-
-  /** The fix of a failed service may be outside its spec, such as a file on its node or an image that exists by now. */
-  async #retryFailed(client: OrionClient, { changes }: ApplyResponse): Promise<void> {
-    const names = changes.flatMap(({ kind, name, action }) =>
-      kind === 'Service' && action === 'unchanged' ? name : [],
-    );
-    if (names.length === 0) return;
-    const objects = await objectsNow(client, ['Service', 'Assignment']);
-    for (const name of names) {
-      const service = objects.get('Service', name);
-      const replicas = objects.of('Assignment').filter(({ spec }) => spec.service === name);
-      // A program that runs at most once may still be running on a node that is down.
-      if (
-        service === undefined ||
-        rolloutOf(service, replicas).state !== 'failed' ||
-        replicas.some(isUnknown)
-      )
-        continue;
-      await client.restart(name);
-      this.say(`${objectName('service', name)} had failed, and is tried again`);
-    }
-  }
-
-  /** The last line of a start. For a protected app, it first waits for what is in progress, such as the first copy. */
-  async #saySurvival(client: OrionClient, name: string, compose?: ComposeStart): Promise<void> {
-    if (this.exitCode !== 0) return;
-    const settles = compose?.draft.data.isProtected === true && this.wait !== false;
-    const hint = compose === undefined ? protectHint : `run \`${compose.protectCommand}\``;
-    try {
-      const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
-      this.say(printable(survivalLine(app).replace(protectHint, () => hint)));
-    } catch (error) {
-      // The start has succeeded. A peer of 0.3.0 has no such route.
-      if (!isOrionError(error)) throw error;
-      if (error.code !== 'NOT_FOUND') this.say(`warning: \`orion get app ${name}\` failed: ${error.message}`);
-    }
-  }
-
-  async #printUrls(
-    client: OrionClient,
-    names: readonly string[],
-    { orReplica }: { readonly orReplica: boolean },
-  ): Promise<void> {
-    if (this.exitCode !== 0 || !this.showsTable) return;
-    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node']);
-    const endpoints = await readEndpoints(client);
-    for (const name of names) {
-      const service = objects.get('Service', name);
-      if (service === undefined) continue;
-      for (const { metadata, status } of objects.of('Node')) {
-        const own = status.proxy?.problems?.filter((one) => one.startsWith(`service ${name} cannot listen`));
-        this.warn((own ?? []).map((problem) => `node ${metadata.name}: ${problem}`));
-      }
-      const urls = endpoints.of(service);
-      for (const url of urls) this.print(`${url}\n`);
-      if (urls.length > 0 || !orReplica) continue;
-      const url = replicaUrl(service, objects);
-      if (url !== undefined) this.print(`${url}\n`);
-      if (servicePorts(service.spec)[0]?.target !== undefined)
-        this.say(`note: to open ${name} to other machines, start it again with --port 8080`);
     }
   }
 
@@ -393,14 +242,14 @@ export class StartCommand extends FollowCommand {
     const response = await applyFiles(client, files, { stderr: this.context.stderr });
     if (existing?.spec.stopped === true) await client.start(name);
     await this.show(response, applyViews);
-    await this.#retryFailed(client, response);
+    await this.retryFailed(client, response);
     this.warn(warningsOf(response, files).filter((warning) => !warning.includes('stays so')));
     await this.sayTraces(client, changedServices(response));
     if (this.wait !== false) {
       await this.follow(client, [name]);
-      await this.#printUrls(client, [name], { orReplica: true });
+      await this.printUrls(client, [name], { orReplica: true });
     }
-    await this.#saySurvival(client, name);
+    await this.saySurvival(client, name);
   }
 
   async #startJob(client: OrionClient, given: string, schedule: readonly string[]): Promise<void> {
@@ -462,5 +311,3 @@ export class StartCommand extends FollowCommand {
     return program;
   }
 }
-
-const isStoppedJob = (one: Service | Job): boolean => one.kind === 'Job' && one.status.stopped !== undefined;

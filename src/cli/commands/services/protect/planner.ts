@@ -5,6 +5,7 @@ import { type AnonymousVolumes, anonymousVolumesOf } from '../../../../importing
 import type { ComposeDraft } from '../../../../importing/compose/compose.ts';
 import type { Cluster } from '../../../../importing/compose/translate/app.ts';
 import type { DataReport } from '../../../../importing/compose/translate/storage.ts';
+import type { Neighbours } from '../../../../importing/other-users.ts';
 import {
   type Candidate,
   candidatesOf,
@@ -34,6 +35,7 @@ export interface Planning {
   readonly localNodes: Cluster['localNodes'];
   readonly localNode: string | undefined;
   readonly isMove: boolean;
+  readonly neighbours?: Neighbours | undefined;
 }
 
 /** Where the data is. */
@@ -111,6 +113,7 @@ export async function planOn(
     node,
     survey,
     leftovers,
+    neighbours: planning.neighbours,
     isMove,
     hasFilesElsewhere,
   });

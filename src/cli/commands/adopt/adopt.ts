@@ -1,0 +1,313 @@
+// `orion adopt`: takes over the Compose projects and containers of this machine, one after the other.
+//
+// D1. The journal has a project before its originals change, and until it runs again, in orion or under Compose.
+// D2. The originals run again only once the app has stopped, and unasked only if no client can have reached it.
+// D3. The command never ends without naming a project that it has stopped.
+
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import { validName } from '../../../importing/compose/translate/names.ts';
+import { editsOf } from '../../../importing/draft.ts';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { engineSocket } from '../../../platform/engine/engine-socket.ts';
+import { Engine } from '../../../platform/engine/engine.ts';
+import { printable } from '../../../views/text.ts';
+import { agrees, confirm } from '../../confirm.ts';
+import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
+import { interruptible } from '../../interruptible.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { ImportingCommand } from '../services/importing-command.ts';
+import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
+import { ownerOf, programsIn } from '../services/start-owner.ts';
+import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
+import { readProjects } from './host/projects.ts';
+import { saveFile } from './host/written-file.ts';
+import { type Begun, Journal } from './journal.ts';
+import { measure } from './measure.ts';
+import { stopAndWait, watchForClients } from './new-app.ts';
+import { commandsToRestore, restore, retire } from './originals.ts';
+import { type Machine, planAdoption, type Step } from './plan.ts';
+import { isInCluster, type Subject } from './relations.ts';
+import { assumedCluster, type Setting, subjectOf } from './subjects.ts';
+import { planViews } from './table.ts';
+
+/** How the start of an app has ended. `detached`: by Ctrl-C. */
+type End = 'ready' | 'unready' | 'error' | 'detached';
+
+type Result = 'adopted' | 'returned' | 'unfinished';
+
+const titles = {
+  adopted: 'adopted',
+  returned: 'not adopted, and as before',
+  unfinished: 'unfinished, and MAY NOT BE RUNNING',
+  untouched: 'not begun',
+};
+
+/** How long the containers of an app may take to stop. */
+const stopMs = 120_000;
+
+const left = (one: Subject, reason: string): Subject => ({ ...one, obstacles: [reason] });
+
+export class AdoptCommand extends ImportingCommand {
+  static override paths = [['adopt']];
+  static override usage = {
+    category: 'Services',
+    description: 'Take over the Compose projects and containers of this machine, with their data.',
+    details:
+      'It plans what the engine runs, or the projects below each DIR, and asks. It then stops one project after the other, and starts it as `orion start --protect` does. The original containers and data stay. After an interruption, the same command continues.',
+    examples: [
+      ['Show the plan; this needs no cluster', '$0 adopt --dry-run'],
+      ['Take over all but one project', '$0 adopt --skip pihole'],
+    ] as [string, string][],
+  };
+
+  directories = Option.Rest({ name: 'DIR' });
+  dryRun = Option.Boolean('--dry-run', false, { description: 'Show the plan, and change nothing' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask before the conversion' });
+  skip = Option.Array('--skip', [], { description: 'Project to leave as it is; may be repeated' });
+  override wait: boolean | undefined = true;
+  override cluster = undefined;
+  readonly #engine = new Engine(() => engineSocket(this.context.env));
+
+  get #journal(): Journal {
+    return new Journal(this.context.env);
+  }
+
+  protected override async run(): Promise<void> {
+    this.timeoutMs();
+    const directories = directoriesBelow(this.directories);
+    const setting = { ...(await this.#readCluster()), begun: this.#journal.read() };
+    const { subjects, unchosen } = await this.#findSubjects(directories, setting);
+
+    const plan = planAdoption([...subjects, ...unchosen], { isReplaceable: setting.isReplaceable, measure });
+    const items = plan.steps.filter(({ subject }) => subjects.includes(subject)).map(({ item }) => item);
+    const steps = plan.steps.filter(({ item }) => item.action === 'adopt');
+    const isFinal = this.dryRun || steps.length === 0;
+    if (isFinal || this.showsTable) await this.show({ items }, planViews);
+    else this.say(planViews.table({ items }, this.tableStyle('table')).trimEnd());
+    this.warn(plan.warnings);
+    if (steps.length === 0) this.say('there is nothing to adopt');
+    if (isFinal) return;
+    const names = steps.map(({ subject }) => subject.name).join(', ');
+    if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
+    const results = await interruptible(({ signal }) => this.#convertAll(steps, setting, signal));
+    this.warn(plan.warnings);
+    if (this.showsTable) return;
+    await this.show(
+      { items: items.map((item) => Object.assign({ result: results.get(item.project) }, item)) },
+      planViews,
+    );
+  }
+
+  /** Standard output has only the plan. */
+  protected override async showApplied(): Promise<void> {}
+
+  async #readCluster(): Promise<Omit<Setting, 'begun'> & Pick<Machine, 'isReplaceable'>> {
+    try {
+      const client = this.client();
+      const [{ cluster, localNode, nodes }, { peers }] = await Promise.all([
+        readCluster(client),
+        client.cluster(),
+      ]);
+      const hasVote = peers.some(({ id, voter }) => voter && id === localNode);
+      const isReplaceable = nodes.length > 1 && (!hasVote || cluster.data?.keepsQuorum === true);
+      if (this.dryRun) return { cluster, localNode, isReplaceable };
+      if (localNode === undefined)
+        throw new OrionError(
+          'CONFLICT',
+          'this machine is not a node: join it first, with `orion cluster invite`',
+        );
+      if (cluster.stacks?.isAdmin === false)
+        throw new OrionError('FORBIDDEN', 'orion adopt needs the role admin');
+      if (cluster.data === undefined)
+        throw new OrionError('CONFLICT', 'orion adopt needs feature level 4: see `orion cluster status`');
+      return { cluster, localNode, isReplaceable };
+    } catch (error) {
+      if (!this.dryRun || !isOrionError(error, 'UNREACHABLE')) throw error;
+      this.say('note: no cluster responds, so the plan assumes three machines like this one');
+      return { cluster: assumedCluster, localNode: 'this-machine', isReplaceable: true };
+    }
+  }
+
+  /** `unchosen`: the engine's projects outside `directories`. The plan must not break them either. */
+  async #findSubjects(
+    directories: readonly string[],
+    setting: Setting,
+  ): Promise<Readonly<Record<'subjects' | 'unchosen', readonly Subject[]>>> {
+    const { env } = this.context;
+    const hasEngine = engineSocket(env) !== undefined;
+    if (!hasEngine && directories.length === 0)
+      throw new OrionError(
+        'USAGE',
+        'this machine has no socket of Docker or Podman: set DOCKER_HOST, or name directories with Compose files',
+      );
+    const running = hasEngine ? await this.#readEngine() : [];
+    const isChosen = (one: (typeof running)[number]): boolean =>
+      directories.length === 0 || directories.some((directory) => isFrom(one, directory));
+    // Their containers have been removed since, or they never had any.
+    const begun = [...setting.begun.values()]
+      .filter(({ input }) => running.every(({ name }) => name !== input.name))
+      .map(({ input }) => Object.assign(projectIn('/', env), input));
+    const known = [...running, ...begun];
+    const files = directories
+      .filter((directory) => !known.some((one) => isFrom(one, directory)))
+      .map((directory) => projectIn(directory, env));
+    const all = [...known.filter(isChosen), ...files].map((one) => subjectOf(one, setting));
+    const unknown = this.skip.find((name) => all.every((one) => one.name !== validName(name)));
+    if (unknown !== undefined)
+      throw new OrionError(
+        'USAGE',
+        `--skip ${unknown}: there is no such project; orion adopt --dry-run lists them`,
+      );
+
+    return {
+      subjects: all.map((one) =>
+        this.skip.some((name) => validName(name) === one.name) ? left(one, '--skip names it') : one,
+      ),
+      unchosen: known
+        .filter((one) => !isChosen(one))
+        .map((one) => left(subjectOf(one, setting), 'it is in another directory')),
+    };
+  }
+
+  async #readEngine(): ReturnType<typeof readProjects> {
+    try {
+      return await readProjects(this.#engine, this.context.env);
+    } catch (error) {
+      throw new OrionError(
+        'CONFLICT',
+        `the engine cannot be read: ${messageOf(error)}. Run this as a user who may use its socket`,
+        { cause: error },
+      );
+    }
+  }
+
+  /** It ends early if a project may run nowhere, since the next one could fare the same. */
+  async #convertAll(
+    steps: readonly Step[],
+    { begun }: Setting,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, Result>> {
+    const results = new Map<string, Result>();
+    // Those that have begun are stopped, so they come first.
+    for (const step of steps.toSorted((a, b) => Number(b.subject.isBegun) - Number(a.subject.isBegun))) {
+      const { name, project, isBegun } = step.subject;
+      if (!isBegun) saveFile(project);
+      const entry = (isBegun ? begun.get(name) : undefined) ?? this.#journal.begin(name, project); // D1
+      this.exitCode = exitOk;
+      const result = await this.#convert(this.client(), step, entry);
+      results.set(name, result);
+      if (result !== 'unfinished') this.#journal.end(name);
+      if (result === 'unfinished' || signal.aborted) break;
+    }
+    const isComplete = [...results.values()].every((one) => one === 'adopted');
+    this.exitCode = signal.aborted ? exitInterrupted : isComplete ? exitOk : exitFailed;
+    for (const [result, title] of Object.entries(titles)) {
+      const names = steps
+        .map(({ subject }) => subject.name)
+        .filter((one) => (results.get(one) ?? 'untouched') === result);
+      if (names.length > 0) this.say(`${title}: ${names.join(', ')}`); // D3
+    }
+    return results;
+  }
+
+  async #convert(client: OrionClient, step: Step, { input, originals }: Begun): Promise<Result> {
+    const { name, project } = step.subject;
+    const present = originals.filter(({ id }) => project.containers.some((one) => one.id === id));
+    const watch = new AbortController();
+    const reached = watchForClients(client, name, watch.signal);
+    const wasReached = async (): Promise<boolean> => {
+      watch.abort();
+      // An earlier command may have run the app unobserved.
+      return (await reached) || isInCluster(step.subject);
+    };
+    try {
+      this.say(`${name}: stopping it for the conversion. If this command is interrupted, run it again.`);
+      const end = await this.#start(client, step, { input, originals: present });
+      if (end === 'ready') return 'adopted';
+      const exists = (await programsIn(client)).some((one) => ownerOf(one) === name);
+      // After an error of this command, an app that exists may well be working.
+      const isLost = exists ? end === 'unready' : end === 'error';
+      if (isLost && (!exists || (await this.#withdraw(client, name, present, wasReached))))
+        return await this.#restore(name, present);
+    } catch (error) {
+      this.reportError(error);
+    } finally {
+      watch.abort();
+    }
+    this.say(
+      `${name} may not be running. Run the same command again to continue, or add --skip ${name} for the others.`,
+    );
+    if (present.length > 0)
+      this.say(
+        `To return to its data from before instead: orion delete app ${name}; ${commandsToRestore(present)}`,
+      );
+    return 'unfinished';
+  }
+
+  async #start(
+    client: OrionClient,
+    { subject, neighbours }: Step,
+    { input, originals }: Begun,
+  ): Promise<End> {
+    const { paths, source } = input;
+    const options = { ...input.options, adapts: true };
+    const terminal = {
+      context: this.context,
+      say: (text: string) => this.say(text),
+      style: this.tableStyle('table'),
+    };
+    try {
+      await retire(this.#engine, originals);
+      const compose = await ComposeStart.read(
+        client,
+        { paths, options, protect: true, move: false, yes: true, neighbours },
+        terminal,
+      );
+      await compose.plan();
+      const edits = editsOf(compose.draft);
+      if (edits.length > 0) throw new OrionError('CONFLICT', edits.join('\n'));
+      await this.startImported(
+        client,
+        compose.draft,
+        { paths, isNamed: false, prune: false, yes: true },
+        compose,
+      );
+    } catch (error) {
+      if (error instanceof Detached) return 'detached';
+      this.reportError(error);
+      return 'error';
+    }
+    if (this.exitCode !== exitOk) return this.exitCode === exitInterrupted ? 'detached' : 'unready';
+    if (source === 'containers')
+      this.say(printable(`note: the Compose file of ${subject.name} is now ${paths[0]}`));
+    return 'ready';
+  }
+
+  /** D2. Stops the app. Returns whether it has also deleted it, which frees its ports for the originals. */
+  async #withdraw(
+    client: OrionClient,
+    app: string,
+    originals: Begun['originals'],
+    wasReached: () => Promise<boolean>,
+  ): Promise<boolean> {
+    await stopAndWait(client, app, stopMs);
+    this.say(`app/${app} has not become ready, and is stopped. It keeps its volumes.`);
+    if (originals.length === 0 || ((await wasReached()) && !(await this.#agreesToReturn(app)))) return false;
+    await client.deleteApp(app);
+    return true;
+  }
+
+  async #restore(app: string, originals: Begun['originals']): Promise<Result> {
+    const problems = await restore(this.#engine, originals);
+    for (const problem of problems) this.say(printable(`error: ${app} does not run as before: ${problem}`));
+    return problems.length > 0 ? 'unfinished' : 'returned';
+  }
+
+  /** `--yes` does not answer this, because it gives up writes. */
+  async #agreesToReturn(app: string): Promise<boolean> {
+    const { stdin, stderr } = this.context;
+    const question = `Clients may have written to ${app} in orion. Return it to Compose, which lacks those writes? [y/N] `;
+    return isTerminal(stdin) && isTerminal(stderr) && agrees(this.context, question);
+  }
+}

@@ -1,0 +1,63 @@
+// Stops the containers that an app replaces, and brings them back. None is ever removed.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../../lib/errors.ts';
+import type { Engine } from '../../../platform/engine/engine.ts';
+import { setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
+import type { Original } from './journal.ts';
+
+/** How long the proxy may take to close the ports of a deleted app. */
+const portsFreeMs = 15_000;
+const pollMs = 250;
+
+/** In groups, each of which needs only earlier ones. */
+function startOrderOf(originals: readonly Original[]): readonly (readonly Original[])[] {
+  const waits = (one: Original): boolean => originals.some(({ service }) => one.needs.includes(service));
+  const later = originals.filter(waits);
+  if (later.length === originals.length) return [originals];
+  return [originals.filter((one) => !waits(one)), ...startOrderOf(later)];
+}
+
+/** Afterwards, a reboot starts none of them. */
+export async function retire(engine: Engine, originals: readonly Original[]): Promise<void> {
+  for (const { id } of originals) await setRestartPolicy(engine, id, { Name: 'no', MaximumRetryCount: 0 });
+  for (const group of startOrderOf(originals).toReversed()) {
+    // No stop may still be in flight when a failure brings the containers back.
+    const results = await Promise.allSettled(group.map(({ id }) => stopContainer(engine, id)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  }
+}
+
+/** Returns a line for each container that is not as it was. */
+export async function restore(engine: Engine, originals: readonly Original[]): Promise<readonly string[]> {
+  const problems: string[] = [];
+  for (const { id, name, restart, isRunning } of startOrderOf(originals).flat()) {
+    try {
+      await setRestartPolicy(engine, id, restart);
+      if (isRunning) await startOncePortsAreFree(engine, id);
+    } catch (error) {
+      problems.push(`${name}: ${messageOf(error)}`);
+    }
+  }
+  return problems;
+}
+
+/** What `restore` does, for a shell. */
+export const commandsToRestore = (originals: readonly Original[]): string =>
+  startOrderOf(originals)
+    .flat()
+    .filter(({ isRunning }) => isRunning)
+    .map(
+      ({ name, restart }) => `docker update --restart ${restart.Name || 'no'} ${name}; docker start ${name}`,
+    )
+    .join('; ');
+
+async function startOncePortsAreFree(engine: Engine, id: string): Promise<void> {
+  for (const untilMs = performance.now() + portsFreeMs; ; await sleep(pollMs)) {
+    try {
+      return await startContainer(engine, id);
+    } catch (error) {
+      if (!/address already in use/.test(messageOf(error)) || performance.now() > untilMs) throw error;
+    }
+  }
+}

@@ -1,0 +1,206 @@
+// Plans the projects of a machine together: which ones orion takes, whether they then survive, and why it leaves the others. Pure.
+//
+// A1. A project that is left keeps working: nothing that it reaches or mounts is taken away, unless the plan names it as a tool.
+// A2. No two apps get one volume, so each can move alone. A path that two projects use stays on the machine.
+// A3. An app survives only if its clients can still reach it afterwards.
+
+import type { Neighbours } from '../../../importing/other-users.ts';
+import { isSystemPath } from '../../../model/services/system-paths.ts';
+import type { Survives } from '../../../protocol/api/apps.ts';
+import { formatBytes } from '../../../views/text.ts';
+import {
+  dataOf,
+  isInCluster,
+  isProxy,
+  itemsOf,
+  joins,
+  overlaps,
+  pathsOf,
+  sharedNetworksOf,
+  sharedVolumeOf,
+  staysOn,
+  type Subject,
+  toolOf,
+} from './relations.ts';
+
+export interface Item {
+  readonly project: string;
+  readonly action: 'adopt' | 'leave';
+  readonly source: 'file' | 'containers';
+  /** Whether it would survive the loss of this machine. */
+  readonly survives: Survives;
+  /** What is copied. Absent if it cannot be measured. */
+  readonly bytes?: number | undefined;
+  readonly downtimeSeconds?: number | undefined;
+  readonly reasons: readonly string[];
+}
+
+export interface Step {
+  readonly subject: Subject;
+  readonly item: Item;
+  readonly neighbours: Neighbours;
+}
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** About the tools that will see only outdated data, and the projects that stay stopped. */
+  readonly warnings: readonly string[];
+}
+
+export interface Machine {
+  /** Whether the cluster has a quorum and a node without this machine. */
+  readonly isReplaceable: boolean;
+  readonly measure: (paths: readonly string[]) => number | undefined;
+}
+
+/** For the estimate of the downtime: a stop and a start, and a copy within one slow disk. */
+const restartSeconds = 15;
+const copiedBytesPerSecond = 50 * 2 ** 20;
+
+/** `all`: also those that the user has not chosen, with that as their obstacle. */
+export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
+  const tools = new Map(all.map((one) => [one, toolOf(one, all)]));
+  const isTool = (one: Subject): boolean => tools.get(one) !== undefined;
+  const left = leftOf(all, isTool);
+  const warningOf = (one: Subject): readonly string[] => {
+    const { covered = [], replacement } = tools.get(one) ?? {};
+    const lost = covered.filter((app) => !left.has(app) || isInCluster(app)).map(({ name }) => name);
+    return lost.length === 0
+      ? []
+      : [`${one.name} will see only the outdated originals of ${lost.join(', ')}: ${replacement} instead`];
+  };
+  const steps = all.map((subject): Step => {
+    const { name: project, project: host } = subject;
+    const neighbours = {
+      tools: all.filter(isTool).flatMap((one) => one.project.containers.map(({ name }) => name)),
+      mounts: all
+        .filter((one) => one !== subject && !isTool(one))
+        .flatMap((one) =>
+          pathsOf(one).flatMap((source) => (isSystemPath(source) ? [] : { project: one.name, source })),
+        ),
+    };
+    const reasons = left.get(subject);
+    const item: Item =
+      reasons === undefined
+        ? adoption(subject, neighbours, [...left.keys()], machine)
+        : {
+            project,
+            action: 'leave',
+            source: host.source,
+            survives: 'no',
+            reasons: [...reasons, ...warningOf(subject)],
+          };
+    return { subject, item, neighbours };
+  });
+  const halted = [...left.keys()]
+    .filter(({ isBegun }) => isBegun)
+    .map(({ name }) => `${name} may not be running: its conversion has begun, and does not continue now`);
+  return { steps, warnings: [...all.flatMap(warningOf), ...halted] };
+}
+
+/** With the reasons. A project that is left can hold back another, so this repeats until nothing changes. */
+function leftOf(
+  all: readonly Subject[],
+  isTool: (one: Subject) => boolean,
+): ReadonlyMap<Subject, readonly string[]> {
+  const left = new Map<Subject, readonly string[]>();
+  const reasonsOf = (subject: Subject): readonly string[] => {
+    if (subject.obstacles.length > 0 || subject.isBegun) return subject.obstacles;
+    if (isTool(subject))
+      return ['it mounts the data of other projects from above, and would tie them together'];
+    if (isProxy(subject)) return ["it is a proxy, which would no longer see its clients' addresses"];
+    const before = new Set(all.slice(0, all.indexOf(subject)));
+    return all.flatMap((other) => {
+      if (other === subject) return [];
+      const claim = before.has(other) && !left.has(other) ? claimOf(subject, other) : undefined;
+      return bondOf(subject, other, left.has(other)) ?? claim ?? [];
+    });
+  };
+  for (let size = -1; size !== left.size;) {
+    size = left.size;
+    for (const subject of all.filter((one) => !left.has(one))) {
+      const reasons = reasonsOf(subject);
+      if (reasons.length > 0) left.set(subject, reasons);
+    }
+  }
+  return left;
+}
+
+/** A1. What `other` would lose. */
+function bondOf(subject: Subject, other: Subject, isLeft: boolean): string | undefined {
+  const volume = sharedVolumeOf(subject, other);
+  if (volume !== undefined) return `${other.name} also mounts its volume ${volume}`;
+  if (joins(other, subject)) return `${other.name} runs in the network of one of its containers`;
+  if (!isLeft || !other.project.containers.some(({ isRunning }) => isRunning)) return undefined;
+  const network = sharedNetworksOf(subject, other).find((name) => !staysOn(subject, name));
+  return (
+    network && `${other.name} stays under Compose, and would no longer reach it on the network ${network}`
+  );
+}
+
+/** The name or port that `other` has first. Every node serves every published port. */
+function claimOf(subject: Subject, other: Subject): string | undefined {
+  if (other.name === subject.name) return `${other.project.paths[0]} has the same name: give it a \`name\``;
+  const taken = itemsOf(other, 'ports');
+  const port = itemsOf(subject, 'ports').find(
+    ({ publish, protocol }) =>
+      publish !== undefined && taken.some((one) => one.publish === publish && one.protocol === protocol),
+  );
+  return port && `${other.name} also publishes port ${port.publish}: give it another one`;
+}
+
+function adoption(
+  subject: Subject,
+  { mounts }: Neighbours,
+  left: readonly Subject[],
+  machine: Machine,
+): Item {
+  const { name, project, draft, isBegun } = subject;
+  const sharerOf = (path: string): string | undefined =>
+    mounts.find(({ source }) => overlaps(source, path))?.project;
+  const paths = (draft?.data.paths ?? []).flatMap(({ path, title, isWritable, obstacle }) => {
+    const sharer = sharerOf(path); // A2
+    if (!isWritable) return `it needs ${title} on another machine, too`;
+    const cause = obstacle ?? (sharer && `${sharer} uses it, too`);
+    return cause === undefined ? [] : `${title} stays on this machine: ${cause}`;
+  });
+  const isPublished = itemsOf(subject, 'ports').some(({ publish }) => publish !== undefined);
+  const ties = [
+    ...(machine.isReplaceable ? [] : ['the cluster needs three machines']),
+    ...paths,
+    ...itemsOf(subject, 'devices').flatMap((device) =>
+      typeof device === 'string'
+        ? `it needs the device ${device}`
+        : device.optional
+          ? []
+          : `it needs the device ${device.source}`,
+    ),
+    // A3
+    ...left
+      .filter((one) => sharedNetworksOf(subject, one).length > 0 && isProxy(one) && !isPublished)
+      .map((one) => `it is reached only through ${one.name}, which stays on this machine`),
+  ];
+  const bytes = machine.measure(dataOf(subject).filter((path) => sharerOf(path) === undefined));
+  return {
+    project: name,
+    action: 'adopt',
+    source: project.source,
+    survives: ties.length === 0 ? 'yes' : 'no',
+    bytes,
+    downtimeSeconds:
+      bytes === undefined ? undefined : restartSeconds + Math.round(bytes / copiedBytesPerSecond),
+    reasons: [
+      ...(isBegun ? ['an earlier command has begun it'] : []),
+      ...ties,
+      ...((draft?.lists?.['routes'] ?? []).length > 0 ? left.filter(isProxy) : []).map(
+        (one) =>
+          `it gets routes, which take ports 80 and 443 whenever ${one.name} does not hold them, such as after a reboot`,
+      ),
+      ...project.differences.map((one) => `taken from its containers: ${one}`),
+      ...project.unsaved.map(
+        ({ container, path, bytes: size }) =>
+          `${formatBytes(size)} in ${container}:${path} are in no volume, and stay behind`,
+      ),
+    ],
+  };
+}
