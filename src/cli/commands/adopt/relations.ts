@@ -102,10 +102,7 @@ export function toolOf(subject: Subject, all: readonly Subject[]): Tool | undefi
       (covered.some(({ draft }) => draft !== undefined && isBelow(draft.directory, parents)) ||
         covered.filter((one) => dataOf(one).every((path) => isBelow(path, parents))).length > 1));
   if (covered.length === 0 || !isTool) return undefined;
-  const [backups, files] = [
-    'back up with `orion target add` and x-orion.backup',
-    'reach files with `orion cp`',
-  ];
+  const [backups, files] = ['back up with x-orion.backup', 'reach files with `orion cp`'];
   return {
     covered,
     replacement: isBackup ? backups : isKnown ? files : `${backups}, and ${files}`,
