@@ -119,6 +119,12 @@ export const commands: readonly CommandEntry[] = [
     takesApps: true,
   },
   {
+    path: 'eject',
+    load: async () => (await import('./commands/eject/eject.ts')).EjectCommand,
+    words: ['workload'],
+    takesApps: true,
+  },
+  {
     path: 'import',
     load: async () => (await import('./commands/services/import.ts')).ImportCommand,
     words: ['file'],

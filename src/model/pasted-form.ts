@@ -1,9 +1,13 @@
-// Names the setting that keeps the form with which a Compose file was pasted (src/importing/form/kept-form.ts). Loads without zod.
+// Names the setting that keeps an app's Compose file: pasted (src/importing/form/kept-form.ts), or started with the CLI
+// (src/importing/kept-project.ts). Loads without zod.
 
 import { fnv1a } from '../lib/fnv.ts';
 import { namePattern } from './names.ts';
 
 export const pastedFormPrefix = 'pasted-compose-';
+
+/** From this level on, the CLI keeps its files, too. Its setting has no owner. */
+export const keptProjectLevel = 5;
 
 export function pastedFormName(app: string): string {
   const name = pastedFormPrefix + app;

@@ -141,3 +141,15 @@ test('protection sets the failover that no file has decided, and restarts nothin
   });
   expect(lab.run({ kind: 'app.protect', name: 'shop' })).toMatchObject({ changes: [] });
 });
+
+test.for([
+  [4, 'CONFLICT', undefined],
+  [5, undefined, 'shop'],
+] as const)('at level %i, a pasted file replaces that of the CLI unless %s', ([level, code, owner]) => {
+  const name = 'pasted-compose-shop';
+  const lab = labWith(shop({ db: '1' }), { kind: 'setting.put', name, data: 'started' });
+  if (level > 4) lab.raiseLevel(level);
+  const values = { secrets: [], settings: [{ name, data: 'pasted', isGenerated: false }] };
+  expect(lab.refusal({ ...applying('shop', { db: {} }), values })).toBe(code);
+  expect(lab.state.settings.get(name)?.metadata.owner).toBe(owner);
+});

@@ -4,7 +4,7 @@ import { type AppMembers, appNamed } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import { holdOfService, isSuspending } from '../../model/holds/hold.ts';
 import type { Service } from '../../model/objects.ts';
-import { pastedFormName } from '../../model/pasted-form.ts';
+import { keptProjectLevel, pastedFormName } from '../../model/pasted-form.ts';
 import { isCompleted } from '../../model/services/replica.ts';
 import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
@@ -140,7 +140,8 @@ function deleteApp(
 /** It stays if a service uses it like any other setting. */
 function deletePastedForm(overlay: Overlay, app: string): void {
   const name = pastedFormName(app);
-  if (overlay.get('setting', name)?.metadata.owner === app)
+  const owner = overlay.get('setting', name)?.metadata.owner;
+  if (owner === app || (owner === undefined && overlay.level >= keptProjectLevel))
     deleteSetting(overlay, { kind: 'setting.delete', name });
 }
 

@@ -46,6 +46,7 @@ export interface ComposeDraft extends ManifestDraft {
   readonly data: DataReport;
   /** Those that were merged, in their order. */
   readonly files: readonly string[];
+  readonly variables: Project['variables'];
   readonly unset: readonly UnsetUse[];
 }
 
@@ -102,6 +103,7 @@ export function convertCompose(
     data: dataReportOf(app, listed),
     stored: [...app.stored.values()],
     files: project.files,
+    variables: project.variables,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
 }

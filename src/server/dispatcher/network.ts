@@ -207,6 +207,13 @@ function portsOf(service: Service | undefined): PortRow[] {
   });
 }
 
+/** A listener on the address of the service would also keep other programs from that port. Routes still find it by name. */
+const released = ({ name, protocol }: PortRow, position: number): PortRow => ({
+  name,
+  protocol,
+  port: portOnAddress({}, position),
+});
+
 function portRow(
   { name, protocol, target, port: fixed, publish, address }: ServicePort,
   port: number,
@@ -249,12 +256,17 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
   const onDemand = onDemandOf(service, view);
   const { drainSeconds } = service.spec.rollout ?? {};
   const replicas = view.assignmentsOfService(name).filter((one) => one.spec.serviceUid === uid);
+  // As under Compose, another program can take the ports of a stopped service.
+  const isReleased = view.level >= 5 && service.spec.stopped === true;
   const isRecovering =
     view.level >= 3 &&
     !replicas.some(isOffered) &&
     replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
   return {
-    ports: withExposed(portsOf(service), isSeen ? replicas : []),
+    ports: withExposed(
+      isReleased ? portsOf(service).map(released) : portsOf(service),
+      isSeen ? replicas : [],
+    ),
     ...(isRecovering && { recovering: true }),
     ...(onDemand !== undefined && { onDemand }),
     ...(onDemand !== undefined && service.spec.model !== undefined && { modelGeneration: generation }),

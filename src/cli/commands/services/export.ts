@@ -15,7 +15,7 @@ import { exactSize } from '../../../model/quantity.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
-import { orApp } from '../../apps.ts';
+import { appNameIn, orApp, readApp } from '../../apps.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
@@ -32,14 +32,19 @@ export class ExportCommand extends ClientCommand {
     examples: [
       ['Export a service', '$0 export hello > orion.yaml'],
       ['Export an app', '$0 export app/photos > orion.yaml'],
+      ['Print the Compose file that an app was started with', '$0 export app/photos --compose'],
       ['Export several services and jobs to one file', '$0 export web db job/backup > orion.yaml'],
       ['Export a route that has no service', '$0 export route/nas-example-org'],
     ] as [string, string][],
   };
 
   names = Option.Rest({ name: 'NAME', required: 1 });
+  compose = Option.Boolean('--compose', false, {
+    description: 'Print the Compose file of an app instead; secrets appear as references',
+  });
 
   protected override async run(): Promise<void> {
+    if (this.compose) return this.#printCompose();
     const objects = await objectsNow(this.client(), ['Service', 'Route', 'Job']);
     const named = await this.#named(objects);
     const chosen = named.filter((one) => one.kind !== 'Route');
@@ -52,6 +57,22 @@ export class ExportCommand extends ClientCommand {
       exported(owner, named, { objects, volumes, secrets, alerts, channels }),
     );
     this.print(texts.join('---\n'));
+  }
+
+  async #printCompose(): Promise<void> {
+    const [word = '', ...others] = this.names;
+    if (others.length > 0) throw new OrionError('USAGE', '--compose takes one app, such as app/photos');
+    const { name } = await readApp(this.client(), appNameIn(word) ?? word);
+    const { readProject } = await import('./kept-compose.ts');
+    const { projectText } = await import('../../../importing/kept-project.ts');
+    const project = await readProject(this.client(), name);
+    if (project !== undefined) return this.print(projectText(project));
+    if ((await this.client().whoami()).role === 'readonly')
+      throw new OrionError('FORBIDDEN', 'Reading a Compose file needs the role developer.');
+    throw new OrionError(
+      'NOT_FOUND',
+      `The cluster keeps no Compose file of app/${name}: \`orion start\` with its file stores one.`,
+    );
   }
 
   /** The named objects, each once. An app expands to its services, jobs and routes. */

@@ -16,6 +16,7 @@ import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts
 import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
+import { keptProjectLevel } from '../../../model/pasted-form.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
@@ -31,6 +32,7 @@ import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import type { TableStyle } from '../../output/table.ts';
+import { keepProject } from './kept-compose.ts';
 import { findHome, type Home, type Planning, planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { recogniseOriginals } from './protect/stale-originals.ts';
@@ -154,6 +156,11 @@ export class ComposeStart {
     }
     await storeValues(client, draft, { env: context.env, say, dryRun });
     await this.#labelNode();
+    if (level >= keptProjectLevel) {
+      const { isSecure } = this.#state.cluster;
+      const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
+      if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
+    }
     if (plan?.node === undefined || plan.conversions.length === 0) return;
     await dryRun();
     const { disks } = this.#protection;

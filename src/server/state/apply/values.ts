@@ -2,10 +2,11 @@
 
 import type { ObjectChange, Refusal } from '../../../model/command.ts';
 import type { Secret, Setting } from '../../../model/objects.ts';
+import { keptProjectLevel, pastedFormName } from '../../../model/pasted-form.ts';
 import { secretBytesOf } from '../../../protocol/api/secrets.ts';
 import type { SectionApplier } from '../feature.ts';
 import { putSecret } from './secret.ts';
-import { putSetting } from './setting.ts';
+import { deleteSetting, putSetting } from './setting.ts';
 import { refused } from './validate.ts';
 
 export const storeValues: SectionApplier = (overlay, { manifests, values }) => {
@@ -21,6 +22,10 @@ export const storeValues: SectionApplier = (overlay, { manifests, values }) => {
     changes.push({ kind: 'Secret', name: sealed.name, action: existing ? 'updated' : 'created' });
   }
   for (const { name, data, isGenerated } of values?.settings ?? []) {
+    // A pasted file replaces the one that the CLI has kept, which has no owner.
+    const isKept = overlay.level >= keptProjectLevel && owner !== undefined && name === pastedFormName(owner);
+    if (isKept && overlay.get('setting', name)?.metadata.owner === undefined)
+      deleteSetting(overlay, { kind: 'setting.delete', name });
     const existing = overlay.get('setting', name);
     if (isGenerated && existing !== undefined) continue;
     const result =

@@ -1,0 +1,48 @@
+// Stores and reads the Compose files that the cluster keeps for an app (src/importing/kept-project.ts).
+
+import { basename } from 'node:path';
+import type { OrionClient } from '../../../client/index.ts';
+import type { ComposeDraft } from '../../../importing/compose/compose.ts';
+import { type KeptProject, projectOfSetting, settingOfProject } from '../../../importing/kept-project.ts';
+import type { Manifest } from '../../../model/command.ts';
+import { pastedFormName } from '../../../model/pasted-form.ts';
+import { localDisk } from '../../../project/import/compose/local-disk.ts';
+import { findObject } from '../inspect/observe.ts';
+
+interface Start {
+  readonly draft: ComposeDraft;
+  readonly manifests: readonly Manifest[];
+  readonly isSecure: boolean;
+  /** Throws if the cluster would refuse the manifests. */
+  readonly dryRun: () => Promise<unknown>;
+}
+
+/** Writes nothing for an unchanged project. Returns why the files are not kept, if so. */
+export async function keepProject(
+  client: OrionClient,
+  { draft, manifests, isSecure, dryRun }: Start,
+): Promise<string | undefined> {
+  const setting = settingOfProject({
+    app: draft.name,
+    files: draft.files.map((file) => ({ name: basename(file), text: localDisk().textOf(file) })),
+    variables: draft.variables,
+    titles: new Map(draft.data.composeServices.map(({ name, title }) => [name, title])),
+    stored: draft.stored,
+    manifests,
+    isSecure,
+  });
+  const name = pastedFormName(draft.name);
+  // An earlier text must not pass for the current one.
+  const data = 'data' in setting ? setting.data : '';
+  if (((await findObject(client, 'settings', name))?.spec.data ?? '') !== data) {
+    await dryRun();
+    await client.putSetting(name, data);
+  }
+  return 'whyNot' in setting ? setting.whyNot : undefined;
+}
+
+/** Undefined also for a user who may not read settings. */
+export async function readProject(client: OrionClient, app: string): Promise<KeptProject | undefined> {
+  const setting = await findObject(client, 'settings', pastedFormName(app));
+  return setting && projectOfSetting(app, setting.spec.data);
+}

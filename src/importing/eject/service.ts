@@ -1,0 +1,119 @@
+// Writes a container of an app as a service of Compose, except for its image, variables and mounts (project.ts).
+
+import { fnv1a } from '../../lib/fnv.ts';
+import type { ServiceSpec } from '../../model/objects.ts';
+import { checkDefaults, startSecondsDefault } from '../../model/services/health.ts';
+
+/** How the services of an app refer to each other in Compose. */
+interface Neighbours {
+  readonly titleOf: (service: string) => string;
+  /** The `condition` with which others depend on it. */
+  readonly conditionOf: (service: string) => string;
+}
+
+/** The keys with which a service can reach into its machine, besides its mounts. */
+export const privilegedKeys = [
+  'privileged',
+  'cap_add',
+  'devices',
+  'security_opt',
+  'sysctls',
+  'ulimits',
+  'network_mode',
+  'pid',
+  'ipc',
+] as const;
+
+const restartPolicies = { always: 'unless-stopped', 'on-failure': 'on-failure', never: 'no' } as const;
+
+const nonEmpty = <Item>(items: readonly Item[]): readonly Item[] | undefined =>
+  items.length > 0 ? items : undefined;
+
+/** Values are not escaped for Compose's interpolation, and absent ones are undefined. */
+export function composeServiceOf(name: string, spec: ServiceSpec, neighbours: Neighbours): object {
+  const { container = {}, stop, resources, dependsOn, restartWith } = spec;
+  const { titleOf, conditionOf } = neighbours;
+  const joined = (mode: string | undefined): string | undefined =>
+    mode?.replace(/(?<=^service:).*/, (service) => titleOf(service));
+  const aliases = [name, `${name}.orion`, ...(container.aliases ?? [])].filter(
+    (one) => one !== titleOf(name),
+  );
+  return {
+    entrypoint: spec.command,
+    command: nonEmpty(spec.args),
+    working_dir: spec.path === '/' ? undefined : spec.path,
+    user: container.user,
+    restart: container.retry === false ? 'no' : restartPolicies[spec.restart],
+    scale: spec.replicas > 1 ? spec.replicas : undefined,
+    depends_on:
+      dependsOn &&
+      Object.fromEntries(
+        dependsOn.map((one) => [
+          titleOf(one),
+          { condition: conditionOf(one), restart: restartWith?.includes(one) || undefined },
+        ]),
+      ),
+    healthcheck: healthcheckOf(spec),
+    stop_signal: stop.signal !== 'SIGTERM' || stop.overridesImage ? stop.signal : undefined,
+    stop_grace_period: `${stop.graceSeconds}s`,
+    ports: container.network === undefined ? nonEmpty(portsOf(spec)) : undefined,
+    networks: container.network === undefined ? { default: { aliases } } : undefined,
+    network_mode: joined(container.network),
+    hostname: container.hostname,
+    extra_hosts: container.extraHosts,
+    dns: container.dns,
+    dns_search: container.dnsSearch,
+    pid: joined(container.pid),
+    ipc: joined(container.ipc),
+    cpus: resources.limits?.cpu,
+    mem_limit: resources.limits?.memory,
+    devices: spec.devices?.map(({ source, target = source }) => `${source}:${target}`),
+    cap_add: container.capAdd,
+    cap_drop: container.capDrop,
+    privileged: container.privileged,
+    group_add: container.groups,
+    sysctls: container.sysctls,
+    security_opt: container.securityOptions,
+    shm_size: container.shmSize,
+    read_only: container.readOnly,
+    init: container.init,
+    ulimits: container.ulimits,
+    labels: container.labels,
+    tty: container.tty,
+    stdin_open: container.stdin,
+  };
+}
+
+/** Equal for two specs that give the same service. */
+export const fingerprintOf = (spec: ServiceSpec): string =>
+  fnv1a(JSON.stringify(composeServiceOf('', spec, { titleOf: String, conditionOf: String }))).toString(36);
+
+export function conditionOfSpec(spec: ServiceSpec): string {
+  if (spec.restart === 'never') return 'service_completed_successfully';
+  return checkOf(spec) === undefined ? 'service_started' : 'service_healthy';
+}
+
+/** Compose can only check with a command. */
+const checkOf = ({ health }: ServiceSpec): NonNullable<ServiceSpec['health']>['ready'] =>
+  [health?.ready, health?.live].find((check) => check?.command !== undefined);
+
+function healthcheckOf(spec: ServiceSpec): object | undefined {
+  const check = checkOf(spec);
+  if (check?.command === undefined)
+    return spec.container?.healthcheck === false ? { disable: true } : undefined;
+  return {
+    test: ['CMD', ...check.command],
+    interval: `${check.everySeconds ?? checkDefaults.everySeconds}s`,
+    timeout: `${check.timeoutSeconds ?? checkDefaults.timeoutSeconds}s`,
+    retries: check.failures ?? checkDefaults.failures,
+    start_period: `${spec.health?.startSeconds ?? startSecondsDefault}s`,
+  };
+}
+
+const portsOf = ({ ports, publish }: ServiceSpec): readonly string[] =>
+  ports.flatMap(({ name, port: fixed, target }) => {
+    const { port = fixed, protocol = 'tcp', address } = publish?.[name] ?? {};
+    if (port === undefined || target === undefined) return [];
+    const host = address === undefined ? '' : `${address.includes(':') ? `[${address}]` : address}:`;
+    return `${host}${port}:${target}/${protocol}`;
+  });
