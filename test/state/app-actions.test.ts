@@ -150,6 +150,8 @@ test.for([
   const lab = labWith(shop({ db: '1' }), { kind: 'setting.put', name, data: 'started' });
   if (level > 4) lab.raiseLevel(level);
   const values = { secrets: [], settings: [{ name, data: 'pasted', isGenerated: false }] };
-  expect(lab.refusal({ ...applying('shop', { db: {} }), values })).toBe(code);
+  const apply = applying('shop', { db: {} });
+  assert(apply.kind === 'manifest.apply', 'it applies a manifest');
+  expect(lab.refusal({ ...apply, values })).toBe(code);
   expect(lab.state.settings.get(name)?.metadata.owner).toBe(owner);
 });
