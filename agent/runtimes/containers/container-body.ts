@@ -207,7 +207,7 @@ export function mountsOf(
           Source: source,
           Target: target,
           ReadOnly: readOnly,
-          ...(propagation !== undefined && { BindOptions: { Propagation: propagation } }),
+          BindOptions: propagation === undefined ? undefined : { Propagation: propagation },
         })),
     ],
   };

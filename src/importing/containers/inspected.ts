@@ -49,7 +49,7 @@ export interface MountRequest {
   readonly TmpfsOptions?: { readonly SizeBytes?: number; readonly Mode?: number };
 }
 
-export interface HostConfig {
+interface HostConfig {
   readonly [key: string]: unknown;
   readonly AutoRemove?: boolean;
   readonly NetworkMode: string;

@@ -121,7 +121,7 @@ describe.skipIf(obstacle !== undefined)(
       await rig.hasWritten('started\n');
       execFileSync('mount', ['-t', 'tmpfs', '--mkdir', 'none', join(source, inner)]);
       writeFileSync(join(source, inner, 'file'), 'mounted\n');
-      await rig.hasWritten('started\nmounted\n');
+      await expect.poll(() => rig.logs).toContain('started\nmounted\n');
     });
 
     test('the engine mounts a share, at each start', async () => {

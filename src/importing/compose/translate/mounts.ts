@@ -47,7 +47,7 @@ export function setMounts(app: App): void {
     );
     if (mounts.length > 0) draft.set('mounts', isConverted ? inConvertedOrder(mounts) : mounts);
     if (files.length > 0) draft.set('files', files);
-    return mounts.map((one) => ({ ...one, everyNode: isOnEveryNode(member) }));
+    return mounts.map((one) => Object.assign({ everyNode: isOnEveryNode(member) }, one));
   });
   storage.paths = hostPathsOf(all, app);
   reportNodeData(app);
