@@ -4,7 +4,8 @@
 //   .kept/ID/saved/      removed files and overwritten blocks (copier/salvage.ts)
 //   .kept/ID/changed/    further names of the saved files that are whole, at their paths, for users
 //   .kept/ID/bases/      see N2
-//   .kept/ID/detached    present if saved/ has all blocks, so that the entry needs no base
+//   .kept/ID/precopy/    see precopy.ts
+//   .kept/ID/detached    present if the entry has all its blocks, and needs no base
 //
 // N1. The rest is in its *base*: the node's copy of the volume. Blocks are found by their hashes, so a base that has changed never
 //     gives wrong data. When that copy becomes the volume, the entry is *shared* until it is detached (copier/detaching.ts).
@@ -19,6 +20,7 @@ import { readWhole, writeWhole } from '../files.ts';
 import { entriesIn, unlessUnreadable } from './directories.ts';
 import { type KeptEntry, keptIn, moveDurably } from './layout.ts';
 import { dataName } from './paths.ts';
+import { hasCompletePrecopy } from './precopy.ts';
 
 const heirsName = 'heirs.json';
 
@@ -51,6 +53,10 @@ export const isUnsettled = (entry: KeptEntry): boolean =>
 /** N1. Whether it needs this node's copy or volume. */
 export const isDependent = ({ isThin, path }: KeptEntry): boolean =>
   isThin && !isDetached(dirname(path)) && inheritedBaseOf(dirname(path)) === undefined;
+
+/** Whether a promotion of this node's copy would have to save blocks for it. */
+export const lacksPrecopy = (entry: KeptEntry): boolean =>
+  isDependent(entry) && !isShared(entry) && !hasCompletePrecopy(dirname(entry.path));
 
 /** For a shared entry. */
 export const sharingWarning = ({ name, uid, id }: KeptEntry): { uid: string; message: string } => ({

@@ -156,6 +156,22 @@ test('the successor of a drained holder gets it, also under a new leader', async
   expect(story.kept()).toContain('update@n3');
 });
 
+test.each([
+  ['update', 1, ['n2']],
+  ['update', 2, []],
+  ['edit', 1, []],
+])('after an %s with %d copies, the holders %j write a precopy', async (step, copies, expected) => {
+  const story = await Story.begin({ volume: { copies } });
+  await story.step(step, step === 'edit' ? { web: 'latest', level: 'debug' } : { web: 'v2' });
+  const { world } = story;
+  const [entry] = world.disk('n1').kept;
+  for (const node of ['n2', 'n3']) world.disk(node).kept = [{ ...entry, lacksPrecopy: true }];
+  await world.pass(1);
+  expect(keptTransfersOf(world.facts).map(({ from, to }) => (from === to ? to : 'a transfer'))).toEqual(
+    expected,
+  );
+});
+
 test('a pull counts as a change only if it brings another image', async () => {
   const story = await Story.begin();
   const pull = { kind: 'service.restart', name: 'web', pull: true } as const;

@@ -7,10 +7,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
 import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
+import { removePrecopy } from '../../agent/volumes/copier/precopying.ts';
 import { SharedEntries } from '../../agent/volumes/copier/shared-entries.ts';
 import { singleShelf } from '../../agent/volumes/copier/shelves.ts';
 import { givenUpWarnings } from '../../agent/volumes/given-up.ts';
 import { keptIn, markExpiring, writeKeptRecord } from '../../agent/volumes/layout.ts';
+import { completeMarkOf, precopyOf } from '../../agent/volumes/precopy.ts';
+import { lacksPrecopy } from '../../agent/volumes/thin.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
 import {
@@ -193,6 +196,65 @@ test('a failover right after a rollout saves all files of a large database, whic
   overwrite(join(next.data, 'db/cold'), 0, 'recovered');
   fs.rmSync(join(next.data, 'db/hot'));
   expect(setup.holder.dependents()).toEqual([]);
+  await setup.expectKept();
+});
+
+const precopy = ({ volume, holder }: Awaited<ReturnType<typeof library>>): Promise<void> =>
+  holder.copies.precopy({ uid: volume.uid, entry: present(holder.kept()[0], 'it is kept').home });
+
+const lackingPrecopy = ({ directory }: TestHolder): number =>
+  keptIn(`${directory}.kept`).filter(lacksPrecopy).length;
+
+test('with a precopy, a library outlasts whatever the app does right after a failover', async () => {
+  const setup = await library();
+  const { holder, push, at } = setup;
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  fs.rmSync(at('upload/1.jpg'));
+  fs.renameSync(at('upload/2.jpg'), at('upload/renamed.jpg'));
+  await push();
+  expect(lackingPrecopy(holder)).toBe(1);
+  overwrite(at('db/cold'), 0, 'meanwhile');
+  await Promise.all([precopy(setup), push()]);
+  expect(lackingPrecopy(holder)).toBe(0);
+  const { next } = await promote(setup);
+  fs.rmSync(next.data, { recursive: true });
+  expect([holder.dependents(), await removePrecopy(holder.kept()[0].home)]).toEqual([[], false]);
+  await setup.expectKept();
+});
+
+test('a failover continues a precopy that is not complete', async () => {
+  const setup = await library();
+  const { volume, holder, push } = setup;
+  await push(keeping(1));
+  await precopy(setup);
+  const directory = precopyOf(holder.kept()[0].home);
+  fs.rmSync(completeMarkOf(directory));
+  for (const name of fs.readdirSync(join(directory, 'saved')).slice(0, 5))
+    fs.truncateSync(join(directory, 'saved', name), 100 * KiB);
+  const { next, shared } = await promote(setup);
+  expect(holder.dependents()).toHaveLength(1);
+  await shared.configure([volume.uid]);
+  fs.rmSync(next.data, { recursive: true });
+  expect([holder.dependents(), usedMiB(holder)]).toEqual([[], 20]);
+  await setup.expectKept();
+});
+
+test('a full holder gives up a precopy first, which leaves its entry whole, and makes no other', async () => {
+  const setup = await library();
+  const { holder, push, at } = setup;
+  await push(keeping(1));
+  keptIn(`${holder.directory}.kept`).forEach(markExpiring);
+  await precopy(setup);
+  fs.rmSync(at('upload/1.jpg'));
+  await push();
+  await holder.restart(Number.MAX_SAFE_INTEGER);
+  overwrite(at('db/hot'), 0, 'row');
+  await expect(push()).rejects.toThrow('not enough space');
+  await holder.restart();
+  expect([usedMiB(holder), lackingPrecopy(holder)]).toEqual([20, 1]);
+  await expect(precopy(setup)).rejects.toThrow('needed that space');
+  await push();
   await setup.expectKept();
 });
 

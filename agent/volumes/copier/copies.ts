@@ -27,6 +27,7 @@ import type { EntryOffer } from './entry-sender.ts';
 import { beingRead } from './keeper.ts';
 import type { KeptGenerationReader } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
+import { writePrecopy } from './precopying.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
 import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.ts';
@@ -250,6 +251,12 @@ export class Copies {
     const release = await this.#freeze([uid], false);
     const bases = live === undefined ? [] : [{ data: live.data, index: live.sent?.file }];
     return withThin(entry, [this.#store.baseOf(uid), ...bases], work, use).finally(release);
+  }
+
+  /** Writes the precopy of the thin kept data in the directory `entry` (../precopy.ts). */
+  precopy({ uid, entry }: Pick<ThinSource, 'uid' | 'entry'>, signal?: AbortSignal): Promise<void> {
+    const work = new Work(entry, { reserveBytes: this.#options.reserveBytes, signal });
+    return writePrecopy(entry, this.#store.baseOf(uid), work);
   }
 
   /** H2. With `isExclusive`, pushes that would change these copies are refused until `release`. Throws NOT_FOUND or BUSY. */

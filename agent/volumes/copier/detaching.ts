@@ -1,7 +1,8 @@
 // Gives thin kept data (../thin.ts) its own blocks, because nothing saves the blocks that services overwrite in a live volume.
 //
-// A promotion detaches the entries that are quick to copy. Of the others, it first saves the busy directories, whose files the services
-// will overwrite at once. A database also changes other files when it recovers, so the rest follows unless it has the size of a library.
+// A promotion detaches the entries that have a precopy (../precopy.ts), or are quick to copy. Of the others, it first saves the busy
+// directories, whose files the services will overwrite at once. A database also changes other files when it recovers, so the rest
+// follows unless it has the size of a library.
 // An entry that is left moves to a holder, or is detached while the services run (shared-entries.ts).
 // In case both fail, the holders keep the promoted generation as a spare, which has all the shared files (findings.ts).
 
@@ -9,6 +10,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
+import { claimedOf, claimPrecopy, hasCompletePrecopy } from '../precopy.ts';
 import { isDetached, markDetached } from '../thin.ts';
 import { type Entry, parentOf } from './entry.ts';
 import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
@@ -25,18 +27,22 @@ export async function detachBeforePromotion(
   copy: Base,
   work: Work,
 ): Promise<void> {
+  for (const entry of entries) {
+    claimPrecopy(entry);
+    if (hasCompletePrecopy(entry)) markDetached(entry);
+  }
   const isWithin = (size: Size, entry: string): Promise<boolean> =>
     isIndexWithin(size, join(entry, 'index'), work);
   const passes = [
     async (entry: string): Promise<void> =>
       (await isWithin('awaited', entry)) ? detach(entry, copy, work) : saveBusyDirectories(entry, copy, work),
     async (entry: string): Promise<void> => {
-      if (!isDetached(entry) && (await isWithin('database', entry))) await detach(entry, copy, work);
+      if (await isWithin('database', entry)) await detach(entry, copy, work);
     },
   ];
   for (const pass of passes)
     // The oldest first: after several attempts at a migration, that one has the good data.
-    for (const entry of entries.toReversed())
+    for (const entry of entries.filter((one) => !isDetached(one)).toReversed())
       await pass(entry).catch((error: unknown) => {
         if (!(error instanceof Damage) && !isOrionError(error, 'DISK_FULL', 'NOT_FOUND')) throw error;
       });
@@ -44,9 +50,10 @@ export async function detachBeforePromotion(
 
 /** Saves all blocks that the entry takes from `base`. It stays dependent if one of them is gone. Throws DISK_FULL. */
 export async function detach(entry: string, base: Base, work: Work): Promise<void> {
-  const isComplete = await withThin(entry, [base], work, (reader) =>
-    saveFiles(reader, base.index, () => true),
-  );
+  const saveAll = (reader: KeptGenerationReader): Promise<boolean> =>
+    saveFiles(reader, base.index, () => true);
+  const into = fs.existsSync(join(claimedOf(entry), 'saved')) ? claimedOf(entry) : entry;
+  const isComplete = await withThin(entry, [base], work, saveAll, into);
   await syncFileSystem(entry, work.signal);
   if (isComplete) markDetached(entry);
 }

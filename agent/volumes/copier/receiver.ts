@@ -29,6 +29,7 @@ import type { Commit } from './journal.ts';
 import { beingRead } from './keeper.ts';
 import { copierLimits } from './limits.ts';
 import { assertDescends } from './lineage.ts';
+import { removePrecopy } from './precopying.ts';
 import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
 import { reuseKept } from './reuse.ts';
@@ -96,7 +97,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
     if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
     if (isOrionError(error, 'DISK_FULL')) {
       await giveUpReuse(volumes, reception);
-      await giveUpExpiring(volumes, reception).catch(() => {}); // The next attempt tries again.
+      await giveUpKept(volumes, reception).catch(() => {}); // The next attempt tries again.
     }
     throw error;
   } finally {
@@ -133,6 +134,14 @@ async function giveUpReuse(volumes: readonly Incoming[], { store, access, work }
       continue;
     if (spaceBytes > (await summarize(before.file, work)).sizeBytes / 2) await store.remove(uid);
   }
+}
+
+/** Precopies go first, since their entries stay whole. */
+async function giveUpKept(volumes: readonly Incoming[], reception: Reception): Promise<void> {
+  const areas = new Set(volumes.map(({ offer }) => reception.store.keptOf(offer.uid)));
+  for (const { path } of [...areas].flatMap(keptIn).toReversed())
+    if (await removePrecopy(dirname(path))) return;
+  await giveUpExpiring(volumes, reception);
 }
 
 /**

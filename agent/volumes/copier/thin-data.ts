@@ -8,6 +8,7 @@ import { syncDirectory } from '../../file-systems/operations.ts';
 import { isDirectory } from '../directories.ts';
 import { moveDurably } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
+import { claimedOf } from '../precopy.ts';
 import { inheritedBaseOf, passOn } from '../thin.ts';
 import { applyPass, claiming } from './applier.ts';
 import type { Target } from './differ.ts';
@@ -41,14 +42,17 @@ export async function removeEntry(entry: string, { directory, kept }: Shelf): Pr
   await removeAll(removed);
 }
 
-/** `bases`: the copy and the volume, whether they exist or not. */
+/** `bases`: the copy and the volume, whether they exist or not. `into`: the directory that gets the blocks which the reader saves. */
 export async function withThin<T>(
   entry: string,
   bases: readonly Base[],
   work: Work,
   use: (reader: KeptGenerationReader) => Promise<T>,
+  into = entry,
 ): Promise<T> {
-  const reader = new KeptGenerationReader(thinOptionsOf(entry, bases, work));
+  const options = thinOptionsOf(entry, bases, work);
+  const savedBlockDirectories = [...new Set([into, ...options.savedBlockDirectories])];
+  const reader = new KeptGenerationReader({ ...options, savedBlockDirectories });
   return use(reader).finally(() => reader.close());
 }
 
@@ -63,7 +67,7 @@ export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work)
       : [{ data: join(inherited, dataName), index: join(inherited, 'index') }, ...bases];
   return {
     generation,
-    savedBlockDirectories: [entry],
+    savedBlockDirectories: [entry, claimedOf(entry)],
     bases: all.filter(({ data }) => isDirectory(data)),
     work,
   };

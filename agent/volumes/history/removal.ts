@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { wayBackMs } from '../../../src/model/services/image-changes.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
@@ -15,7 +16,8 @@ import { givenUpWarnings, noteGivenUp, pruneGivenUp } from '../given-up.ts';
 import type { KeptEntry, VolumeLayout } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { pendingRevertOf } from '../orders/moved-original.ts';
-import { passOn } from '../thin.ts';
+import { precopyAgeMs, releasePrecopy, wasReleased } from '../precopy.ts';
+import { isDependent, passOn } from '../thin.ts';
 import { isGettingFull, isNearlyFull } from './fullness.ts';
 import { expiredOf, firstToGiveUp, isAging } from './retention.ts';
 
@@ -114,12 +116,33 @@ export class KeptRemoval implements VolumeExtension {
     await this.makeSpace();
   }
 
-  /** Gives up expiring entries while their disk lacks space. Never rejects. */
+  /** Gives up precopies, and then expiring entries, while their disk lacks space. Never rejects. */
   async makeSpace(): Promise<void> {
+    await this.#releasePrecopies().catch((error: unknown) => this.#onError(error));
     const tried = new Set<string>();
     for (let count = -1; count < tried.size;) {
       count = tried.size;
       await this.remove((kept) => this.#giveUpNext(kept, tried));
+    }
+  }
+
+  /** Also those whose week is over, and what a crash has left of others. */
+  async #releasePrecopies(): Promise<void> {
+    const { layout } = this.#host;
+    for (const { path } of layout
+      .kept()
+      .filter(({ isThin }) => isThin)
+      .toReversed()) {
+      const entry = dirname(path);
+      const ageMs = precopyAgeMs(entry);
+      const isDue =
+        ageMs === undefined
+          ? wasReleased(entry)
+          : ageMs > wayBackMs || isGettingFull(layout.sites.around(path).root);
+      const blocks = isDue ? releasePrecopy(entry) : undefined;
+      if (blocks === undefined) continue;
+      await layout.discard(blocks);
+      this.#host.onChange();
     }
   }
 
@@ -129,7 +152,7 @@ export class KeptRemoval implements VolumeExtension {
     const isInTheWay = (entry: KeptEntry): boolean => {
       const { root } = sites.around(entry.path);
       // Frequent new images must not fill the disk with full copies. The last way back stays for longer.
-      const isEarlierCopy = !entry.isThin && kept.some((one) => isLaterEntry(one, entry));
+      const isEarlierCopy = !isDependent(entry) && kept.some((one) => isLaterEntry(one, entry));
       return isEarlierCopy ? isGettingFull(root) : isNearlyFull(root);
     };
     const inTheWay = kept.filter((one) => one.isExpiring && !tried.has(one.id) && isInTheWay(one));

@@ -6,7 +6,7 @@ import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume
 import { givenUpWarnings } from '../given-up.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { Site } from '../places/sites.ts';
-import { isShared, sharingWarning } from '../thin.ts';
+import { isShared, lacksPrecopy, sharingWarning } from '../thin.ts';
 import type { VolumeParts } from './parts.ts';
 
 export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 'warnings'> {
@@ -14,8 +14,10 @@ export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 
   readonly places: PlaceReport[];
   /** The disk of each usable copy, by uid. */
   readonly copies: ReadonlyMap<string, string | undefined>;
-  /** `isShared`: with the live volume (../thin.ts). */
-  readonly kept: readonly (KeptEntry & Pick<Site, 'disk'> & { readonly isShared: boolean })[];
+  /** See ../thin.ts for the two flags. */
+  readonly kept: readonly (KeptEntry &
+    Pick<Site, 'disk'> &
+    Readonly<Record<'isShared' | 'lacksPrecopy', boolean>>)[];
   /** A path on each disk with volumes or copies. */
   readonly diskPaths: readonly string[];
   /** The names of the volumes for which no work waits. A start, a stop or a regular copy of these needs no review. */
@@ -95,6 +97,7 @@ const readKept = ({ layout, disks }: VolumeParts): Contents['kept'] =>
     return Object.assign(entry, {
       disk,
       isShared: isShared(entry),
+      lacksPrecopy: lacksPrecopy(entry),
       isReusable: isReusable && (disks.ordered(uid) === undefined || disk === layout.sites.ofCopy(uid).disk),
     });
   });

@@ -15,6 +15,7 @@ import type { Copies } from '../copier/copies.ts';
 import { type EntryOffer, offerOf, sendEntry } from '../copier/entry-sender.ts';
 import type { Live } from '../copier/thin-data.ts';
 import type { VolumeLayout } from '../layout.ts';
+import { lacksPrecopy } from '../thin.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
 import type { Holding } from './holding.ts';
 
@@ -30,7 +31,7 @@ interface KeptTransfersOptions {
   readonly layout: VolumeLayout;
   readonly transport: Pick<NodeTransport, 'connect'>;
   readonly liveOf: (volume: VolumeId) => Live;
-  /** An entry has arrived. */
+  /** An entry has arrived, or has got its precopy. */
   readonly onKeptChange: () => void;
   readonly onChange: () => void;
   readonly log: Log;
@@ -119,19 +120,35 @@ export class KeptTransfers {
     for (let [attempts, refusals] = [0, 0]; !signal.aborted; attempts++) {
       let delayMs = backoffMs(attempts, 1, waitingBackoff);
       try {
-        await this.#turns.take(['sending'], () => this.#send(sending));
+        // A precopy has its own turn, so that a slow network does not delay it.
+        if (to === nodeId) await this.#turns.take(['precopying'], () => this.#precopy(sending));
+        else await this.#turns.take(['sending'], () => this.#send(sending));
         sending.warning = undefined;
       } catch (error) {
         if (signal.aborted) return;
         log({ id, to, error: messageOf(error) }, 'failed to send kept data');
         // The first failure may be the restart of a copier.
+        const fault =
+          to === nodeId
+            ? `may not outlast a failover, since ${to} cannot give it files of its own`
+            : `is on ${nodeId}, and ${to} cannot keep it, too`;
         if (refusals > 0)
-          sending.warning = `the data from before a change of images (${id}) is on ${nodeId}, and ${to} cannot keep it, too: ${messageOf(error)}`;
+          sending.warning = `the data from before a change of images (${id}) ${fault}: ${messageOf(error)}`;
         delayMs = backoffMs(refusals++, 1, refusalBackoff);
       }
       onChange();
       await sleep(delayMs, undefined, { signal }).catch(() => {});
     }
+  }
+
+  async #precopy({ order: { id, uid }, ended: { signal } }: Sending): Promise<void> {
+    const { copies, layout, onKeptChange, log } = this.#options;
+    signal.throwIfAborted();
+    const entry = layout.kept().find((one) => one.id === id && one.uid === uid);
+    if (entry === undefined || !lacksPrecopy(entry)) return;
+    await copies.precopy({ uid, entry: dirname(entry.path) }, signal);
+    log({ volume: entry.name, id }, 'kept data is ready for a failover');
+    onKeptChange();
   }
 
   async #send(sending: Sending): Promise<void> {

@@ -82,7 +82,10 @@ const faultSchema = volumeEpochSchema.extend({
   isSettled: z.literal(true).optional(),
 });
 
-/** Sent to both nodes. `id`: of the kept data on `from`. `address` and `port`: of `to`, which reports its port after this order. */
+/**
+ * Sent to both nodes. `id`: of the kept data on `from`. `address` and `port`: of `to`, which reports its port after this order.
+ * If `to` is `from`, that holder writes a precopy of the data (agent/volumes/precopy.ts).
+ */
 const keptTransferSchema = z.strictObject({
   uid: z.string(),
   id: z.string(),
@@ -173,6 +176,8 @@ const volumeStateShape = {
         isExpiring: z.literal(true).optional(),
         /** Level 5. It shares files with the live volume, and may lose them. */
         isShared: z.literal(true).optional(),
+        /** Level 5. It would share files with the volume after a failover to this node. */
+        lacksPrecopy: z.literal(true).optional(),
       }),
     )
     .max(listMax),

@@ -1,13 +1,14 @@
 // Which kept data a node removes on its own, and when.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
 import { givenUpWarnings } from '../../../agent/volumes/given-up.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { expiredOf, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
+import { precopyOf } from '../../../agent/volumes/precopy.ts';
 import { stampsOf } from '../../copier/rig.ts';
 import { until } from '../../e2e/until.ts';
 import { temporaryDirectory } from '../rig.ts';
@@ -141,3 +142,32 @@ test.each([undefined, 'hdd'])(
     expect([runFor(100), runFor(68), stampsOf(hdd.root), runFor(1)]).toEqual([1, 1, before, 0]);
   },
 );
+
+test('a precopy goes after a week, or when its disk is getting full, and its entry stays', async () => {
+  const layout = new VolumeLayout(temporaryDirectory());
+  for (const rollout of ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z']) {
+    const directory = layout.prepare('scratch', 'entry');
+    for (const saved of [directory, precopyOf(directory)])
+      fs.mkdirSync(join(saved, 'saved'), { recursive: true });
+    layout.keep(directory, { ...volume, reason: 'rollout', time: rollout, rollout, isExpiring: true });
+  }
+  const precopies = layout.kept().map(({ path }) => precopyOf(dirname(path)));
+  const removal = new KeptRemoval(
+    { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+    () => {},
+  );
+  const limits = { ...copierLimits };
+  removal.close();
+  onTestFinished(() => void Object.assign(copierLimits, limits));
+  const leftWith = async (roomyBytes: number): Promise<boolean[]> => {
+    Object.assign(copierLimits, { roomyBytes, reserveBytes: 0, reserveShare: 4 });
+    await removal.makeSpace();
+    return precopies.map((one) => fs.existsSync(one));
+  };
+  expect(await leftWith(0)).toEqual([true, true]);
+  const eightDaysAgo = new Date(Date.now() - 8 * 86_400_000);
+  fs.utimesSync(precopies[1], eightDaysAgo, eightDaysAgo);
+  expect(await leftWith(0)).toEqual([true, false]);
+  expect(await leftWith(Infinity)).toEqual([false, false]);
+  expect([layout.kept().length, layout.entriesOf('scratch')]).toEqual([2, []]);
+});

@@ -1,6 +1,7 @@
 // Orders the transfers that keep the data from before a recent change of images restorable after the loss of any one machine. Pure.
 //
 // That data belongs on the holders and on the owner. The owner needs a full copy of it, so it gets none if two holders can take a restore.
+// A single holder needs a full copy, too, since the app would overwrite the files that the data shares with its copy after a failover.
 // The orders follow from the reports alone: they end when the receiver reports the entry, and begin again for a new holder or owner.
 
 import { appNameOf } from '../../../model/apps.ts';
@@ -29,7 +30,7 @@ export function keptTransfersOf(facts: VolumeFacts): readonly KeptTransfer[] {
       (one) => recent.has(one.metadata.uid) && !isCache(one) && policyOf(one.spec).keepBeforeRollout > 0,
     );
     const isBusy = group.volumes.some(({ status }) => status.operation !== undefined);
-    if (volumes.length === 0 || isBusy || !isServed(group, facts.states)) return [];
+    if (volumes.length === 0 || isBusy) return [];
     return volumes.flatMap((volume) => {
       const located = recent.get(volume.metadata.uid) ?? [];
       const rollouts = new Set(located.map(({ entry }) => entry.rollout));
@@ -62,18 +63,26 @@ function transfersOf(
   const canTransfer = (node: string): boolean =>
     states.current.has(node) && agentSupports(view.nodes.get(node), 'level5');
   const complete = same.filter(({ entry }) => entry.isShared !== true);
-  const lacking = placesOf(volume, group, facts).filter(
+  const lacking = (isServed(group, states) ? placesOf(volume, group, facts) : []).filter(
     (to) => canTransfer(to) && complete.every(({ node }) => node !== to),
   );
   const [source] = complete
     .filter(({ node }) => canTransfer(node))
     .toSorted((a, b) => a.node.localeCompare(b.node));
-  if (source === undefined || lacking.length === 0 || !isBeforeNewImages(same, group, view)) return [];
-  const { uid, id } = source.entry;
+  // A precopy goes on while the owner is away, since a failover may follow.
+  const [holder, secondHolder] = holdersOf(group);
+  const precopied = complete.filter(
+    ({ node, entry }) => entry.lacksPrecopy === true && node === holder && secondHolder === undefined,
+  );
+  const routes = [
+    ...(source === undefined ? [] : lacking.map((to) => ({ ...source, to }))),
+    ...precopied.map((located) => ({ ...located, to: located.node })),
+  ];
+  if (routes.length === 0 || !isBeforeNewImages(same, group, view)) return [];
   const { megabytesPerSecond } = policyOf(volume.spec);
-  return lacking.flatMap((to) => {
+  return routes.flatMap(({ node: from, entry: { uid, id }, to }) => {
     const [address, port] = [view.nodes.get(to)?.status.address, states.current.get(to)?.port];
-    return address === undefined ? [] : { uid, id, from: source.node, to, address, port, megabytesPerSecond };
+    return address === undefined ? [] : { uid, id, from, to, address, port, megabytesPerSecond };
   });
 }
 

@@ -90,7 +90,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     if (endangered.length > 0) of(node).endangered = endangered.sort();
   }
   for (const transfer of keptTransfersOf(facts))
-    for (const node of [transfer.from, transfer.to]) (of(node).keptTransfers ??= []).push(transfer);
+    for (const node of new Set([transfer.from, transfer.to])) (of(node).keptTransfers ??= []).push(transfer);
   const awaiting = membersAwaitingVersion(facts.view);
   for (const node of awaiting.length === 0 ? [] : facts.view.nodes.values())
     if (agentSupports(node, 'level5')) of(node.metadata.name).awaitingVersion = awaiting;

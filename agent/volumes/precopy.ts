@@ -1,0 +1,50 @@
+// The *precopy* of thin kept data (thin.ts) has all its blocks once more, so that a failover need not copy them while the app waits.
+//
+//   .kept/ID/precopy/    written by copier/precopying.ts, and `complete` in it last
+//   .kept/ID/claimed/    the same directory, once the entry relies on it
+//   .kept/ID/released/   the same directory, once it has been given up; it stays, empty, so that no other one is made
+//
+// Transfers go on saving what they destroy, so the entry is whole without its precopy, which can give way whenever space is short.
+// The copier claims it, and the agent may release it at the same time. Each is one rename, so only one of them succeeds.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isErrno } from '../../src/lib/errors.ts';
+import { syncDirectory } from '../file-systems/operations.ts';
+
+export const precopyOf = (entry: string): string => join(entry, 'precopy');
+export const claimedOf = (entry: string): string => join(entry, 'claimed');
+const releasedOf = (entry: string): string => join(entry, 'released');
+
+/** `directory`: the precopy, under its first or second name. */
+export const completeMarkOf = (directory: string): string => join(directory, 'complete');
+
+export const hasCompletePrecopy = (entry: string): boolean =>
+  [precopyOf(entry), claimedOf(entry)].some((directory) => fs.existsSync(completeMarkOf(directory)));
+
+export const wasReleased = (entry: string): boolean => fs.existsSync(releasedOf(entry));
+
+/** Undefined without a precopy. */
+export function precopyAgeMs(entry: string): number | undefined {
+  const stats = fs.statSync(precopyOf(entry), { throwIfNoEntry: false });
+  return stats && Date.now() - stats.mtimeMs;
+}
+
+/** Makes the precopy, if there is one, a lasting part of the entry. */
+export const claimPrecopy = (entry: string): void => renamePrecopy(entry, claimedOf(entry));
+
+/** Returns the directory that the caller must remove to free the space, or undefined if there is none. */
+export function releasePrecopy(entry: string): string | undefined {
+  renamePrecopy(entry, releasedOf(entry));
+  const blocks = join(releasedOf(entry), 'saved');
+  return fs.existsSync(blocks) ? blocks : undefined;
+}
+
+function renamePrecopy(entry: string, to: string): void {
+  try {
+    fs.renameSync(precopyOf(entry), to);
+    syncDirectory(entry);
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT')) throw error;
+  }
+}
