@@ -165,7 +165,8 @@ test.each([
   await story.step(step, step === 'edit' ? { web: 'latest', level: 'debug' } : { web: 'v2' });
   const { world } = story;
   const [entry] = world.disk('n1').kept;
-  for (const node of ['n2', 'n3']) world.disk(node).kept = [{ ...entry, lacksPrecopy: true }];
+  for (const node of ['n2', 'n3'])
+    world.disk(node).kept.splice(0, Infinity, { ...entry!, lacksPrecopy: true });
   await world.pass(1);
   expect(keptTransfersOf(world.facts).map(({ from, to }) => (from === to ? to : 'a transfer'))).toEqual(
     expected,

@@ -219,7 +219,7 @@ test('with a precopy, a library outlasts whatever the app does right after a fai
   expect(lackingPrecopy(holder)).toBe(0);
   const { next } = await promote(setup);
   fs.rmSync(next.data, { recursive: true });
-  expect([holder.dependents(), await removePrecopy(holder.kept()[0].home)]).toEqual([[], false]);
+  expect([holder.dependents(), await removePrecopy(holder.kept()[0]!.home)]).toEqual([[], false]);
   await setup.expectKept();
 });
 
@@ -228,7 +228,7 @@ test('a failover continues a precopy that is not complete', async () => {
   const { volume, holder, push } = setup;
   await push(keeping(1));
   await precopy(setup);
-  const directory = precopyOf(holder.kept()[0].home);
+  const directory = precopyOf(holder.kept()[0]!.home);
   fs.rmSync(completeMarkOf(directory));
   for (const name of fs.readdirSync(join(directory, 'saved')).slice(0, 5))
     fs.truncateSync(join(directory, 'saved', name), 100 * KiB);

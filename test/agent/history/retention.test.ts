@@ -166,7 +166,7 @@ test('a precopy goes after a week, or when its disk is getting full, and its ent
   };
   expect(await leftWith(0)).toEqual([true, true]);
   const eightDaysAgo = new Date(Date.now() - 8 * 86_400_000);
-  fs.utimesSync(precopies[1], eightDaysAgo, eightDaysAgo);
+  fs.utimesSync(precopies[1]!, eightDaysAgo, eightDaysAgo);
   expect(await leftWith(0)).toEqual([true, false]);
   expect(await leftWith(Infinity)).toEqual([false, false]);
   expect([layout.kept().length, layout.entriesOf('scratch')]).toEqual([2, []]);

@@ -75,12 +75,13 @@ function transfersOf(
     ({ node, entry }) => entry.lacksPrecopy === true && node === holder && secondHolder === undefined,
   );
   const routes = [
-    ...(source === undefined ? [] : lacking.map((to) => ({ ...source, to }))),
-    ...precopied.map((located) => ({ ...located, to: located.node })),
+    ...(source === undefined ? [] : lacking.map((to) => ({ from: source, to }))),
+    ...precopied.map((from) => ({ from, to: from.node })),
   ];
   if (routes.length === 0 || !isBeforeNewImages(same, group, view)) return [];
   const { megabytesPerSecond } = policyOf(volume.spec);
-  return routes.flatMap(({ node: from, entry: { uid, id }, to }) => {
+  return routes.flatMap(({ from: { node: from, entry }, to }) => {
+    const { uid, id } = entry;
     const [address, port] = [view.nodes.get(to)?.status.address, states.current.get(to)?.port];
     return address === undefined ? [] : { uid, id, from, to, address, port, megabytesPerSecond };
   });
