@@ -1,10 +1,19 @@
 // The mounts that a container gets on any node (src/model/services/node-mounts.ts): the engine's socket, and the time zone.
+// It does without an optional mount that its node lacks.
 
 import * as fs from 'node:fs';
 import { normalPath } from '../../src/model/services/binding.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { isEngineSocket, isSupplied } from '../../src/model/services/node-mounts.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { isOnShare } from '../shares/shares.ts';
+
+/** A share that hangs would block this check, so a source on one counts as present. */
+export const isForgone = ({ source, optional }: Mount): boolean =>
+  optional === true && !isOnShare(source) && !fs.existsSync(source);
+
+export const forgoneWarningsOf = ({ workload: { mounts = [] } }: Assigned): readonly string[] =>
+  mounts.filter(isForgone).map(({ source }) => `it runs without ${source}, which this node lacks`);
 
 /** `assigned` with only the mounts whose sources have to be on this node. */
 export function withoutSupplied(assigned: Assigned): Assigned {
@@ -12,7 +21,7 @@ export function withoutSupplied(assigned: Assigned): Assigned {
   if (workload.runtime !== 'container' || workload.mounts === undefined) return assigned;
   return {
     ...assigned,
-    workload: { ...workload, mounts: workload.mounts.filter((one) => !isSupplied(one)) },
+    workload: { ...workload, mounts: workload.mounts.filter((one) => !isSupplied(one) && !isForgone(one)) },
   };
 }
 
@@ -25,6 +34,7 @@ export function withSupplied(assigned: Assigned, engineSocket: string, root = ''
   const mounts: Mount[] = [];
   const files = [...(workload.files ?? [])];
   for (const mount of workload.mounts ?? []) {
+    if (isForgone(mount)) continue;
     if (!isSupplied(mount)) mounts.push(mount);
     else if (isEngineSocket(mount)) {
       // Before level 4, it may have meant the socket of another engine.

@@ -12,6 +12,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { findUnreachable, prepareMounts } from '../mounts/directories.ts';
 import { findUnmounted } from '../mounts/expected-mounts.ts';
 import { mountsWithin } from '../mounts/mount-points.ts';
+import { isForgone } from '../mounts/supplied.ts';
 
 /** They lead to the devices, processes or sockets of the whole node. */
 const systemPath = /^\/(dev|proc)(\/|$)|^\/(run|tmp|var|var\/lib|var\/run)?$/;
@@ -29,7 +30,7 @@ export async function withUsableMounts(
   const problems: string[] = [];
   for (const mount of wanted ?? []) {
     if (isSupplied(mount)) mounts.push(mount);
-    else if (!systemPath.test(normalPath(mount.source))) {
+    else if (!isForgone(mount) && !systemPath.test(normalPath(mount.source))) {
       const problem = await problemOf(directory, { ...assigned, workload: { ...workload, mounts: [mount] } });
       if (problem !== undefined) problems.push(problem);
       else if (!(await hasInnerMounts(mount)) && !(await mayHaveSocket(mount, signal))) mounts.push(mount);

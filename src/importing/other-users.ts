@@ -76,7 +76,7 @@ export function otherUsersOf(
     .filter((one) => !isOwn(one) && !isTakenOver(one))
     .flatMap(({ container, project: name, isRunning, isWritable, parent }) => {
       const title = `the container ${container}`;
-      if (parent !== undefined && neighbours?.tools.includes(container) === true)
+      if ((parent !== undefined || !isWritable) && neighbours?.tools.includes(container) === true)
         return { title, needsFiles: false };
       if (parent !== undefined) return fromAbove(title, parent);
       // A stopped writer without a project may be the app itself, from before it had a Compose file.

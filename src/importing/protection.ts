@@ -279,6 +279,7 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
 function assertStopped({ title, path }: Candidate, finding: Finding, situation: Situation): void {
   if (path?.isWritable === false) return;
   const user = finding.foreignMounts?.find((one) => {
+    if (!one.isWritable && situation.neighbours?.tools.includes(one.container) === true) return false;
     const isOwn = one.project === undefined ? path?.obstacle === undefined : isOfProject(one, situation);
     return one.isRunning && one.parent === undefined && (path === undefined || (one.isWritable && isOwn));
   });

@@ -26,6 +26,7 @@ const serviceFactsSchema = z.object({
       readOnly: z.literal(true).optional(),
       shared: z.literal(true).optional(),
       remote: z.literal(true).optional(),
+      optional: z.literal(true).optional(),
       relabel: z.string().optional(),
       propagation: z.string().optional(),
     }),
@@ -43,6 +44,7 @@ const serviceFactsSchema = z.object({
   node: z.string().optional(),
   isProtected: z.boolean(),
   optionalDevices: z.array(z.string()).optional(),
+  sharesGpu: z.literal(true).optional(),
   everyNode: z.literal(true).optional(),
   imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
 });
@@ -131,6 +133,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(spec.devices && {
       optionalDevices: spec.devices.filter(({ optional }) => optional).map(({ source }) => source),
     }),
+    ...(spec.resources.gpuMemory !== undefined && { sharesGpu: true }),
     ...(spec.everyNode === true && { everyNode: true }),
     ...(spec.imageVolumes && {
       imageVolumes: { isAutomatic: failsOverByItself(spec.imageVolumes) },

@@ -97,9 +97,13 @@ const rolloutLevels = { drainSeconds: 3 } as const;
 
 const publishLevels = { address: 3 } as const;
 
-const mountLevels = { shared: 3, remote: 4, relabel: 5, propagation: 5 } as const satisfies Partial<
-  Record<keyof Mount, number>
->;
+const mountLevels = {
+  shared: 3,
+  remote: 4,
+  optional: 5,
+  relabel: 5,
+  propagation: 5,
+} as const satisfies Partial<Record<keyof Mount, number>>;
 
 const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
   Math.max(

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { findUnreachable } from '../../agent/mounts/directories.ts';
-import { withSupplied } from '../../agent/mounts/supplied.ts';
+import { forgoneWarningsOf, withoutSupplied, withSupplied } from '../../agent/mounts/supplied.ts';
 import { statesOf } from '../../agent/paths/module.ts';
 import { unusualPath } from '../../agent/volumes/conversion/survey.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
@@ -82,6 +82,16 @@ test("a container gets its engine's socket, and the time zone of a node without 
     mounts: [{ source: '/run/user/1000/podman/podman.sock', target: '/var/run/docker.sock' }],
     files: [{ path: '/etc/timezone', data: 'Europe/Oslo\n' }],
   });
+});
+
+test('a container runs without an optional path that its node lacks, and says so', () => {
+  const present = { source: temporaryDirectory(), target: '/a', optional: true } as const;
+  const absent = { ...present, source: join(present.source, 'usb'), target: '/b' };
+  const { workload, ...rest } = replica(present, absent);
+  const one: Assigned = { ...rest, workload: { ...workload, runtime: 'container' } };
+  for (const used of [withoutSupplied(one), withSupplied(one, '/own.sock')])
+    expect(used.workload.mounts).toEqual([present]);
+  expect(forgoneWarningsOf(one)).toEqual([`it runs without ${absent.source}, which this node lacks`]);
 });
 
 test('a revision from before level 4 keeps a socket that exists', async () => {

@@ -8,8 +8,9 @@ import { directoriesBelow, projectIn } from '../../src/cli/commands/adopt/candid
 import type { HostProject } from '../../src/cli/commands/adopt/host/projects.ts';
 import { Journal } from '../../src/cli/commands/adopt/journal.ts';
 import { measure } from '../../src/cli/commands/adopt/measure.ts';
-import { type Plan, planAdoption } from '../../src/cli/commands/adopt/plan.ts';
+import { type Machine, type Plan, planAdoption } from '../../src/cli/commands/adopt/plan.ts';
 import { assumedCluster, type Setting, subjectOf } from '../../src/cli/commands/adopt/subjects.ts';
+import { assumedSite } from '../../src/cli/commands/adopt/survival.ts';
 import type { VolumeFacts } from '../../src/model/data-facts.ts';
 
 type Container = HostProject['containers'][number];
@@ -47,11 +48,15 @@ function project(
   return { ...projectIn(directory, {}), containers: [container] };
 }
 
-function planOf(projects: readonly HostProject[], given: Partial<Setting> = {}): Plan {
+function planOf(
+  projects: readonly HostProject[],
+  given: Partial<Setting> = {},
+  machine: Partial<Machine> = {},
+): Plan {
   const setting = { cluster: assumedCluster, localNode: 'this-machine', begun: new Map(), ...given };
   return planAdoption(
     projects.map((one) => subjectOf(one, setting)),
-    { isReplaceable: true, measure },
+    { isReplaceable: true, measure, ...machine },
   );
 }
 
@@ -90,6 +95,91 @@ test('a tool above all data is left and named, and ties no app', () => {
   ]);
   expect(plan.steps[1]).toMatchObject({ item: { bytes: 1000 }, neighbours: { tools: ['keeper-web-1'] } });
   expect(planOf(all, withVolumes(filled('notes'))).steps[0]?.item.action).toBe('leave');
+});
+
+test('a backup that reads the volumes and directories of apps one by one ties none of them', () => {
+  const top = { volumes: { rows: { name: 'rows', external: true } } };
+  const volumes = [
+    'rows:/backup/rows:ro',
+    `${root}/data/notes:/backup/notes:ro`,
+    `${root}/data/outbox:/archive`,
+  ];
+  const plan = planOf([
+    project('db', { volumes: ['rows:/data'] }, { top }),
+    project('nightly', { image: 'offen/docker-volume-backup', volumes }, { top }),
+    withData('notes'),
+    withData('outbox'),
+  ]);
+  expect(rowsOf(plan)).toEqual([
+    'db | adopt | yes',
+    expect.stringMatching(/^nightly \| leave .* originals of db, notes: back up/),
+    'notes | adopt | yes',
+    'outbox | adopt | no | /data/outbox stays on this machine: nightly uses it, too',
+  ]);
+});
+
+test('a program with the root directory is warned of outdated data, unless it is a monitor', () => {
+  const volumes = ['/:/host:ro'];
+  const plan = planOf([
+    project('cron', { volumes }),
+    project('load', { image: 'netdata', volumes }),
+    withData('notes'),
+  ]);
+  expect(plan.warnings).toEqual([
+    expect.stringMatching(/^cron will see only the outdated originals of notes/),
+  ]);
+});
+
+test('files do not travel with an app while another project writes to them', () => {
+  const web = project('web', { volumes: ['./certs:/certs:ro'] });
+  mkdirSync(`${root}/stacks/web/certs`);
+  writeFileSync(`${root}/stacks/web/certs/chain.pem`, 'first');
+  expect(rowsOf(planOf([web, project('certbot', { volumes: ['../web/certs:/out'] })]))[0]).toMatch(
+    /^web \| leave .* to which certbot writes/,
+  );
+});
+
+test('the verdict counts on the space, shares and hardware of the other machines', () => {
+  const all = [
+    withData('a'),
+    withData('b'),
+    project('nas', { volumes: ['/nas/films:/films'] }),
+    project('ai', { gpus: 'all' }),
+    project('vpn', { devices: ['/dev/net/tun'] }),
+  ];
+  const site = assumedSite({ spareBytes: 1500, isOnNetwork: (path) => path.startsWith('/nas/') });
+  const rowsWith = (others: typeof site.others): readonly string[] =>
+    rowsOf(planOf(all, {}, { site: { ...site, others }, measure: (paths) => paths.length * 1000 }));
+  expect(rowsWith(site.others)).toEqual([
+    'a | adopt | yes',
+    expect.stringMatching(/^b \| adopt \| no .* no space to hold its .* twice/),
+    'nas | adopt | yes',
+    'ai | adopt | no | it needs a GPU',
+    'vpn | adopt | yes',
+  ]);
+  expect(
+    rowsWith([{ spareBytes: 0, gpus: 1, hasDevice: () => true, hasPath: () => false }]).slice(1, 4),
+  ).toEqual([
+    expect.stringMatching(/^b \| adopt \| no .* no other machine has space/),
+    'nas | adopt | no | it needs /nas/films on another machine, too',
+    'ai | adopt | yes',
+  ]);
+});
+
+test('a project whose conversion would be refused is not stopped for it', () => {
+  const site = assumedSite({ spareBytes: 10, isOnNetwork: () => false });
+  const all = [
+    project('db', { volumes: ['rows:/data'] }, { top: { volumes: { rows: {} } } }),
+    withData('notes'),
+  ];
+  const refusalOf = (path: string): string | undefined =>
+    path.endsWith('notes') ? 'it has a mount' : undefined;
+  expect(
+    rowsOf(planOf(all, {}, { site: { ...site, refusalOf }, measure: (paths) => paths.length * 1000 })),
+  ).toEqual([
+    expect.stringMatching(/^db \| leave .* no space/),
+    'notes | leave | no | /data/notes cannot become a volume: it has a mount',
+  ]);
 });
 
 test('a media app above the files of two others shares them', () => {

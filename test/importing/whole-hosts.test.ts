@@ -1,15 +1,18 @@
 // What whole Docker hosts have: monitors, shares, options of mounts, and devices that an app can do without.
 
 import { describe, expect, test } from 'vitest';
+import { obstacleToTrial } from '../../src/features/updates/trial-plan.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import { announcedCapabilities } from '../../src/model/capabilities.ts';
 import { dataFactsOf } from '../../src/model/data-facts.ts';
 import { stackFactsOf } from '../../src/model/network/stack-facts.ts';
-import type { Service } from '../../src/model/objects.ts';
-import { missingDevices } from '../../src/model/scheduling/devices.ts';
+import type { Node, Service } from '../../src/model/objects.ts';
+import { countForgone, missingDevices } from '../../src/model/scheduling/devices.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
+import { askedPaths, reportedPaths, requiredPaths } from '../../src/model/scheduling/paths.ts';
 import { privilegeOf } from '../../src/model/security/privileges.ts';
 import { programUses } from '../../src/model/security/secret-uses.ts';
+import { dataMountsOf } from '../../src/model/services/binding.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { appOf, ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
@@ -67,6 +70,16 @@ describe('everyNode', () => {
     expect(app.data.paths).toMatchObject([{ obstacle: 'a service has it on every node' }]);
   });
 
+  test('its volume becomes a directory of each node, unless the rest of the app uses it', () => {
+    const agent = { ...monitor, ...everywhere, volumes: ['history:/var/lib/agent'] };
+    const top = { volumes: { history: {} } };
+    const app = appOf({ agent }, top, clusterWith());
+    expect(app.edits).toEqual([]);
+    expect(app.service('agent').mounts).toEqual([{ source: '/srv/app-history', target: '/var/lib/agent' }]);
+    const shared = appOf({ agent, hub: { volumes: ['history:/data'] } }, top, clusterWith());
+    expect(shared.edits.join()).toContain('a volume is on one node');
+  });
+
   test('it is offered for a monitor, until the file decides', () => {
     const isOffered = (service: object): boolean =>
       appOf({ service }).summary.join().includes('everyNode: true');
@@ -87,9 +100,7 @@ describe('everyNode', () => {
     expect(appOf(declined, {}, clusterWith(first)).service('agent').app).toBe('app');
   });
 
-  test('it cannot have a volume, or share a namespace', () => {
-    const withVolume = appOf({ agent: { ...everywhere, volumes: ['/data'] } });
-    expect(withVolume.edits.join()).toContain('mount a directory');
+  test('it cannot share a namespace', () => {
     expect(() => appOf({ vpn: everywhere, web: { network_mode: 'service:vpn' } })).toThrow(
       'namespace with web',
     );
@@ -181,7 +192,7 @@ describe('options of bind mounts', () => {
   });
 });
 
-describe('optional devices', () => {
+describe('optional devices and paths', () => {
   const tv = { image: 'app:1', devices: ['/dev/dri/renderD128', '/dev/ttyUSB0'] };
   const optional = { 'x-orion': { optional: ['/dev/dri'] } };
 
@@ -210,7 +221,50 @@ describe('optional devices', () => {
     expect(appOf({ tv }, {}, clusterWith(first)).service('tv')).toEqual(first.service('tv'));
   });
 
-  test('a path of data is refused', () => {
-    expect(() => appOf({ tv }, { 'x-orion': { optional: ['/srv/films'] } })).toThrow('below /dev');
+  test('an optional path is neither needed nor data, and a node that has it is preferred', () => {
+    const services = {
+      tv: { volumes: ['/mnt/usb/films:/films:ro', '/mnt/usb/new:/new', '/srv/tv:/config'] },
+    };
+    const usb = { 'x-orion': { optional: ['/mnt/usb'] } };
+    const app = appOf(services, usb, clusterWith());
+    const spec = app.service('tv');
+    expect([requiredPaths(spec), dataMountsOf(spec)]).toEqual([[], ['/srv/tv']]);
+    expect(app.data.paths.map(({ path }) => path)).toEqual(['/srv/tv']);
+    const paths = reportedPaths(askedPaths(spec), ['present', 'missing']);
+    expect(countForgone([{ spec }], { status: { paths } } as Node)).toBe(1);
+    expect([levelOfApp(app), unsupportedFields(spec, olderAgent)]).toEqual([5, ['mount options']]);
+    expect(appOf(services, {}, clusterWith(app)).service('tv')).toEqual(spec);
+    for (const cluster of earlier)
+      expect(requiredPaths(appOf(services, usb, cluster).service('tv'))).toEqual([
+        { path: '/mnt/usb/films' },
+      ]);
+    expect(() => appOf(services, { 'x-orion': { optional: ['films'] } })).toThrow('absolute path');
+  });
+
+  test('a trial runs without an optional device, but not without a required one', () => {
+    const obstacleOf = (device: string): string | undefined => {
+      const spec = adapted({ tv: { image: 'app:1', devices: [device] } }).service('tv');
+      const services = [{ metadata: { name: 'tv', labels: {} }, spec, status: {} } as Service];
+      return obstacleToTrial({ services } as never, ['tv']);
+    };
+    expect(['/dev/dri', '/dev/ttyUSB0'].map(obstacleOf)).toEqual([undefined, 'tv needs a device']);
+  });
+});
+
+describe('an adoption', () => {
+  const updates = { image: 'containrrr/watchtower', volumes: ['/var/run/docker.sock:/var/run/docker.sock'] };
+  const services = { web: { image: 'app:1', gpus: 'all', tmpfs: ['/tmp:rw,async'] }, updates };
+
+  test('leaves out Watchtower and shares the GPU, and later starts change neither', () => {
+    const first = adapted(services);
+    expect([first.edits, first.manifest.services.map(({ name }) => name)]).toEqual([[], ['app-web']]);
+    expect(first.service('web').resources.gpuMemory).toBe(2 ** 20);
+    const later = appOf(services, {}, clusterWith(first)).manifest.services;
+    expect(later.map(({ spec }) => spec)).toEqual([first.service('web')]);
+  });
+
+  test('is not a start, which keeps both as they are written', () => {
+    const app = appOf(services, {}, clusterWith());
+    expect([app.edits.length, app.service('web').placement.gpus]).toEqual([1, 1]);
   });
 });

@@ -19,7 +19,7 @@ import { agentLimits } from '../../limits.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { archiveDirectoryOf } from '../../mounts/file-archives.ts';
 import { MountGuard } from '../../mounts/guard.ts';
-import { withSupplied } from '../../mounts/supplied.ts';
+import { forgoneWarningsOf, withSupplied } from '../../mounts/supplied.ts';
 import { Updater } from '../../network/updater.ts';
 import { inputOf } from '../../replicas/attempt.ts';
 import { hasOutput } from '../../replicas/output.ts';
@@ -616,7 +616,11 @@ export class Containers {
       opening === undefined
         ? await this.#engine.ask<Made>({ method: 'POST', path, body })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
-    return { container: Id, owners, warnings: [...warnings, ...(Warnings ?? [])] };
+    return {
+      container: Id,
+      owners,
+      warnings: [...warnings, ...forgoneWarningsOf(options.assigned), ...(Warnings ?? [])],
+    };
   }
 
   /** V1 of share-volumes.ts. Both engines accept a volume that exists. */

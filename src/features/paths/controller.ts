@@ -7,7 +7,7 @@
 
 import type { Assignment, Node } from '../../model/objects.ts';
 import { pathLimits, type PathState, type RequiredPath } from '../../model/scheduling/path-schema.ts';
-import { reportedPaths, requiredPaths } from '../../model/scheduling/paths.ts';
+import { reportedPaths, askedPaths } from '../../model/scheduling/paths.ts';
 import { mountsSetting, permittedDirectories } from '../../model/security/privileges.ts';
 import type { BodyOf } from '../../protocol/agent/declare.ts';
 import type { checkPaths } from '../../protocol/agent/paths.ts';
@@ -75,7 +75,7 @@ export class PathController extends LeaderLoop {
     for (const { before, after } of changes) {
       if (before?.kind !== 'Assignment' || after?.kind !== 'Assignment' || !hasAdvanced(before, after))
         continue;
-      if (requiredPaths(after.spec.workload).length > 0) this.#survey?.known.delete(after.spec.node); // Q3
+      if (askedPaths(after.spec.workload).length > 0) this.#survey?.known.delete(after.spec.node); // Q3
       const { paths = [] } = this.#options.view.nodes.get(after.spec.node)?.status ?? {};
       if (paths.some(({ state }) => state === 'missing')) this.#survey?.dueMs.delete(after.spec.node);
     }
@@ -104,7 +104,7 @@ export class PathController extends LeaderLoop {
   #newSurvey(): Survey {
     const { view, nowMs } = this.#options;
     const all = [...view.services.values(), ...view.table('job').values()].flatMap(({ spec }) =>
-      requiredPaths(spec),
+      askedPaths(spec),
     );
     const paths = [...new Map(all.map((one) => [JSON.stringify(one), one]))]
       .sort(([a], [b]) => byCodeUnits(a, b))
@@ -157,7 +157,7 @@ function changesPaths({ before, after }: RowChange): boolean {
   const specs = [before, after].map((row) =>
     row?.kind === 'Service' || row?.kind === 'Job' ? row.spec : undefined,
   );
-  return specs[0] !== specs[1] && specs.some((spec) => spec !== undefined && requiredPaths(spec).length > 0);
+  return specs[0] !== specs[1] && specs.some((spec) => spec !== undefined && askedPaths(spec).length > 0);
 }
 
 const hasAdvanced = ({ status: before }: Assignment, { status: after }: Assignment): boolean =>

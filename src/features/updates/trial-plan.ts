@@ -8,7 +8,6 @@ import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
-import { isTun } from '../../model/services/node-mounts.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
 import type { VolumeGroup } from '../../model/volumes/groups.ts';
@@ -22,6 +21,7 @@ import {
   type Agents,
   inStartOrder,
   obstacleInTrust,
+  needsDevice,
   trialOf,
   withoutOutsiders,
 } from '../volume-backups/tested.ts';
@@ -47,9 +47,9 @@ export function obstacleToTrial(app: AppMembers, targets: readonly string[]): st
     return `the app has more than ${backupLimits.testedServicesMax} services`;
   const left = app.services.find(({ metadata: { name } }) => targets.includes(name) && !tried.includes(name));
   if (left === undefined) return undefined;
-  return (left.spec.devices ?? []).every(isTun)
-    ? `${left.metadata.name} has no replica, or cannot run in isolation`
-    : `${left.metadata.name} needs a device`;
+  return needsDevice(left)
+    ? `${left.metadata.name} needs a device`
+    : `${left.metadata.name} has no replica, or cannot run in isolation`;
 }
 
 /** Why an update of the app needs a user: its trial would prove nothing. */

@@ -5,7 +5,7 @@
 // E2. Services that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
 // E3. A node gets the secrets and the data of services that run elsewhere only if it is trusted.
 // E4. Other services that cannot work in isolation are left out, with those that depend on them: they have the engine's socket, or a
-//     device other than /dev/net/tun. One with `skipTestLabel` is left out alone. A service that would lack a container whose namespace
+//     required device other than /dev/net/tun. One with `skipTestLabel` is left out alone. A service that would lack a container whose namespace
 //     it joins gets one of its own.
 // E5. An agent of 0.4.0 provides neither /dev/net/tun nor that namespace. There, all three are left out with their dependents.
 
@@ -75,8 +75,11 @@ const userOf = ({ metadata: { name } }: Volume, services: readonly Service[]): S
 const isOff = ({ spec }: Service): boolean =>
   spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
 
-const needsNode = ({ spec: { devices = [], mounts = [] } }: Service): boolean =>
-  !devices.every(isTun) || mounts.some(isEngineSocket);
+export const needsDevice = ({ spec: { devices = [] } }: Service): boolean =>
+  devices.some((one) => one.optional !== true && !isTun(one));
+
+const needsNode = (service: Service): boolean =>
+  needsDevice(service) || service.spec.mounts?.some(isEngineSocket) === true;
 
 const isSkipped = ({ metadata }: Service): boolean => Object.hasOwn(metadata.labels, skipTestLabel);
 

@@ -39,6 +39,7 @@ import { setNetworks } from './translate/shared-networks.ts';
 import { type DataReport, Storage } from './translate/storage.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
 import { unsetUsesOf } from './translate/unset-uses.ts';
+import { withoutUpdaters } from './translate/updaters.ts';
 import { volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
 
 export interface ComposeDraft extends ManifestDraft {
@@ -48,6 +49,8 @@ export interface ComposeDraft extends ManifestDraft {
   readonly files: readonly string[];
   readonly variables: Project['variables'];
   readonly unset: readonly UnsetUse[];
+  /** The titles of the services, such as Watchtower, that the app runs without. */
+  readonly updaters: readonly string[];
 }
 
 /** `paths`: files, or one directory. Throws `USAGE`, MALFORMED or INVALID, with file and line. */
@@ -71,16 +74,20 @@ export function convertCompose(
     project.name,
     volumes.map(([key]) => key),
   );
+  const adapts = options.adapts === true;
+  const storage = new Storage({ project, cluster, volumeNames });
+  const all = membersOf(project, findings);
+  const members = withoutUpdaters(all, { adapts, storage }, findings);
   const app: App = {
     name: validName(project.name),
     project,
     cluster,
-    adapts: options.adapts === true,
+    adapts,
     unset,
     findings,
-    members: membersOf(project, findings),
+    members,
     volumeNames,
-    storage: new Storage({ project, cluster, volumeNames }),
+    storage,
     valueNames: new Names(project.name),
     stored: new Map(),
     randomSecrets: new Map(),
@@ -102,6 +109,7 @@ export function convertCompose(
     notes: findings.all,
     data: dataReportOf(app, listed),
     stored: [...app.stored.values()],
+    updaters: [...all.keys()].filter((title) => !members.has(title)),
     files: project.files,
     variables: project.variables,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),

@@ -17,9 +17,9 @@ const updateSchema = writtenUpdateSchema
   .describe('Whether newer images are reported or applied. Default: notify.');
 
 const optionalSchema = z
-  .array(z.string().startsWith('/dev/', 'only devices can be optional: write a path below /dev'))
+  .array(z.string().startsWith('/', 'write an absolute path, such as /dev/dri'))
   .optional()
-  .describe('Devices that are used where the node has them, such as /dev/dri.');
+  .describe('Devices and paths that are used where the node has them, such as /dev/dri.');
 
 export const projectExtensionSchema = z.strictObject({
   protect: z

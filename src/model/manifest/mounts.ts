@@ -53,6 +53,7 @@ export const manifestMountSchema = z.strictObject({
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
   remote: describedAs(mountSchema.shape.remote, z.boolean().optional()),
+  optional: describedAs(mountSchema.shape.optional, z.boolean().optional()),
   relabel: mountSchema.shape.relabel,
   propagation: mountSchema.shape.propagation,
   subPath: describedAs(volumeMountSchema.shape.subPath, subPathSchema.optional()),
@@ -73,6 +74,7 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
     readOnly,
     shared,
     remote,
+    optional,
     relabel,
     propagation,
     subPath,
@@ -87,6 +89,7 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
         ...access,
         ...(shared === true && { shared }),
         ...(remote === true && { remote }),
+        ...(optional === true && { optional }),
         ...(relabel !== undefined && { relabel }),
         ...(propagation !== undefined && { propagation }),
       });
@@ -138,7 +141,9 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
       issues.push({ path: ['exclude'], message: 'it needs a local path in files' });
     if (mount['remote'] === true && (mount['shared'] !== true || mount['source'] === undefined))
       issues.push({ path: ['remote'], message: 'it needs a source, and shared: true' });
-    for (const option of ['relabel', 'propagation'].filter((one) => mount[one] !== undefined)) {
+    if (mount['remote'] === true && mount['optional'] === true)
+      issues.push({ path: ['optional'], message: 'a remote mount cannot have it' });
+    for (const option of ['optional', 'relabel', 'propagation'].filter((one) => mount[one])) {
       if (isVolume(mount) || service['runtime'] !== 'container')
         issues.push({ path: [option], message: 'it needs a source, and runtime: container' });
     }

@@ -278,7 +278,7 @@ export const coreRefusals = {
     `The ${toNoun(kind)} "${name}" ${privilege}, but a developer pushed its image ${image}. Push it as admin, or delete it to use a registry.`,
   'has-devices': () => 'has devices',
   'joins-engine-network': (network: string) => `joins the engine's network ${network}`,
-  'mounts-with-options': (source: string) => `mounts ${source} with relabel or propagation`,
+  'mounts-with-options': (source: string) => `mounts ${source} with optional, relabel or propagation`,
   'sets-option': (option: string) => `sets container.${option}`,
   'raises-ulimit': (ulimit: string, max: number) => `raises container.ulimits.${ulimit} above ${max}`,
   mounts: (source: string) => `mounts ${source}`,

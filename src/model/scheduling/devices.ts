@@ -7,6 +7,7 @@
 import { modelLimits } from '../limits.ts';
 import type { Node, ServiceSpec } from '../objects.ts';
 import type { Device } from '../services/container-schema.ts';
+import { forgonePaths } from './paths.ts';
 
 const unlisted =
   /^\/dev\/((tty|vcs[au]?|loop|ram|nbd)\d[^/]*|std(in|out|err)|(pts|fd|char|block|cpu|bus|disk\/by-(diskseq|loop-\w+))(\/.*)?)$/;
@@ -26,13 +27,15 @@ function absentDevices({ devices: asked = [] }: Asking, devices: readonly string
 export const missingDevices = (spec: Asking, devices?: readonly string[]): readonly string[] =>
   absentDevices(spec, devices).flatMap(({ source, optional }) => (optional === true ? [] : source));
 
-/** How many optional devices `programs` would lack on `node`. Of two nodes that are as good otherwise, the one with fewer is chosen. */
+/** How many optional devices and paths `programs` would lack on `node`. Of two nodes that are as good otherwise, the one with fewer is chosen. */
 export const countForgone = (
-  programs: readonly { readonly spec: Asking }[],
+  programs: readonly { readonly spec: Pick<ServiceSpec, 'devices' | 'mounts'> }[],
   node: Node | undefined,
 ): number =>
-  programs.flatMap(({ spec }) => absentDevices(spec, node?.status.devices)).filter(({ optional }) => optional)
-    .length;
+  programs.flatMap(({ spec }) => [
+    ...absentDevices(spec, node?.status.devices).filter(({ optional }) => optional),
+    ...forgonePaths(spec, node),
+  ]).length;
 
 /** Whether it matters to one of `programs` that a node now has `devices`. */
 export const devicesMatter = (

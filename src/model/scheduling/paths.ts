@@ -16,6 +16,21 @@ type Mounting = Pick<ServiceSpec, 'runtime' | 'mounts'>;
 
 /** The paths that a node must have before a replica of `spec` can start there. */
 export const requiredPaths = ({ runtime, mounts = [] }: Mounting): readonly RequiredPath[] =>
+  askedPaths({ runtime, mounts: mounts.filter(({ optional }) => optional !== true) });
+
+/** The optional paths of `spec` that `node` has not reported as present. */
+export const forgonePaths = (
+  { mounts = [] }: Pick<Mounting, 'mounts'>,
+  node: Node | undefined,
+): readonly string[] =>
+  mounts
+    .flatMap(({ source, optional }) => (optional === true ? normalPath(source) : []))
+    .filter(
+      (path) => node?.status.paths?.some((one) => one.path === path && one.state === 'present') !== true,
+    );
+
+/** The paths about which nodes are asked: the required and the optional ones. */
+export const askedPaths = ({ runtime, mounts = [] }: Mounting): readonly RequiredPath[] =>
   mounts
     .filter((one) => (runtime === 'container' ? !isCreatable(one) && !isSupplied(one) : one.remote)) // H3
     .map(({ source, remote }) => Object.assign({ path: normalPath(source) }, remote && { remote }))

@@ -1,6 +1,6 @@
 // Bindings: a replica that keeps data on its node starts only there. Apply, the controllers and the clients share these functions.
 //
-// B1. Data is a writable mount that is not `shared`, or a VOLUME of the image that no mount or tmpfs covers. Sockets and devices are not data.
+// B1. Data is a writable mount that is neither `shared` nor optional, or a VOLUME of the image that no mount or tmpfs covers. Sockets and devices are not data.
 // B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again. So an index
 //     may have bindings on several nodes, of which one applies to each revision.
 // B3. A released binding is only a preference, until the next replica binds again.
@@ -24,9 +24,9 @@ type Bindable = Pick<Service, 'spec' | 'status'>;
 /** Only the agent can see what a path is. Until it has reported, these paths count as sockets or devices. */
 const specialPath = /^\/(dev|proc|sys)(\/|$)|\.sock(et)?$/;
 
-/** Data is a writable mount that is not `shared`, a socket or a device (B1). */
-export const isDataMount = ({ source, readOnly, shared }: Mount): boolean =>
-  readOnly !== true && shared !== true && !specialPath.test(source);
+/** Data is a writable mount that is not `shared`, optional, a socket or a device (B1). */
+export const isDataMount = ({ source, readOnly, shared, optional }: Mount): boolean =>
+  readOnly !== true && shared !== true && optional !== true && !specialPath.test(source);
 
 /** Returns `path` as seen from the root, without repeated slashes, `/./` and a slash at the end. */
 export const normalPath = (path = ''): string =>
@@ -38,9 +38,11 @@ export const normalPath = (path = ''): string =>
 export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
   mounts.filter(isDataMount).map(({ source }) => normalPath(source));
 
-/** The directories that it writes to and that every node has. They bind no replica. */
+/** The directories that it writes to and that every node has, or that it can do without. They bind no replica. */
 export const sharedMountsOf = ({ mounts = [] }: Storage): string[] =>
-  dataMountsOf({ mounts: mounts.flatMap(({ shared, ...mount }) => (shared === true ? mount : [])) });
+  dataMountsOf({
+    mounts: mounts.flatMap(({ shared, optional, ...mount }) => ((shared ?? optional) ? mount : [])),
+  });
 
 /** The image volumes in `data` that replicas of `spec` still use. */
 export function keptVolumesOf(

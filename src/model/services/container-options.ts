@@ -43,7 +43,8 @@ export const tmpfsOf = ({ container }: Program): Readonly<Record<string, string>
 export const hasMountOptions = (mount: {
   readonly relabel?: string | undefined;
   readonly propagation?: string | undefined;
-}): boolean => (mount.relabel ?? mount.propagation) !== undefined;
+  readonly optional?: true | undefined;
+}): boolean => (mount.relabel ?? mount.propagation ?? mount.optional) !== undefined;
 
 /** The paths at which its options mount something. */
 export const optionTargetsOf = (program: Program): readonly string[] => [

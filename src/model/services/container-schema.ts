@@ -20,6 +20,10 @@ export const mountSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('With `shared`: only nodes on which the source is on a network file system will do.'),
+  optional: z
+    .literal(true)
+    .optional()
+    .describe('A container runs without it on a node that lacks the source. It binds no replica.'),
   relabel: z
     .enum(['shared', 'private'])
     .optional()

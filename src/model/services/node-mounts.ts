@@ -27,8 +27,8 @@ export const usesTun = ({ devices = [], mounts = [] }: Pick<ServiceSpec, 'device
 const specialPath = /^\/(dev|proc|sys|run|var\/run)\/(?!media\/|shm\/)|\.sock(et)?$/;
 
 /** A shared source is never created: it may be a network file system that the node has not mounted. */
-export const isCreatable = ({ source, readOnly, shared }: Mount): boolean =>
-  readOnly !== true && shared !== true && !specialPath.test(normalPath(source));
+export const isCreatable = ({ source, readOnly, shared, optional }: Mount): boolean =>
+  readOnly !== true && shared !== true && optional !== true && !specialPath.test(normalPath(source));
 
 /** The sources for which a replica may be bound before it has run. */
 export const bindableMountsOf = ({ mounts = [] }: Pick<ServiceSpec, 'mounts'>): string[] =>

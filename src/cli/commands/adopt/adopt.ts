@@ -23,7 +23,7 @@ import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
 import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal } from './journal.ts';
-import { measure } from './measure.ts';
+import { readMachine } from './machine.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
@@ -79,7 +79,13 @@ export class AdoptCommand extends ImportingCommand {
     const setting = { ...(await this.#readCluster()), begun: this.#journal.read() };
     const { subjects, unchosen } = await this.#findSubjects(directories, setting);
 
-    const plan = planAdoption([...subjects, ...unchosen], { isReplaceable: setting.isReplaceable, measure });
+    const all = [...subjects, ...unchosen];
+    const client = setting.cluster === assumedCluster ? undefined : this.client();
+    const machine = {
+      ...(await readMachine(all, client, setting.localNode)),
+      isReplaceable: setting.isReplaceable,
+    };
+    const plan = planAdoption(all, machine);
     const items = plan.steps.filter(({ subject }) => subjects.includes(subject)).map(({ item }) => item);
     const steps = plan.steps.filter(({ item }) => item.action === 'adopt');
     const isFinal = this.dryRun || steps.length === 0;

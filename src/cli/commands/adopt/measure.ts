@@ -14,7 +14,7 @@ export function measure(paths: readonly string[]): number | undefined {
     for (const path of found) {
       const stats = lstatSync(path, { throwIfNoEntry: false });
       if (stats?.isDirectory() === true) for (const name of readdirSync(path)) found.push(join(path, name));
-      else bytes += stats?.size ?? 0;
+      else bytes += Math.min(stats?.size ?? 0, (stats?.blocks ?? 0) * 512); // A copy keeps the holes of a file.
       if (found.length > entriesMax) return undefined;
     }
     return bytes;

@@ -5,23 +5,21 @@
 // A3. An app survives only if its clients can still reach it afterwards.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
-import { isSystemPath } from '../../../model/services/system-paths.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
 import type { Survives } from '../../../protocol/api/apps.ts';
 import { formatBytes } from '../../../views/text.ts';
+import { dataOf, overlaps } from './data.ts';
 import {
-  dataOf,
   isInCluster,
   isProxy,
   itemsOf,
   joins,
-  overlaps,
-  pathsOf,
   sharedNetworksOf,
-  sharedVolumeOf,
   staysOn,
   type Subject,
-  toolOf,
 } from './relations.ts';
+import { assumedSite, Forecast, type Outlook, type Site } from './survival.ts';
+import { Tools } from './tools.ts';
 
 export interface Item {
   readonly project: string;
@@ -51,7 +49,11 @@ export interface Machine {
   /** Whether the cluster has a quorum and a node without this machine. */
   readonly isReplaceable: boolean;
   readonly measure: (paths: readonly string[]) => number | undefined;
+  /** Default: machines without a limit of space, and without shares. */
+  readonly site?: Site;
 }
+
+const boundlessSite = assumedSite({ spareBytes: Infinity, isOnNetwork: () => false });
 
 /** For the estimate of the downtime: a stop and a start, and a copy within one slow disk. */
 const restartSeconds = 15;
@@ -59,38 +61,26 @@ const copiedBytesPerSecond = 50 * 2 ** 20;
 
 /** `all`: also those that the user has not chosen, with that as their obstacle. */
 export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
-  const tools = new Map(all.map((one) => [one, toolOf(one, all)]));
-  const isTool = (one: Subject): boolean => tools.get(one) !== undefined;
-  const left = leftOf(all, isTool);
-  const warningOf = (one: Subject): readonly string[] => {
-    const { covered = [], replacement } = tools.get(one) ?? {};
-    const lost = covered.filter((app) => !left.has(app) || isInCluster(app)).map(({ name }) => name);
-    return lost.length === 0
-      ? []
-      : [`${one.name} will see only the outdated originals of ${lost.join(', ')}: ${replacement} instead`];
-  };
+  const tools = new Tools(all);
+  const forecast = new Forecast(machine.site ?? boundlessSite, machine.measure);
+  const left = leftOf(all, tools, forecast);
+  const warningOf = (one: Subject): readonly string[] =>
+    [tools.warningOf(one, (app) => !left.has(app) || isInCluster(app)) ?? []].flat();
   const steps = all.map((subject): Step => {
     const { name: project, project: host } = subject;
-    const neighbours = {
-      tools: all.filter(isTool).flatMap((one) => one.project.containers.map(({ name }) => name)),
-      mounts: all
-        .filter((one) => one !== subject && !isTool(one))
-        .flatMap((one) =>
-          pathsOf(one).flatMap((source) => (isSystemPath(source) ? [] : { project: one.name, source })),
-        ),
-    };
+    const neighbours = tools.neighboursOf(subject);
     const reasons = left.get(subject);
     const item: Item =
       reasons === undefined
-        ? adoption(subject, neighbours, [...left.keys()], machine)
+        ? adoption(subject, forecast.outlookOf(subject, neighbours), [...left.keys()], machine)
         : {
             project,
             action: 'leave',
             source: host.source,
             survives: 'no',
-            reasons: [...reasons, ...warningOf(subject)],
+            reasons,
           };
-    return { subject, item, neighbours };
+    return { subject, item: { ...item, reasons: [...item.reasons, ...warningOf(subject)] }, neighbours };
   });
   const halted = [...left.keys()]
     .filter(({ isBegun }) => isBegun)
@@ -101,19 +91,21 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
 /** With the reasons. A project that is left can hold back another, so this repeats until nothing changes. */
 function leftOf(
   all: readonly Subject[],
-  isTool: (one: Subject) => boolean,
+  tools: Tools,
+  forecast: Forecast,
 ): ReadonlyMap<Subject, readonly string[]> {
   const left = new Map<Subject, readonly string[]>();
   const reasonsOf = (subject: Subject): readonly string[] => {
     if (subject.obstacles.length > 0 || subject.isBegun) return subject.obstacles;
-    if (isTool(subject))
-      return ['it mounts the data of other projects from above, and would tie them together'];
+    if (tools.isTool(subject)) return ['it mounts the data of other projects, and would tie them together'];
     if (isProxy(subject)) return ["it is a proxy, which would no longer see its clients' addresses"];
+    const refusals = forecast.refusalsOf(subject, tools.neighboursOf(subject));
+    if (refusals.length > 0) return refusals;
     const before = new Set(all.slice(0, all.indexOf(subject)));
     return all.flatMap((other) => {
       if (other === subject) return [];
       const claim = before.has(other) && !left.has(other) ? claimOf(subject, other) : undefined;
-      return bondOf(subject, other, left.has(other)) ?? claim ?? [];
+      return dataBondOf(subject, other, tools) ?? bondOf(subject, other, left.has(other)) ?? claim ?? [];
     });
   };
   for (let size = -1; size !== left.size;) {
@@ -126,11 +118,26 @@ function leftOf(
   return left;
 }
 
+/** A1. The data that the two would no longer share. A volume of the engine cannot stay, and neither can files that travel with an app. */
+function dataBondOf(subject: Subject, other: Subject, tools: Tools): string | undefined {
+  const claims = tools.claims(other, subject);
+  const shared = dataOf(subject).find(
+    ({ volume }) => volume !== undefined && claims.some((one) => one.volume === volume),
+  );
+  if (shared !== undefined) return `${other.name} also mounts its volume ${shared.volume}`;
+  const { directory = '/' } = subject.draft ?? {};
+  const written = claims.filter(({ path, isReadOnly }) => !isReadOnly && !isWithin(directory, [path]));
+  const sent = itemsOf(subject, 'mounts').find(
+    ({ files }) => files !== undefined && written.some(({ path }) => overlaps(path, files)),
+  );
+  return (
+    sent && `it would get a copy of ${sent.files}, to which ${other.name} writes: list that in x-orion.local`
+  );
+}
+
 /** A1. What `other` would lose. */
 function bondOf(subject: Subject, other: Subject, isLeft: boolean): string | undefined {
-  const volume = sharedVolumeOf(subject, other);
-  if (volume !== undefined) return `${other.name} also mounts its volume ${volume}`;
-  if (joins(other, subject)) return `${other.name} runs in the network of one of its containers`;
+  if (joins(other, subject)) return `${other.name} shares a namespace with one of its containers`;
   if (!isLeft || !other.project.containers.some(({ isRunning }) => isRunning)) return undefined;
   const network = sharedNetworksOf(subject, other).find((name) => !staysOn(subject, name));
   return (
@@ -149,43 +156,26 @@ function claimOf(subject: Subject, other: Subject): string | undefined {
   return port && `${other.name} also publishes port ${port.publish}: give it another one`;
 }
 
-function adoption(
-  subject: Subject,
-  { mounts }: Neighbours,
-  left: readonly Subject[],
-  machine: Machine,
-): Item {
+function adoption(subject: Subject, outlook: Outlook, left: readonly Subject[], machine: Machine): Item {
   const { name, project, draft, isBegun } = subject;
-  const sharerOf = (path: string): string | undefined =>
-    mounts.find(({ source }) => overlaps(source, path))?.project;
-  const paths = (draft?.data.paths ?? []).flatMap(({ path, title, isWritable, obstacle }) => {
-    const sharer = sharerOf(path); // A2
-    if (!isWritable) return `it needs ${title} on another machine, too`;
-    const cause = obstacle ?? (sharer && `${sharer} uses it, too`);
-    return cause === undefined ? [] : `${title} stays on this machine: ${cause}`;
-  });
   const isPublished = itemsOf(subject, 'ports').some(({ publish }) => publish !== undefined);
   const ties = [
     ...(machine.isReplaceable ? [] : ['the cluster needs three machines']),
-    ...paths,
-    ...itemsOf(subject, 'devices').flatMap((device) =>
-      typeof device === 'string'
-        ? `it needs the device ${device}`
-        : device.optional
-          ? []
-          : `it needs the device ${device.source}`,
-    ),
+    ...outlook.ties, // A2
     // A3
     ...left
       .filter((one) => sharedNetworksOf(subject, one).length > 0 && isProxy(one) && !isPublished)
       .map((one) => `it is reached only through ${one.name}, which stays on this machine`),
   ];
-  const bytes = machine.measure(dataOf(subject).filter((path) => sharerOf(path) === undefined));
+  const { bytes } = outlook;
+  const isManual = [draft?.imageVolumes, ...(draft?.lists?.['volumes'] ?? [])].some(
+    (one) => one !== undefined && 'failover' in one && one.failover === 'manual',
+  );
   return {
     project: name,
     action: 'adopt',
     source: project.source,
-    survives: ties.length === 0 ? 'yes' : 'no',
+    survives: ties.length > 0 ? 'no' : isManual ? 'manual' : 'yes',
     bytes,
     downtimeSeconds:
       bytes === undefined ? undefined : restartSeconds + Math.round(bytes / copiedBytesPerSecond),
@@ -195,6 +185,9 @@ function adoption(
       ...((draft?.lists?.['routes'] ?? []).length > 0 ? left.filter(isProxy) : []).map(
         (one) =>
           `it gets routes, which take ports 80 and 443 whenever ${one.name} does not hold them, such as after a reboot`,
+      ),
+      ...(draft?.updaters ?? []).map(
+        (one) => `${one} is stopped and left out: for updates, set x-orion.update to auto`,
       ),
       ...project.differences.map((one) => `taken from its containers: ${one}`),
       ...project.unsaved.map(

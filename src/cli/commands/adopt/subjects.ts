@@ -63,8 +63,10 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
   if (earlier !== undefined) return { name, project, draft, obstacles: [earlier], isBegun };
   const isStopped = project.containers.length > 0 && !project.containers.some(({ isRunning }) => isRunning);
   if (isStopped) obstacles = ['none of its containers runs: start it first'];
-  else if (draft !== undefined)
-    obstacles = draft.services.length === 0 ? ['it has no services'] : editsOf(draft);
+  else if (draft !== undefined) {
+    const edits = editsOf(draft).filter((one) => draft.services.length > 0 || one.includes('Left out'));
+    obstacles = edits.length + draft.services.length === 0 ? ['it has no services'] : edits;
+  }
   return { name, project, draft, obstacles, isBegun };
 }
 

@@ -18,7 +18,7 @@ const columns: readonly Column<Item>[] = [
   { title: 'ACTION', cell: ({ action }) => action },
   { title: 'FROM', cell: ifAdopted(({ source }) => source) },
   { title: 'SURVIVES', cell: ifAdopted(({ survives }) => survives) },
-  { title: 'COPIES', cell: ifAdopted(({ bytes }) => (bytes === undefined ? '?' : formatBytes(bytes))) },
+  { title: 'SPACE', cell: ifAdopted(({ bytes }) => (bytes === undefined ? '?' : formatBytes(bytes))) },
   {
     title: 'DOWNTIME',
     cell: ifAdopted(({ downtimeSeconds: time }) => (time === undefined ? '?' : durationText(time))),
@@ -26,7 +26,23 @@ const columns: readonly Column<Item>[] = [
   { title: 'NOTES', cell: ({ reasons }) => reasons.join('; '), isMessage: true },
 ];
 
+function summaryOf(items: readonly Item[]): string {
+  const adopted = items.filter(({ action }) => action === 'adopt');
+  if (adopted.length === 0) return '';
+  const surviving = adopted.filter(({ survives }) => survives === 'yes').length;
+  const bytes = adopted.reduce((sum, one) => sum + (one.bytes ?? 0), 0);
+  const isMeasured = adopted.every((one) => one.bytes !== undefined);
+  return [
+    '',
+    `Adopts ${adopted.length} of ${items.length}; ${surviving} of them would survive the loss of this machine.`,
+    `Needs ${isMeasured ? '' : 'at least '}${formatBytes(bytes)} here, and as much on other machines.`,
+    ...(isMeasured ? [] : ['?: too many files to measure, or only root may read them.']),
+    'Backups of the original directories will lack all later changes.',
+    '',
+  ].join('\n');
+}
+
 export const planViews: Views<{ readonly items: readonly Item[] }> = {
-  table: ({ items }, style) => renderTable(columns, items, style),
+  table: ({ items }, style) => renderTable(columns, items, style) + (style.hasTitles ? summaryOf(items) : ''),
   names: ({ items }) => items.flatMap(({ project, action }) => (action === 'adopt' ? `app/${project}` : [])),
 };

@@ -1,6 +1,5 @@
 // The SELinux label and the propagation of a bind mount.
 
-import { hasMountOptions } from '../../../model/services/container-options.ts';
 import { propagations } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, mayUseMountOptions, type Member } from './app.ts';
@@ -29,7 +28,9 @@ export function withBindOptions(bind: Bind, item: Field, app: App): Bind {
 /** S1 of storage.ts. */
 const runsWithout = ({ draft }: Member, path: string, { storage }: App): boolean => {
   const known = storage.serviceNamed(draft.name)?.mounts.filter(({ source }) => source === path) ?? [];
-  return known.length > 0 && !known.some(hasMountOptions);
+  return (
+    known.length > 0 && known.every(({ relabel, propagation }) => (relabel ?? propagation) === undefined)
+  );
 };
 
 /** `options` has those of the short form, as `FLAGS of TARGET`. */

@@ -5,7 +5,7 @@ import { type App, imageNameOf, type Member } from './app.ts';
 import { joinedTitle, namespaceKeys } from './members.ts';
 
 /** Each reports on the machine that it runs on. */
-const monitors =
+export const monitors =
   /^(?:alloy|beszel-agent|cadvisor|dozzle|glances|netdata|node[-_]exporter|promtail|telegraf|vector)$/;
 
 const mountsOf = ({ service }: Member): string => JSON.stringify(service.get('volumes') ?? []);
@@ -46,6 +46,18 @@ export function setEveryNode(member: Member, app: App): void {
     true,
     `It runs on every node, outside the networks of its app. It and the other services reach each other as NAME.orion, such as ${draft.name}.orion, at declared ports.`,
   );
+}
+
+/** A volume is on one node, so a service on every node gets a directory of each in its place. */
+export function directoryFor({ draft }: Member, { storage }: App, volume: string): string {
+  const path = `/srv/${volume}`;
+  const isNew = storage.serviceNamed(draft.name)?.mounts.every(({ source }) => source !== path) ?? true;
+  draft.add(
+    isNew && storage.volumeNamed(volume)?.hasData === true ? 'todo' : 'check',
+    `On each node, the directory ${path} replaces the volume ${volume}. It starts empty, and has no copy.`,
+    'mounts',
+  );
+  return path;
 }
 
 function namespacePartnerOf(member: Member, { project, members }: App): string | undefined {

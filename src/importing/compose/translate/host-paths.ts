@@ -18,8 +18,9 @@ import {
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
+import { isOptionalPath } from './optional.ts';
 
-export interface Mount extends Pick<NodeMount, 'relabel' | 'propagation'> {
+export interface Mount extends Pick<NodeMount, 'optional' | 'relabel' | 'propagation'> {
   readonly source?: string;
   readonly volume?: string;
   readonly files?: string;
@@ -67,10 +68,15 @@ export function bindOf(member: Member, { storage }: App, field: Field, place: Pl
 
 /** The mount that `bind` becomes, followed by those that it implies. `written`: the paths to which services of the app write. */
 export function mountsOfBind(bind: Bind, written: readonly string[], app: App): readonly (Mount | File)[] {
-  if (isSystemPath(bind.hostPath)) return [{ ...systemMount(bind, app), ...bind.options }];
+  if (isSystemPath(bind.hostPath))
+    return [{ ...(optionalMount(bind, app) ?? systemMount(bind, app)), ...bind.options }];
   const below = written.filter((path) => path !== bind.hostPath && isWithin(path, [bind.hostPath]));
   const inner = [...below, ...sharedBelow(bind, written, app)];
-  const own = volumeMount(bind, app) ?? sentMount(bind, { written, inner }, app) ?? nodeMount(bind, app);
+  const own =
+    volumeMount(bind, app) ??
+    sentMount(bind, { written, inner }, app) ??
+    optionalMount(bind, app) ??
+    nodeMount(bind, app);
   return [
     'source' in own ? { ...own, ...bind.options } : own,
     ...('target' in own ? innerMounts(bind, own, inner, app) : []),
@@ -137,6 +143,9 @@ function keepsForm(bind: Bind, app: App): boolean {
     (!storage.reviewsAll && existingMountOf(bind, app) !== undefined)
   );
 }
+
+const optionalMount = ({ member, hostPath: source, place }: Bind, app: App): Mount | undefined =>
+  isOptionalPath(member, app, source) ? { source, ...place, optional: true } : undefined;
 
 function systemMount(bind: Bind, app: App): Mount {
   const { member, hostPath: source, place } = bind;

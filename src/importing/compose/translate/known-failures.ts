@@ -3,13 +3,14 @@
 
 import { type App, imageNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
+import { updaters } from './updaters.ts';
 
 const replaces =
   'It replaces containers, which only orion may do: remove it, and set `x-orion: { update: auto }`.';
 
 /** Clients of the engine, by their image without its tag. */
 const clients: readonly (readonly [image: RegExp, problem: string])[] = [
-  [/(?:^|\/)(?:watchtower|ouroboros|tugtainer|dockupdater)$/, replaces],
+  [updaters, replaces],
   [
     /(?:^|\/)(?:(?:docker-)?autoheal|deunhealth)$/,
     'It restarts containers that the engine reports as unhealthy, but orion runs the checks: remove it, and use health.live in a manifest.',
@@ -45,7 +46,8 @@ export function markKnownFailures(app: App, labels: ReadonlyMap<Member, Readonly
   const names = new Set(members.map(({ title }) => containerNameOf(app.project, title)));
   for (const member of members) {
     const image = (member.service.get('image')?.text() ?? '').replace(/@.*/, '').replace(/:[^/]*$/, '');
-    checkPassword(member);
+    // The database of an adopted project exists already.
+    if (!app.adapts) checkPassword(member);
     const proxy = /^tcp:\/\/([\w.-]+)/.exec(member.env.get('DOCKER_HOST') ?? '')?.[1] ?? '';
     const isClient =
       withSocket.has(member.title) || withSocket.has(proxy) || (withSocket.size > 0 && names.has(proxy));

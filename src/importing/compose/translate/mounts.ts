@@ -11,7 +11,7 @@ import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { withBindOptions } from './bind-options.ts';
 import { commitMounts } from './commit-mounts.ts';
-import { isOnEveryNode } from './every-node.ts';
+import { directoryFor, isOnEveryNode } from './every-node.ts';
 import { filesOf } from './files.ts';
 import {
   type Bind,
@@ -24,7 +24,7 @@ import {
 } from './host-paths.ts';
 import { namedMount } from './named-volumes.ts';
 import { hostPathsOf, reportNodeData } from './node-data.ts';
-import { isOptional } from './optional-devices.ts';
+import { isOptional } from './optional.ts';
 import { parseBytes } from './units.ts';
 
 type Item = Mount | File | Bind;
@@ -78,7 +78,10 @@ const inConvertedOrder = (mounts: readonly Mount[]): readonly Mount[] => [
 
 function itemsOf(member: Member, app: App): readonly Item[] {
   const { service, draft, container } = member;
-  const tmpfs = [...(service.get('tmpfs')?.texts() ?? [])];
+  // `async` is the default, and a manifest does not accept it.
+  const tmpfs = (service.get('tmpfs')?.texts() ?? []).map((one) =>
+    one.replace(/,async\b|(?<=:)async,|:async$/, ''),
+  );
   const all: Item[] = [];
   const shares: Share[] = [];
   const anonymous = new Map<string, string>();
@@ -101,9 +104,12 @@ function itemsOf(member: Member, app: App): readonly Item[] {
       draft.todo(`Left out: the mount of type ${type} at ${target}.`);
     } else if (source === undefined || source.text() === '') {
       const volume = app.volumeNames.of(`${owner.title} ${target}`, { hasDigest: true });
-      draft.note(`The anonymous volume at ${target} is now ${volume}, which its replicas share.`, 'mounts');
-      all.push({ volume, ...place });
-      anonymous.set(normalPath(target), volume);
+      if (isOnEveryNode(member)) all.push({ source: directoryFor(member, app, volume), ...place });
+      else {
+        draft.note(`The anonymous volume at ${target} is now ${volume}, which its replicas share.`, 'mounts');
+        all.push({ volume, ...place });
+        anonymous.set(normalPath(target), volume);
+      }
     } else {
       const subPath = item.get('volume')?.get('subpath')?.text();
       const noCopy = (): boolean => item.get('volume')?.get('nocopy')?.flag() === true;

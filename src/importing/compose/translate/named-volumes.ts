@@ -6,6 +6,7 @@ import { isWithin } from '../../../model/security/privileges.ts';
 import type { Share } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, mayUseMountOptions, type Member } from './app.ts';
+import { directoryFor, isOnEveryNode } from './every-node.ts';
 import type { Mount, Place } from './host-paths.ts';
 import { validName } from './names.ts';
 import { protectCommandOf } from './node-data.ts';
@@ -58,11 +59,24 @@ export function namedMount(member: Member, app: App, source: Field, written: Sha
   }
   const engineName = globalName ?? `${project.name}_${key}`;
   const volume = storage.volumeByKey.get(key) ?? nameOf(app, key, globalName);
+  if (isOnEveryNode(member) && !isUsedInApp(app, key))
+    return { source: join(directoryFor(member, app, volume), subPath ?? ''), ...place };
   storage.volumeByKey.set(key, volume);
   storage.engineVolumes.set(volume, engineName);
   report(app, { key, volume, engineName, isExternal: external !== undefined });
   return { volume, ...place, ...(subPath !== undefined && { subPath }) };
 }
+
+/** Whether a service that runs on only one node mounts the volume. */
+const isUsedInApp = ({ members }: App, key: string): boolean =>
+  [...members.values()].some(
+    (one) =>
+      !isOnEveryNode(one) &&
+      one.service
+        .get('volumes')
+        ?.items()
+        .some((item) => item.get('source')?.text() === key),
+  );
 
 /** In Compose, `name` and `external` mean the same volume in every project. A volume that already exists as PROJECT-KEY keeps that name. */
 function nameOf(
@@ -104,7 +118,8 @@ function report(app: App, { key, volume, engineName, isExternal }: NamedVolume):
       `The volume ${volume} belongs to ${owner}. The two apps share its data, and run on one node. For a volume of its own, give ${key} another name.`,
     );
   }
-  if (hasData || storage.protection?.filled?.has(volume) === true) return;
+  // The plan of an adoption precedes the decision, and counts on a copy of each volume.
+  if (hasData || (storage.protection?.filled?.has(volume) ?? app.adapts)) return;
   // Once the app has started, the volume has data, and `--protect` leaves it alone.
   const isEarly = cluster === undefined || isExternal;
   const command = isEarly && storage.hasLevel4 && !storage.isProtected ? protectCommandOf(app) : undefined;

@@ -10,6 +10,7 @@ interface Mount {
   readonly source?: string;
   readonly readOnly?: boolean | undefined;
   readonly shared?: true | undefined;
+  readonly optional?: true | undefined;
   readonly propagation?: string | undefined;
   /** Of its service. */
   readonly everyNode?: boolean | undefined;
@@ -38,7 +39,7 @@ export function hostPathsOf(
   mounts: readonly Mount[],
   { project, storage }: PathContext,
 ): readonly HostPath[] {
-  const own = mounts.filter(({ shared }) => shared !== true);
+  const own = mounts.filter(({ shared, optional }) => shared !== true && optional !== true);
   const all = sourcesOf(own);
   const written = sourcesOf(own.filter(({ readOnly }) => readOnly !== true));
   const mounted = storage.services.flatMap((service) => service.mounts.map(({ source }) => source));

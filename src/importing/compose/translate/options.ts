@@ -5,7 +5,7 @@ import type { Device } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, type Member, withoutAbsent } from './app.ts';
 import { joinedTitle, namespaceKeys } from './members.ts';
-import { isOptional } from './optional-devices.ts';
+import { isOptional } from './optional.ts';
 import { sizeOf } from './units.ts';
 
 const flag = (field: Field): true | undefined => field.flag() || undefined;
@@ -142,6 +142,12 @@ function setDevices(member: Member, app: App): void {
   }
   const gpus = wanted.reduce<number>((sum, one) => sum + (typeof one === 'number' ? one : 1), 0);
   if (gpus === 0) return;
+  const known = app.storage.serviceNamed(draft.name);
+  // The projects of a host often use one GPU, and only the first of them would get it as a whole.
+  if (gpus === 1 && (known === undefined ? app.adapts : known.sharesGpu === true)) {
+    draft.set('resources', { ...(draft.get('resources') as object | undefined), gpuMemory: '1Mi' });
+    return draft.say("It uses one of its node's GPUs, which other services may share.", 'resources');
+  }
   placement['gpus'] = gpus;
   const named = wanted.filter((one) => typeof one === 'string').join(', ');
   const instead = named === '' ? '' : ` Compose asks for these: ${named}.`;

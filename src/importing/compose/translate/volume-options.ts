@@ -1,5 +1,6 @@
 // The settings of an app's volumes: `x-orion` has the defaults, and `x-orion.volumes` overrides them for single volumes.
 
+import type { Device } from '../../../model/services/container-schema.ts';
 import type { VolumeSettings } from '../extension.ts';
 import type { App, Member } from './app.ts';
 import type { Mount } from './host-paths.ts';
@@ -95,7 +96,10 @@ function wasShared({ members, storage }: App, volume: string): boolean {
 }
 
 const needsDevice = ({ draft, placement }: Member): boolean =>
-  (draft.get('devices') ?? placement['gpus']) !== undefined;
+  placement['gpus'] !== undefined ||
+  ((draft.get('devices') ?? []) as readonly (string | Device)[]).some(
+    (one) => typeof one === 'string' || one.optional !== true,
+  );
 
 /** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so other callers decide by the file. */
 function isAutomatic({ cluster, members, storage }: App): boolean {

@@ -34,6 +34,8 @@ interface HostContainer {
   readonly isRunning: boolean;
   readonly startedAt: string;
   readonly networkMode: string;
+  /** Those of `--pid` and `--ipc`. */
+  readonly otherModes?: readonly (string | undefined)[];
   readonly restart: RestartPolicy;
   readonly image: string;
   readonly imageId: string;
@@ -161,6 +163,7 @@ const summaryOf = (container: Container): HostContainer => ({
   isRunning: isRunning(container),
   startedAt: container.State.StartedAt,
   networkMode: container.HostConfig.NetworkMode,
+  otherModes: [container.HostConfig.PidMode, container.HostConfig.IpcMode],
   restart: container.HostConfig.RestartPolicy,
   image: container.Config.Image ?? '',
   imageId: container.Image,

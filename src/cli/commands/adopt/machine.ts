@@ -1,0 +1,103 @@
+// Finds out what the plan must know about this machine and the others. A cluster's agents know best; without one, it looks for itself.
+
+import { existsSync, realpathSync } from 'node:fs';
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError } from '../../../lib/errors.ts';
+import type { Node } from '../../../model/objects.ts';
+import { missingDevices } from '../../../model/scheduling/devices.ts';
+import { shownNodeState } from '../../../model/scheduling/node.ts';
+import { conversionLimits, type Finding } from '../../../model/volumes/conversion-schema.ts';
+import { readDiskSpace } from '../../../platform/fs/disk-space.ts';
+import { fileSystemOf, isNetwork, readMountTable } from '../../../platform/fs/mount-table.ts';
+import { surveyOn } from '../services/protect/survey.ts';
+import type { Place } from './data.ts';
+import { measure } from './measure.ts';
+import type { Machine } from './plan.ts';
+import type { Subject } from './relations.ts';
+import { assumedSite, copiedOf, type OtherMachine, pathsOf, type Site } from './survival.ts';
+import { Tools } from './tools.ts';
+
+/** `client`: undefined if no cluster responds. `localNode`: undefined if this machine is not one of its nodes. */
+export async function readMachine(
+  all: readonly Subject[],
+  client: OrionClient | undefined,
+  localNode: string | undefined,
+): Promise<Omit<Machine, 'isReplaceable'>> {
+  const table = readMountTable();
+  const isOnNetwork = (path: string): boolean => {
+    const system = fileSystemOf(existsSync(path) ? realpathSync(path) : path, table);
+    return system !== undefined && isNetwork(system);
+  };
+  const tools = new Tools(all);
+  const subjects = all.filter((one) => one.obstacles.length === 0 && !tools.isTool(one));
+  const copied = subjects.flatMap((one) => copiedOf(one, tools.neighboursOf(one), isOnNetwork));
+  const own = client && localNode !== undefined ? await surveyed(client, localNode, copied, true) : undefined;
+  const sizes = new Map(copied.map(({ path }) => [path, own?.findings.get(path)?.bytes ?? measure([path])]));
+  const { freeBytes } = await readDiskSpace(existsSync('/var/lib') ? '/var/lib' : '/');
+  const assumed = assumedSite({ spareBytes: own?.spareBytes ?? freeBytes, isOnNetwork });
+  const needed = subjects.flatMap(pathsOf).filter(({ path, isWritable }) => !isWritable || isOnNetwork(path));
+  const site: Site = {
+    ...assumed,
+    refusalOf: (path) => own?.findings.get(path)?.refusal,
+    ...(client && { others: await readOthers(client, localNode, needed, isOnNetwork) }),
+  };
+  return {
+    site,
+    measure: (paths) =>
+      paths.some((path) => sizes.get(path) === undefined)
+        ? undefined
+        : paths.reduce((sum, path) => sum + (sizes.get(path) ?? 0), 0),
+  };
+}
+
+async function readOthers(
+  client: OrionClient,
+  localNode: string | undefined,
+  needed: readonly { readonly path: string }[],
+  isOnNetwork: Site['isOnNetwork'],
+): Promise<readonly OtherMachine[]> {
+  const { items } = await client.listAll('nodes');
+  const read = async ({ metadata, status }: Node): Promise<OtherMachine> => {
+    const survey = await surveyed(
+      client,
+      metadata.name,
+      needed.map(({ path }) => ({ path })),
+      false,
+    );
+    return {
+      spareBytes: survey?.spareBytes ?? Infinity,
+      gpus: status.capacity.gpus?.length ?? 0,
+      hasDevice: (source) => missingDevices({ devices: [{ source }] }, status.devices).length === 0,
+      hasPath: (path) => {
+        const { kind = 'missing' } = survey?.findings.get(path) ?? {};
+        return isOnNetwork(path) ? kind === 'remote' : kind !== 'missing';
+      },
+    };
+  };
+  return Promise.all(
+    items.filter((one) => one.metadata.name !== localNode && shownNodeState(one) === 'ready').map(read),
+  );
+}
+
+/** The findings by path. Undefined if the node cannot be asked, as by a user who is no admin. */
+async function surveyed(
+  client: OrionClient,
+  node: string,
+  places: readonly Place[],
+  measures: boolean,
+): Promise<
+  { readonly spareBytes: number; readonly findings: ReadonlyMap<string, Finding | undefined> } | undefined
+> {
+  const asked = places.slice(0, conversionLimits.originalsMax);
+  const originals = asked.map(({ path, volume }) => ({
+    source: volume === undefined ? ({ kind: 'path', path } as const) : ({ kind: 'docker', volume } as const),
+    measures,
+  }));
+  try {
+    const { spareBytes, findings } = await surveyOn(client, node, { originals });
+    return { spareBytes, findings: new Map(asked.map(({ path }, at) => [path, findings[at]])) };
+  } catch (error) {
+    if (isOrionError(error)) return undefined;
+    throw error;
+  }
+}

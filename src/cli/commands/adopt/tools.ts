@@ -1,0 +1,96 @@
+// Backup tools and file managers, which mount the data of other projects and would tie them together. Pure.
+//
+// T1. A mount of another project's data either keeps that data on the machine, or the plan warns that it will show outdated data.
+//     So a wrong guess here costs a failover or a needless warning, but hides nothing.
+
+import { monitors } from '../../../importing/compose/translate/every-node.ts';
+import type { Neighbours } from '../../../importing/other-users.ts';
+import { isWithin } from '../../../model/security/privileges.ts';
+import { isSystemPath } from '../../../model/services/system-paths.ts';
+import { dataOf, isBelow, type Mounted, mountsOf, overlaps, type Place } from './data.ts';
+import { isInCluster, type Subject } from './relations.ts';
+
+const backupTools = /backup|restic|backrest|borg|kopia|duplica(?:ti|cy|ity)|rsnapshot|zerobyte/;
+const fileManagers = /filebrowser|filestash|filegator|cloudcmd|tinyfilemanager|nextexplorer/;
+/** These work on the files of other apps, however much of their data that is. */
+const mediaApps = /arr$|jellyfin|plex|emby|torrent|transmission|deluge|sabnzbd|nzbget|samba|syncthing/;
+
+/** These show how full a disk is, and read no files. */
+const isMeter = ({ image }: Mounted): boolean =>
+  monitors.test(image) || /^(?:dashdot|homepage|homarr|glance)$/.test(image);
+
+const isBackup = ({ image, service }: Mounted, { name }: Subject): boolean =>
+  [name, service, image].some((one) => backupTools.test(one));
+
+/** Whether the app of `place` can leave without `mount`: it is above that data, or it belongs to a backup that only reads it. */
+const watches = (mount: Mounted, owner: Subject, { path }: Place): boolean =>
+  isBelow(path, mount.path) || (mount.isReadOnly && isBackup(mount, owner) && overlaps(path, mount.path));
+
+const coveredBy = (mount: Mounted, owner: Subject, all: readonly Subject[]): readonly Subject[] =>
+  all.filter((one) => one !== owner && dataOf(one).some((place) => watches(mount, owner, place)));
+
+/** A program without a known name must mount the directory of another project, or all data of two. */
+function isOfTool(mount: Mounted, owner: Subject, all: readonly Subject[]): boolean {
+  const covered = isInCluster(owner) ? [] : coveredBy(mount, owner, all);
+  if (covered.length === 0) return false;
+  if (isBackup(mount, owner) || fileManagers.test(mount.image)) return true;
+  if (isSystemPath(mount.path) || mediaApps.test(mount.image)) return false;
+  const parents = mountsOf(owner).filter(({ service }) => service === mount.service);
+  const isCovered = ({ path }: Place): boolean => parents.some((one) => isBelow(path, one.path));
+  return (
+    covered.some(({ draft }) => draft !== undefined && isBelow(draft.directory, mount.path)) ||
+    covered.filter((one) => dataOf(one).every(isCovered)).length > 1
+  );
+}
+
+export class Tools {
+  readonly #all: readonly Subject[];
+  readonly #mounts: ReadonlySet<Mounted>;
+
+  constructor(all: readonly Subject[]) {
+    this.#all = all;
+    this.#mounts = new Set(all.flatMap((one) => mountsOf(one).filter((mount) => isOfTool(mount, one, all))));
+  }
+
+  isTool(subject: Subject): boolean {
+    return mountsOf(subject).some((mount) => this.#mounts.has(mount));
+  }
+
+  /** The mounts of `other` that keep what they reach of `subject` on the machine. */
+  claims(other: Subject, subject: Subject): readonly Mounted[] {
+    const isWatching = (mount: Mounted): boolean =>
+      this.#mounts.has(mount) &&
+      dataOf(subject).every((place) => !isWithin(mount.path, [place.path]) || watches(mount, other, place));
+    return mountsOf(other).filter((mount) => !isSystemPath(mount.path) && !isWatching(mount));
+  }
+
+  neighboursOf(subject: Subject): Neighbours {
+    const others = this.#all.filter((one) => one !== subject);
+    return {
+      tools: others
+        .filter((one) => this.isTool(one))
+        .flatMap(({ project }) => project.containers.map(({ name }) => name)),
+      mounts: others.flatMap((one) =>
+        this.claims(one, subject).flatMap(({ path: source, volume }) =>
+          volume === undefined ? { project: one.name, source } : [],
+        ),
+      ),
+    };
+  }
+
+  /** T1. A mount of `/` or of the engine's directory keeps nothing on the machine, so it gets the warning, too. */
+  warningOf(subject: Subject, isTaken: (other: Subject) => boolean): string | undefined {
+    const mounts = mountsOf(subject).filter(
+      (one) => !isMeter(one) && (this.#mounts.has(one) || isSystemPath(one.path)),
+    );
+    const lost = new Set(mounts.flatMap((mount) => coveredBy(mount, subject, this.#all)).filter(isTaken));
+    if (lost.size === 0) return undefined;
+    const [backups, files] = ['back up with x-orion.backup', 'reach files with `orion cp`'];
+    const replacement = mounts.every((one) => isBackup(one, subject))
+      ? backups
+      : mounts.every(({ image }) => fileManagers.test(image))
+        ? files
+        : `${backups}, and ${files}`;
+    return `${subject.name} will see only the outdated originals of ${[...lost].map(({ name }) => name).join(', ')}: ${replacement} instead`;
+  }
+}

@@ -1,0 +1,41 @@
+// `x-orion.optional`: devices and paths that a service uses where its node has them.
+
+import { isWithin } from '../../../model/security/privileges.ts';
+import { extensionOf, serviceExtensionSchema } from '../extension.ts';
+import { type App, mayUseMountOptions, type Member } from './app.ts';
+
+/** Media servers transcode in software without it. */
+const graphics = '/dev/dri';
+
+const listOf = ({ service }: Member, { storage }: Pick<App, 'storage'>): readonly string[] | undefined =>
+  extensionOf(service.get('x-orion'), serviceExtensionSchema)?.optional ?? storage.extension.optional;
+
+const preference = (path: string): string =>
+  `It prefers a node that has ${path}, and runs without it on any other.`;
+
+/** Whether `member` can do without the device. Without the key, a service stays as the cluster has it. */
+export function isOptional(member: Member, { storage, adapts }: App, device: string): boolean {
+  const { draft } = member;
+  const written = listOf(member, { storage });
+  const known = storage.serviceNamed(draft.name);
+  const listed = written ?? (known === undefined && adapts ? [graphics] : (known?.optionalDevices ?? []));
+  if (!isWithin(device, listed)) return false;
+  const text = storage.hasLevel5
+    ? preference(device)
+    : `It needs ${device} until the cluster has feature level 5.`;
+  draft.say(text, 'devices');
+  return storage.hasLevel5;
+}
+
+/** Whether `member` can do without a path of the node. */
+export function isOptionalPath(member: Member, app: App, path: string): boolean {
+  const { draft } = member;
+  const known = app.storage.serviceNamed(draft.name)?.mounts.filter(({ optional }) => optional) ?? [];
+  if (!isWithin(path, listOf(member, app) ?? known.map(({ source }) => source))) return false;
+  const isAllowed = mayUseMountOptions(app);
+  const text = isAllowed
+    ? preference(path)
+    : `It needs ${path}: an optional path needs feature level 5 and the role admin.`;
+  draft.say(text, 'mounts');
+  return isAllowed;
+}

@@ -1,0 +1,127 @@
+// Counts the stacks of whole homelabs that `orion adopt --dry-run` takes, and those that then survive.
+//
+//   node dist/test/compose/homelabs-main.js [--verbose] [--orion MAIN.js] REPOSITORY...
+//
+// It writes into each repository what git leaves out and the owner's machine has, so give it copies: variables, and the files that
+// containers read. It starts no container. Run it on a machine without a cluster or an engine. docs/guides/adopt.md has the figures.
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { basename, dirname, extname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { directoriesBelow } from '../../src/cli/commands/adopt/candidates.ts';
+import type { Item } from '../../src/cli/commands/adopt/plan.ts';
+import { isWithin } from '../../src/model/security/privileges.ts';
+import { composeFileIn } from '../../src/project/import/compose/file-names.ts';
+import { findProgram } from '../agent/containers/engine.ts';
+import { currentBuild } from '../released/build.ts';
+import { askOracle, environment, type JsonMap } from './oracle.ts';
+
+const textAt = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+
+/** The text of the templates that a repository has for the file. */
+function examplesOf(file: string): string {
+  const [directory, name] = [dirname(file), basename(file)];
+  const names = [`ref.${name.replace(/^\./, '')}`, `${name}.example`, `${name}.template`, `${name}.tpl`];
+  return names.map((one) => textAt(join(directory, one))).join('\n');
+}
+
+const ports = new Map<string, number>();
+
+function plausibleValue(name: string, directory: string): string {
+  if (name === 'PWD') return directory;
+  if (/(?:^|_)PORT(?:_|\d|$)/.test(name)) {
+    const key = join(directory, name);
+    if (!ports.has(key)) ports.set(key, 20_000 + ports.size);
+    return String(ports.get(key));
+  }
+  if (/[UG]ID$/.test(name)) return '1000';
+  if (/(?:^|_)(?:IP|ADDRESS)$/.test(name)) return '192.168.1.10';
+  if (/(?:VERSION|TAG)$/.test(name)) return 'latest';
+  if (/(?:DOMAIN|HOST|HOSTNAME|FQDN)$/.test(name)) return `${basename(directory)}.example.org`;
+  if (/DIR$|^DIR_|(?:PATH|ROOT|FOLDER|LOCATION|BASE)$/.test(name)) return `/srv/${name.toLowerCase()}`;
+  return name === 'TZ' ? 'UTC' : 'example';
+}
+
+/** Writes `.env` from the examples of the repository and of the project, with a value for each variable that still has none. */
+function writeVariables(root: string, directory: string, composeText: string): void {
+  const file = join(directory, '.env');
+  const text = [examplesOf(join(root, '.env')), examplesOf(file), textAt(file)].join('\n');
+  const given = new Map([...text.matchAll(/^(\w+)=(.*)/gm)].map(([, name, value = '']) => [name, value]));
+  const used = [...composeText.matchAll(/(?<!\$)\$(?:\{(\w+)(?:\}|:?\?)|(\w+))/g)].map(
+    ([, a, b]) => a ?? b ?? '',
+  );
+  const unset = used.filter(
+    (name) => !(name in environment) && /^["']*\s*(?:$|#|<|op:)/.test(given.get(name) ?? ''),
+  );
+  // Examples repeat ports such as 8080, which one machine can give only to one stack.
+  const published = composeText.match(/(?<=\$\{)\w*PORT\w*(?=[^}]*\}:\d)/g) ?? [];
+  const lines = [...new Set([...unset, ...published])].map(
+    (name) => `${name}=${plausibleValue(name, directory)}`,
+  );
+  writeFileSync(file, [text, ...lines, ''].join('\n'));
+}
+
+function create(path: string, text: string): void {
+  mkdirSync(extname(path) === '' && text === '' ? path : dirname(path), { recursive: true });
+  if (!existsSync(path)) writeFileSync(path, text);
+}
+
+const valuesOf = (part: unknown): readonly JsonMap[] =>
+  Object.values((part ?? {}) as Record<string, JsonMap>);
+
+/** Completes the project. Returns whether Compose then accepts it, and it has a service. */
+function prepare(oracle: string, root: string, directory: string): boolean {
+  const file = composeFileIn(directory) ?? '';
+  const isNew = (path: string): boolean => isWithin(path, [root]) && !existsSync(path);
+  const mark = join(directory, '.prepared');
+  if (!existsSync(mark)) {
+    const text = textAt(file);
+    writeVariables(root, directory, text);
+    const named = text.match(/(?<=[\s"'])[\w./-]*\.env(?=[\s"'])|(?<=file: )[\w./-]+\.ya?ml/g) ?? [];
+    for (const path of named.map((name) => resolve(directory, name)).filter(isNew))
+      create(path, examplesOf(path));
+    writeFileSync(mark, '');
+  }
+  const verdict = askOracle(oracle, file);
+  if (verdict.kind === 'refused') return false;
+  const { services, secrets, configs } = verdict.project;
+  for (const { file: path } of [...valuesOf(secrets), ...valuesOf(configs)])
+    if (typeof path === 'string' && isNew(path)) create(path, 'example');
+  for (const { source, read_only } of valuesOf(services).flatMap(({ volumes }) => valuesOf(volumes)))
+    if (read_only === true && typeof source === 'string' && isNew(source)) create(source, '');
+  return valuesOf(services).length > 0;
+}
+
+function main(): void {
+  const { values, positionals } = parseArgs({
+    options: { verbose: { type: 'boolean' }, orion: { type: 'string', default: currentBuild.mainFile } },
+    allowPositionals: true,
+  });
+  const oracle = process.env['ORION_TEST_COMPOSE'] ?? findProgram('docker-compose');
+  if (oracle === undefined) throw new Error('docker-compose is not installed: set ORION_TEST_COMPOSE');
+  const report = (title: string, items: readonly Item[]): void => {
+    const adopted = items.filter(({ action }) => action === 'adopt');
+    const surviving = adopted.filter(({ survives }) => survives === 'yes');
+    console.log(`${title}: ${items.length} stacks, ${adopted.length} adopted, ${surviving.length} survive`);
+  };
+  const all = positionals.flatMap((given) => {
+    const root = realpathSync(given);
+    const accepted = directoriesBelow([root]).filter((one) => prepare(oracle, root, one));
+    if (accepted.length === 0) return [];
+    const args = [values.orion, 'adopt', ...accepted, '--dry-run', '-o', 'json'];
+    const output = execFileSync(process.execPath, args, {
+      env: environment,
+      encoding: 'utf8',
+      stdio: 'pipe',
+    });
+    const { items } = JSON.parse(output) as { items: readonly Item[] };
+    report(basename(root), items);
+    for (const { project, action, survives, reasons } of values.verbose === true ? items : [])
+      console.log([`  ${project}: ${action}, survives: ${survives}`, ...reasons].join('\n      '));
+    return items;
+  });
+  report('all', all);
+}
+
+main();
