@@ -213,10 +213,14 @@ test('a device ties an app to its machine, unless it runs without', () => {
   const all = [
     project('films', { devices: ['/dev/dri:/dev/dri'] }),
     project('radio', { devices: ['/dev/ttyUSB0'] }),
+    project('stick', { volumes: ['/dev/ttyACM0:/dev/ttyACM0', '/run/dbus:/run/dbus:ro'] }),
+    project('tail', { volumes: ['/var/run/tailscale:/var/run/tailscale'] }),
   ];
   expect(rowsOf(planOf(all))).toEqual([
     'films | adopt | yes',
     'radio | adopt | no | it needs the device /dev/ttyUSB0',
+    'stick | adopt | no | it needs /dev/ttyACM0 on another machine, too',
+    'tail | adopt | no | /var/run/tailscale stays on this machine: it belongs to a program of the node',
   ]);
 });
 

@@ -263,6 +263,13 @@ describe('an adoption', () => {
     expect(later.map(({ spec }) => spec)).toEqual([first.service('web')]);
   });
 
+  test('takes a volume in memory as a tmpfs, unless two services share it', () => {
+    const top = { volumes: { cache: { driver_opts: { type: 'tmpfs', device: 'tmpfs', o: 'size=1g' } } } };
+    const tv = { volumes: ['cache:/cache'] };
+    expect(appOf({ tv }, top, clusterWith()).service('tv').container?.tmpfs).toEqual(['/cache:exec,size=1g']);
+    expect(appOf({ tv, other: tv }, top, clusterWith()).edits.join()).toContain('mount -t tmpfs');
+  });
+
   test('is not a start, which keeps both as they are written', () => {
     const app = appOf(services, {}, clusterWith());
     expect([app.edits.length, app.service('web').placement.gpus]).toEqual([1, 1]);

@@ -14,7 +14,7 @@ import type { Place } from './data.ts';
 import { measure } from './measure.ts';
 import type { Machine } from './plan.ts';
 import type { Subject } from './relations.ts';
-import { assumedSite, copiedOf, type OtherMachine, pathsOf, type Site } from './survival.ts';
+import { assumedSite, copiedOf, neededOf, type OtherMachine, type Site } from './survival.ts';
 import { Tools } from './tools.ts';
 
 /** `client`: undefined if no cluster responds. `localNode`: undefined if this machine is not one of its nodes. */
@@ -35,7 +35,7 @@ export async function readMachine(
   const sizes = new Map(copied.map(({ path }) => [path, own?.findings.get(path)?.bytes ?? measure([path])]));
   const { freeBytes } = await readDiskSpace(existsSync('/var/lib') ? '/var/lib' : '/');
   const assumed = assumedSite({ spareBytes: own?.spareBytes ?? freeBytes, isOnNetwork });
-  const needed = subjects.flatMap(pathsOf).filter(({ path, isWritable }) => !isWritable || isOnNetwork(path));
+  const needed = subjects.flatMap((one) => neededOf(one, isOnNetwork));
   const site: Site = {
     ...assumed,
     refusalOf: (path) => own?.findings.get(path)?.refusal,
@@ -88,7 +88,10 @@ async function surveyed(
 ): Promise<
   { readonly spareBytes: number; readonly findings: ReadonlyMap<string, Finding | undefined> } | undefined
 > {
-  const asked = places.slice(0, conversionLimits.originalsMax);
+  const asked = [...new Map(places.map((one) => [one.path, one])).values()].slice(
+    0,
+    conversionLimits.originalsMax,
+  );
   const originals = asked.map(({ path, volume }) => ({
     source: volume === undefined ? ({ kind: 'path', path } as const) : ({ kind: 'docker', volume } as const),
     measures,

@@ -2,7 +2,10 @@
 
 import type { ServiceDraft } from '../../../importing/draft.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
+import { requiredPaths } from '../../../model/scheduling/paths.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
+import type { Mount } from '../../../model/services/container-schema.ts';
+import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { formatBytes } from '../../../views/text.ts';
 import { dataOf, type DraftedMount, overlaps, type Place } from './data.ts';
 import type { Subject } from './relations.ts';
@@ -27,15 +30,16 @@ export interface Site {
 }
 
 /** The kernel of every machine has them. */
-const virtualDevices = /^\/dev\/(?:net\/tun|fuse|kmsg|null|zero|u?random|uinput|ppp)$/;
+const virtualDevices = /^\/dev\/(?:net\/tun|fuse|kmsg|null|zero|u?random|uinput|ppp|shm|disk)$/;
 
-/** Two more machines with the disk and the shares of this one, but without its hardware and its files. */
+/** Two more machines with the system, the disk and the shares of this one, but without its hardware and its files. */
 export function assumedSite({ spareBytes, isOnNetwork }: Pick<Site, 'spareBytes' | 'isOnNetwork'>): Site {
   const other = {
     spareBytes,
     gpus: 0,
     hasDevice: (path: string) => virtualDevices.test(path),
-    hasPath: isOnNetwork,
+    hasPath: (path: string) =>
+      isOnNetwork(path) || (isSystemPath(path) && (!path.startsWith('/dev/') || virtualDevices.test(path))),
   };
   return { spareBytes, isOnNetwork, refusalOf: () => undefined, others: [other, { ...other }] };
 }
@@ -140,11 +144,25 @@ const movingOf = ({ draft }: Subject): readonly ServiceDraft[] =>
   (draft?.services ?? []).filter((one) => one.get('everyNode') !== true);
 
 /** The paths of the machine that its moving services need. */
-export function pathsOf(subject: Subject): NonNullable<Subject['draft']>['data']['paths'] {
+function pathsOf(subject: Subject): NonNullable<Subject['draft']>['data']['paths'] {
   const sources = movingOf(subject).flatMap((one) => (one.get('mounts') ?? []) as readonly DraftedMount[]);
   return (subject.draft?.data.paths ?? []).filter(({ path }) =>
     sources.some(({ source = '/' }) => isWithin(source, [path])),
   );
+}
+
+/** The paths that another machine must have: those that it only reads, those of shares, and those of the system. */
+export function neededOf(
+  subject: Subject,
+  isOnNetwork: Site['isOnNetwork'],
+): readonly { readonly path: string; readonly title: string }[] {
+  const ofSystem = movingOf(subject)
+    .flatMap((one) => (one.get('mounts') ?? []) as readonly Mount[])
+    .filter((one) => Object.hasOwn(one, 'source') && isSystemPath(one.source));
+  return [
+    ...pathsOf(subject).filter(({ path, isWritable }) => !isWritable || isOnNetwork(path)),
+    ...requiredPaths({ runtime: 'container', mounts: ofSystem }).map(({ path }) => ({ path, title: path })),
+  ];
 }
 
 function lacksOn(other: OtherMachine, subject: Subject, isOnNetwork: Site['isOnNetwork']): readonly string[] {
@@ -157,8 +175,8 @@ function lacksOn(other: OtherMachine, subject: Subject, isOnNetwork: Site['isOnN
     return Object.hasOwn(one.get('resources') ?? {}, 'gpuMemory') ? 1 : whole;
   });
   return [
-    ...pathsOf(subject)
-      .filter(({ path, isWritable }) => (!isWritable || isOnNetwork(path)) && !other.hasPath(path))
+    ...neededOf(subject, isOnNetwork)
+      .filter(({ path }) => !other.hasPath(path))
       .map(({ title }) => `it needs ${title} on another machine, too`),
     ...[...new Set(devices)]
       .filter((one) => !other.hasDevice(one))

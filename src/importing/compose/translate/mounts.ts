@@ -115,6 +115,7 @@ function itemsOf(member: Member, app: App): readonly Item[] {
       const noCopy = (): boolean => item.get('volume')?.get('nocopy')?.flag() === true;
       const named = namedMount(member, app, source, { ...place, subPath, noCopy });
       if ('device' in named) shares.push(named);
+      else if ('tmpfs' in named) tmpfs.push(named.tmpfs);
       else all.push(...('path' in named ? bindMounts(member, app, named.path, named.place) : [named]));
     }
   }

@@ -12,8 +12,8 @@ import { validName } from './names.ts';
 import { protectCommandOf } from './node-data.ts';
 import { shareOf, type SharePlace } from './shares.ts';
 
-/** A mount, a share, or the field of a path and the place at which it is bound. */
-type Named = Mount | Share | { readonly path: Field; readonly place: Place };
+/** A mount, a share, an entry of `tmpfs`, or the field of a path and the place at which it is bound. */
+type Named = Mount | Share | { readonly tmpfs: string } | { readonly path: Field; readonly place: Place };
 
 export function namedMount(member: Member, app: App, source: Field, written: SharePlace): Named {
   const { subPath, noCopy: _noCopy, ...place } = written;
@@ -45,6 +45,8 @@ export function namedMount(member: Member, app: App, source: Field, written: Sha
       mounts.some((one) => isWithin(one.source, [path])),
     );
     const mayShare = driver === 'local' && device !== undefined && !isMounted && mayUseMountOptions(app);
+    if (mayShare && type === 'tmpfs' && usersOf(app, key).length === 1)
+      return { tmpfs: `${place.target}:${['exec', flags || []].flat().join(',')}` };
     const share = mayShare ? shareOf(member, app, { key, type, device, options: flags }, written) : undefined;
     if (share !== undefined) return share;
     const shownFlags = flags.replaceAll(/(pass\w*=)[^,]*/g, '$1...');
@@ -59,7 +61,7 @@ export function namedMount(member: Member, app: App, source: Field, written: Sha
   }
   const engineName = globalName ?? `${project.name}_${key}`;
   const volume = storage.volumeByKey.get(key) ?? nameOf(app, key, globalName);
-  if (isOnEveryNode(member) && !isUsedInApp(app, key))
+  if (isOnEveryNode(member) && usersOf(app, key).every(isOnEveryNode))
     return { source: join(directoryFor(member, app, volume), subPath ?? ''), ...place };
   storage.volumeByKey.set(key, volume);
   storage.engineVolumes.set(volume, engineName);
@@ -67,15 +69,12 @@ export function namedMount(member: Member, app: App, source: Field, written: Sha
   return { volume, ...place, ...(subPath !== undefined && { subPath }) };
 }
 
-/** Whether a service that runs on only one node mounts the volume. */
-const isUsedInApp = ({ members }: App, key: string): boolean =>
-  [...members.values()].some(
-    (one) =>
-      !isOnEveryNode(one) &&
-      one.service
-        .get('volumes')
-        ?.items()
-        .some((item) => item.get('source')?.text() === key),
+const usersOf = ({ members }: App, key: string): readonly Member[] =>
+  [...members.values()].filter(({ service }) =>
+    service
+      .get('volumes')
+      ?.items()
+      .some((item) => item.get('source')?.text() === key),
   );
 
 /** In Compose, `name` and `external` mean the same volume in every project. A volume that already exists as PROJECT-KEY keeps that name. */
