@@ -130,6 +130,12 @@ test('a program with the root directory is warned of outdated data, unless it is
   ]);
 });
 
+test('a dashboard that shows the use of a disk keeps no data on it', () => {
+  const board = project('board', { image: 'homepage', volumes: [`${root}/data:/disk:ro`] });
+  const plan = planOf([board, withData('notes')]);
+  expect([plan.warnings, rowsOf(plan)[1]]).toEqual([[], 'notes | adopt | yes']);
+});
+
 test('files do not travel with an app while another project writes to them', () => {
   const web = project('web', { volumes: ['./certs:/certs:ro'] });
   mkdirSync(`${root}/stacks/web/certs`);

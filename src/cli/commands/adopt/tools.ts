@@ -3,7 +3,6 @@
 // T1. A mount of another project's data either keeps that data on the machine, or the plan warns that it will show outdated data.
 //     So a wrong guess here costs a failover or a needless warning, but hides nothing.
 
-import { monitors } from '../../../importing/compose/translate/every-node.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
@@ -16,8 +15,9 @@ const fileManagers = /filebrowser|filestash|filegator|cloudcmd|tinyfilemanager|n
 const mediaApps = /arr$|jellyfin|plex|emby|torrent|transmission|deluge|sabnzbd|nzbget|samba|syncthing/;
 
 /** These show how full a disk is, and read no files. */
-const isMeter = ({ image }: Mounted): boolean =>
-  monitors.test(image) || /^(?:dashdot|homepage|homarr|glance)$/.test(image);
+const meters =
+  /^(?:beszel-agent|cadvisor|dashdot|glances?|homarr|homepage|netdata|node[-_]exporter|telegraf)$/;
+const isMeter = ({ image }: Mounted): boolean => meters.test(image);
 
 const isBackup = ({ image, service }: Mounted, { name }: Subject): boolean =>
   [name, service, image].some((one) => backupTools.test(one));
@@ -35,6 +35,7 @@ function isOfTool(mount: Mounted, owner: Subject, all: readonly Subject[]): bool
   if (covered.length === 0) return false;
   if (isBackup(mount, owner) || fileManagers.test(mount.image)) return true;
   if (isSystemPath(mount.path) || mediaApps.test(mount.image)) return false;
+  if (isMeter(mount) && mount.isReadOnly) return true;
   const parents = mountsOf(owner).filter(({ service }) => service === mount.service);
   const isCovered = ({ path }: Place): boolean => parents.some((one) => isBelow(path, one.path));
   return (

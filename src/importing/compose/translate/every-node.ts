@@ -5,7 +5,7 @@ import { type App, imageNameOf, type Member } from './app.ts';
 import { joinedTitle, namespaceKeys } from './members.ts';
 
 /** Each reports on the machine that it runs on. */
-export const monitors =
+const monitors =
   /^(?:alloy|beszel-agent|cadvisor|dozzle|glances|netdata|node[-_]exporter|promtail|telegraf|vector)$/;
 
 const mountsOf = ({ service }: Member): string => JSON.stringify(service.get('volumes') ?? []);
