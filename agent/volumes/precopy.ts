@@ -2,7 +2,7 @@
 //
 //   .kept/ID/precopy/    written by copier/precopying.ts, and `complete` in it last
 //   .kept/ID/claimed/    the same directory, once the entry relies on it
-//   .kept/ID/released/   the same directory, once it has been given up; it stays, empty, so that no other one is made
+//   .kept/ID/released/   the same directory, once it has been given up; it stays without its blocks, so that no other one is made
 //
 // Transfers go on saving what they destroy, so the entry is whole without its precopy, which can give way whenever space is short.
 // The copier claims it, and the agent may release it at the same time. Each is one rename, so only one of them succeeds.

@@ -173,6 +173,21 @@ test.each([
   );
 });
 
+test('once one of two holders is down, the other writes a precopy and the owner gets the data', async () => {
+  const story = await Story.begin({ volume: { copies: 2 } });
+  await story.step('update', { web: 'v2' });
+  const { world } = story;
+  const routes = (): string[] => keptTransfersOf(world.facts).map(({ from, to }) => `${from} to ${to}`);
+  const [entry] = world.disk('n1').kept.splice(0);
+  for (const node of ['n2', 'n3'])
+    world.disk(node).kept.splice(0, Infinity, { ...entry!, lacksPrecopy: true });
+  await world.pass(1);
+  expect(routes()).toEqual([]);
+  world.kill('n2');
+  await world.pass(30);
+  expect(routes()).toEqual(['n3 to n1', 'n3 to n3']);
+});
+
 test('a pull counts as a change only if it brings another image', async () => {
   const story = await Story.begin();
   const pull = { kind: 'service.restart', name: 'web', pull: true } as const;

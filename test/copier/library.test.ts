@@ -16,6 +16,7 @@ import { completeMarkOf, precopyOf } from '../../agent/volumes/precopy.ts';
 import { lacksPrecopy } from '../../agent/volumes/thin.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
+import { readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
 import {
   ageStamps,
   awaitTick,
@@ -223,7 +224,7 @@ test('with a precopy, a library outlasts whatever the app does right after a fai
   await setup.expectKept();
 });
 
-test('a failover continues a precopy that is not complete', async () => {
+test('a failover continues a precopy that is not complete, and needs space only for the rest', async () => {
   const setup = await library();
   const { volume, holder, push } = setup;
   await push(keeping(1));
@@ -234,10 +235,37 @@ test('a failover continues a precopy that is not complete', async () => {
     fs.truncateSync(join(directory, 'saved', name), 100 * KiB);
   const { next, shared } = await promote(setup);
   expect(holder.dependents()).toHaveLength(1);
+  Object.assign(copierLimits, { freeShare: (15 * MiB) / readDiskSpaceSync(next.data).freeBytes });
   await shared.configure([volume.uid]);
   fs.rmSync(next.data, { recursive: true });
   expect([holder.dependents(), usedMiB(holder)]).toEqual([[], 20]);
   await setup.expectKept();
+});
+
+test('a precopy still gives way after a move that was cancelled', async () => {
+  const setup = await library();
+  const { holder, push } = setup;
+  await push(keeping(1));
+  await precopy(setup);
+  holder.host = { isArriving: () => true };
+  await push({ purpose: 'verify' });
+  expect([await removePrecopy(holder.kept()[0]!.home), usedMiB(holder)]).toEqual([true, 20]);
+  await setup.expectKept();
+});
+
+test('a full holder gives up expiring data that has its blocks from a precopy', async () => {
+  const setup = await library();
+  const { holder, push, at } = setup;
+  await push(keeping(1));
+  keptIn(`${holder.directory}.kept`).forEach(markExpiring);
+  await precopy(setup);
+  await promote(setup);
+  await push();
+  await holder.restart(Number.MAX_SAFE_INTEGER);
+  overwrite(at('db/hot'), 0, 'row');
+  await expect(push()).rejects.toThrow('not enough space');
+  await holder.restart();
+  expect(holder.kept()).toEqual([]);
 });
 
 test('a full holder gives up a precopy first, which leaves its entry whole, and makes no other', async () => {

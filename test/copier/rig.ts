@@ -13,7 +13,6 @@ import { decodeEntry, encodeEntry, pathFrom } from '../../agent/volumes/copier/e
 import { FrameBuffer, readFrames } from '../../agent/volumes/copier/frames.ts';
 import type { Holder } from '../../agent/volumes/copier/holder-link.ts';
 import { recordedIndexIn } from '../../agent/volumes/copier/ledger.ts';
-import type { Host } from '../../agent/volumes/copier/receiver.ts';
 import { removeAll } from '../../agent/volumes/copier/removal.ts';
 import { type Push, type Pushed, Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { Tree } from '../../agent/volumes/copier/tree.ts';
@@ -156,7 +155,7 @@ export class TestHolder implements Holder {
   copies: Copies;
   tap: (chunk: Buffer) => Buffer | undefined = (chunk) => chunk;
   admit: () => void = () => {};
-  host: Host = {};
+  host: ReceivingHost = {};
   /** The files of the volume, once this is its node. */
   live: string | undefined;
   /** Settles when its side of the last transfer has ended. */

@@ -16,12 +16,13 @@ import { unlessUnreadable } from '../directories.ts';
 import { wasGivenUp } from '../given-up.ts';
 import { keptIn, keptRecordOf, keptRecordSchema, writeKeptRecord } from '../layout.ts';
 import { dataName } from '../paths.ts';
+import { hasCompletePrecopy } from '../precopy.ts';
 import { dependentsOf, isDetached, isShared, markShared } from '../thin.ts';
 import { labelVersion, versionLabelIn } from '../versions/store.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
-import { detachBeforePromotion } from './detaching.ts';
+import { detachBeforePromotion, detachByPrecopy } from './detaching.ts';
 import { isOffered, removeReplaced, storeEntry } from './entry-receiver.ts';
 import type { EntryOffer } from './entry-sender.ts';
 import { beingRead } from './keeper.ts';
@@ -177,7 +178,7 @@ export class Copies {
             await this.#store.settle([uid]);
             const hasEnded = await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
             check();
-            if (hasEnded) this.#detached.set(uid, dependentsOf(this.#store.keptOf(uid), uid));
+            if (hasEnded) this.#detached.set(uid, this.#withoutPrecopy(uid));
           }
         }
         const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
@@ -322,7 +323,7 @@ export class Copies {
       const work = new Work(this.#store.directoryOf(uid), { reserveBytes: 0 });
       const index = await withThin(entry, [copy], work, (reader) => revert(uid, reader, this.#store));
       await this.#unshare(uid);
-      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+      await this.#detachAtPromotion(uid);
       this.#markShared(uid);
       await use({ data: copy.data, index });
       await this.#store.remove(uid);
@@ -339,7 +340,7 @@ export class Copies {
       const copy = this.#whole(uid);
       labelVersion(dirname(copy.data), copy.version);
       await this.#unshare(uid);
-      await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+      await this.#detachAtPromotion(uid);
       await use({ ...copy, isShared: this.#markShared(uid) });
       await this.#store.remove(uid);
     });
@@ -454,12 +455,20 @@ export class Copies {
     return keptIn(kept).some(({ id, cause }) => cause !== 'spare' && entries.includes(join(kept, id)));
   }
 
+  async #detachAtPromotion(uid: string): Promise<void> {
+    for (const entry of dependentsOf(this.#store.keptOf(uid), uid))
+      unlessUnreadable(() => detachByPrecopy(entry));
+    await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+  }
+
+  #withoutPrecopy(uid: string): string[] {
+    return dependentsOf(this.#store.keptOf(uid), uid).filter((entry) => !hasCompletePrecopy(entry));
+  }
+
   /** Once for each entry. A failure keeps no service down, but returns false. */
   async #detach(uid: string, options: CopyOptions): Promise<boolean> {
     const { reserveBytes } = this.#options;
-    const entries = dependentsOf(this.#store.keptOf(uid), uid).filter(
-      (entry) => !this.#detached.get(uid)?.includes(entry),
-    );
+    const entries = this.#withoutPrecopy(uid).filter((entry) => !this.#detached.get(uid)?.includes(entry));
     const work = new Work(this.#store.directoryOf(uid), { ...options, reserveBytes });
     this.#detached.delete(uid);
     return detachBeforePromotion(entries, this.#store.baseOf(uid), work).then(

@@ -21,16 +21,18 @@ import { isIndexWithin, type Size } from './sizes.ts';
 import { withThin } from './thin-data.ts';
 import { Damage, type Work } from './work.ts';
 
+/** Only for a promotion that is certain, since a claimed precopy no longer gives way. */
+export function detachByPrecopy(entry: string): void {
+  claimPrecopy(entry);
+  if (hasCompletePrecopy(entry)) markDetached(entry);
+}
+
 /** Precedes the promotion of `copy`. `entries`: their directories, newest first. An entry that fails stays shared. */
 export async function detachBeforePromotion(
   entries: readonly string[],
   copy: Base,
   work: Work,
 ): Promise<void> {
-  for (const entry of entries) {
-    claimPrecopy(entry);
-    if (hasCompletePrecopy(entry)) markDetached(entry);
-  }
   const isWithin = (size: Size, entry: string): Promise<boolean> =>
     isIndexWithin(size, join(entry, 'index'), work);
   const passes = [

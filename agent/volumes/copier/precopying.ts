@@ -1,7 +1,7 @@
 // Writes the precopy of thin kept data (../precopy.ts) on a holder.
 //
 // It neither pins the copy nor delays a transfer. Each block is found by its hash, in the copy or in what transfers have saved, so
-// only a file that is renamed meanwhile can be missed. The next attempt then continues.
+// only a file that changes or moves at that moment can be missed. The next attempt then continues.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import type { Work } from './work.ts';
 /** `entry`: its directory. Throws DISK_FULL. */
 export async function writePrecopy(entry: string, copy: Base, work: Work): Promise<void> {
   if (wasReleased(entry)) throw new OrionError('DISK_FULL', 'it has needed that space for other data');
-  // A move that did not end has claimed the first one.
+  // A promotion that failed has claimed the first one.
   const directory = fs.existsSync(claimedOf(entry)) ? claimedOf(entry) : precopyOf(entry);
   if (!fs.existsSync(join(directory, 'saved'))) {
     requireSpaceForFullCopy((await summarize(join(entry, 'index'), work)).sizeBytes, entry);
@@ -54,5 +54,6 @@ async function saveAll(reader: KeptGenerationReader): Promise<void> {
     if (file.size > 0 && (await reader.save(file, blocksOf(file))).length > 0) missed ??= file.path;
     if (work.isDue) await work.yield();
   }
-  if (missed !== undefined) throw new OrionError('NOT_FOUND', `${shown(missed)} has moved, or is damaged`);
+  if (missed !== undefined)
+    throw new OrionError('NOT_FOUND', `${shown(missed)} has just changed, or is damaged`);
 }

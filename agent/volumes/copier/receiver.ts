@@ -6,16 +6,17 @@
 // R4. The holder measures the age of a copy by its uptime. Only the date outlasts a restart, so it takes the earlier of both clocks.
 
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
 import { syncDirectory } from '../../file-systems/operations.ts';
 import { clockReading } from '../clocks.ts';
-import { entriesIn, isDirectory } from '../directories.ts';
+import { isDirectory } from '../directories.ts';
 import { noteGivenUp } from '../given-up.ts';
 import { firstToGiveUp } from '../history/retention.ts';
 import { type KeptEntry, keptIn, keptRecordOf } from '../layout.ts';
+import { claimedOf } from '../precopy.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Access } from './access.ts';
 import { Backlog } from './backlog.ts';
@@ -36,7 +37,7 @@ import { reuseKept } from './reuse.ts';
 import { addRolloutEntry } from './rollout-entries.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { causeToKeep } from './succession.ts';
-import { removeEntry } from './thin-data.ts';
+import { removeEntry, savedBytesIn } from './thin-data.ts';
 import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
@@ -163,10 +164,8 @@ async function giveUpExpiring(volumes: readonly Incoming[], { store }: Reception
   await removeEntry(dirname(entry.path), store.shelves.of(entry.uid));
 }
 
-function savedBytesOf({ path }: KeptEntry): number {
-  const saved = join(dirname(path), 'saved');
-  return entriesIn(saved).reduce((sum, name) => sum + fs.statSync(join(saved, name)).blocks * 512, 0);
-}
+const savedBytesOf = ({ path }: KeptEntry): number =>
+  savedBytesIn(dirname(path)) + savedBytesIn(claimedOf(dirname(path)));
 
 /** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */
 async function keepAsAsked(

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { type KeptEntry, keptIn } from '../layout.ts';
+import { claimedOf } from '../precopy.ts';
 import { isUnsettled } from '../thin.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Copies } from './copies.ts';
@@ -16,7 +17,7 @@ import type { Holder } from './holder-link.ts';
 import { summarize } from './index-file.ts';
 import type { Shelves } from './shelves.ts';
 import { requireSpaceForFullCopy } from './sizes.ts';
-import { type Live, removeEntry } from './thin-data.ts';
+import { type Live, removeEntry, savedBytesIn } from './thin-data.ts';
 import { Work } from './work.ts';
 
 /** After a holder has refused an entry. Each attempt may wake two disks. */
@@ -116,7 +117,8 @@ export class SharedEntries {
     try {
       signal.throwIfAborted();
       const work = new Work(directory, { signal, reserveBytes });
-      requireSpaceForFullCopy((await summarize(join(directory, 'index'), work)).sizeBytes, directory);
+      const { sizeBytes } = await summarize(join(directory, 'index'), work);
+      requireSpaceForFullCopy(sizeBytes - savedBytesIn(claimedOf(directory)), directory);
       const { data, sent } = liveOf(entry);
       await detach(directory, { data, index: sent?.file }, work);
       if (isUnsettled(entry)) return;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { syncDirectory } from '../../file-systems/operations.ts';
-import { isDirectory } from '../directories.ts';
+import { entriesIn, isDirectory } from '../directories.ts';
 import { moveDurably } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
 import { claimedOf } from '../precopy.ts';
@@ -40,6 +40,12 @@ export async function removeEntry(entry: string, { directory, kept }: Shelf): Pr
   passOn(entry, kept);
   moveDurably(entry, removed);
   await removeAll(removed);
+}
+
+/** `directory`: an entry, or its precopy. */
+export function savedBytesIn(directory: string): number {
+  const saved = join(directory, 'saved');
+  return entriesIn(saved).reduce((sum, name) => sum + fs.statSync(join(saved, name)).blocks * 512, 0);
 }
 
 /** `bases`: the copy and the volume, whether they exist or not. `into`: the directory that gets the blocks which the reader saves. */

@@ -2,6 +2,7 @@
 //
 // That data belongs on the holders and on the owner. The owner needs a full copy of it, so it gets none if two holders can take a restore.
 // A single holder needs a full copy, too, since the app would overwrite the files that the data shares with its copy after a failover.
+// A holder that is down counts for neither.
 // The orders follow from the reports alone: they end when the receiver reports the entry, and begin again for a new holder or owner.
 
 import { appNameOf } from '../../../model/apps.ts';
@@ -13,7 +14,7 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isAnchored, isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { KeptTransfer, VolumeState } from '../../../protocol/agent/volume-orders.ts';
 import type { View } from '../../../server/state/view.ts';
-import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
+import { hasCurrentCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import { groupsIn } from './groups.ts';
 import { restoreTargetsOf } from './keepers.ts';
 
@@ -69,10 +70,15 @@ function transfersOf(
   const [source] = complete
     .filter(({ node }) => canTransfer(node))
     .toSorted((a, b) => a.node.localeCompare(b.node));
+  // Those that have it or get it. One that has yet to report, as to a new leader, probably has it.
+  const holders = holdersOf(group).filter((holder) =>
+    states.current.has(holder)
+      ? lacking.includes(holder) || complete.some(({ node }) => node === holder)
+      : !isDown(holder, view),
+  );
   // A precopy goes on while the owner is away, since a failover may follow.
-  const [holder, secondHolder] = holdersOf(group);
   const precopied = complete.filter(
-    ({ node, entry }) => entry.lacksPrecopy === true && node === holder && secondHolder === undefined,
+    ({ node, entry }) => entry.lacksPrecopy === true && holders.length === 1 && holders.includes(node),
   );
   const routes = [
     ...(source === undefined ? [] : lacking.map((to) => ({ from: source, to }))),
@@ -92,8 +98,8 @@ function placesOf(volume: Volume, group: VolumeGroup, { view, states }: VolumeFa
   const holders = isCopied(volume)
     ? holdersOf(group).filter((node) => hasCurrentCopy(group, node, states))
     : [];
-  const needsOwner =
-    !isCopied(volume) || group.volumes.some(isAnchored) || restoreTargetsOf(group, view).length < 2;
+  const targets = restoreTargetsOf(group, view).filter((node) => !isDown(node, view));
+  const needsOwner = !isCopied(volume) || group.volumes.some(isAnchored) || targets.length < 2;
   return needsOwner ? [...holders, group.node] : holders;
 }
 
