@@ -29,6 +29,7 @@ export const conditionReasons = {
   Ordered: ['Issued', 'OrderFailed'],
   Drained: ['Empty', 'Moving', 'Waiting', 'Blocked'],
   Proxy: ['CannotServe'],
+  Originals: ['OriginalRunning'],
   DiskSpace: ['DiskFull'],
   Reachable: ['RelayBlocked', 'PortBlocked'],
 } as const;

@@ -8,7 +8,7 @@ import type { Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
 import { hasOneReplica } from './services/image-volumes.ts';
 import { volumeNamesOf } from './services/volumes.ts';
-import { protectLabel } from './volumes/conversion.ts';
+import { adoptedLabel, protectLabel } from './volumes/conversion.ts';
 import { failsOverByItself } from './volumes/policy.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
@@ -43,6 +43,7 @@ const serviceFactsSchema = z.object({
   /** The node that has its data. */
   node: z.string().optional(),
   isProtected: z.boolean(),
+  adoptedOn: z.string().optional(),
   optionalDevices: z.array(z.string()).optional(),
   sharesGpu: z.literal(true).optional(),
   everyNode: z.literal(true).optional(),
@@ -130,6 +131,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(typeof labelledNode === 'string' && { labelledNode }),
     ...(typeof node === 'string' && { node }),
     isProtected: protectLabel in metadata.labels,
+    ...(adoptedLabel in metadata.labels && { adoptedOn: metadata.labels[adoptedLabel] }),
     ...(spec.devices && {
       optionalDevices: spec.devices.filter(({ optional }) => optional).map(({ source }) => source),
     }),

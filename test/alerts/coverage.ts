@@ -69,6 +69,7 @@ export const coverage: readonly Entry[] = [
   ),
   alerted('Proxy=CannotServe Node.proxy.problems', 'proxy-failing'),
   alerted('Reachable=RelayBlocked Reachable=PortBlocked', 'port-blocked'),
+  alerted('Originals=OriginalRunning', 'original-running'),
   alerted('DiskSpace=DiskFull', 'disk-filling', 'disk-full'),
   alerted('Drained=Moving Drained=Waiting Drained=Blocked', 'drain-blocked'),
   alerted('peer=corruption', 'peer-corruption'),

@@ -245,6 +245,13 @@ const problems: Readonly<Record<string, (it: AlertWorld, isBroken: boolean) => v
       node: 'n2',
       ...(isBroken && { blockage: { reason: 'PortBlocked', message: 'port 9060 is unreachable' } }),
     }),
+  'original-running n2': (it, isBroken) =>
+    run(it, {
+      kind: 'node.originals',
+      fence: it.world.lab.fence,
+      node: 'n2',
+      ...(isBroken && { message: 'original containers run again' }),
+    }),
   'engine-failing n3': ({ world }, isBroken) =>
     world.connect('n3', {
       facts: {

@@ -77,6 +77,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'keep.group': [],
   'logs.mask': ['POST /api/assistant/facts', 'POST /api/assistant/prompt'],
   'machine.probe': [],
+  'originals.find': [],
   'paths.check': [],
   'ports.probe': [],
   'state.upload': [],

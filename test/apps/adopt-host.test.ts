@@ -9,28 +9,17 @@ import { parse } from 'yaml';
 import { type HostProject, readProjects } from '../../src/cli/commands/adopt/host/projects.ts';
 import { diskOf, saveFile } from '../../src/cli/commands/adopt/host/written-file.ts';
 import { convertCompose } from '../../src/importing/compose/compose.ts';
-import type { Inspected } from '../../src/importing/containers/inspected.ts';
 import { present } from '../../src/lib/assert.ts';
-import { Engine } from '../../src/platform/engine/engine.ts';
+import { Engine, isPodmanBefore } from '../../src/platform/engine/engine.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { canRunApps } from './app-lab.ts';
 import { isDocker } from './engine-name.ts';
 import { type LoneEngine, startLoneEngine } from './engines.ts';
+import { argumentsIn, defaults, image, networks, reportIn } from './run-options.ts';
 
 const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 const composeProgram = join(programs, 'compose/bin/docker-compose');
 const canCompose = isDocker && fs.existsSync(composeProgram);
-const image = 'localhost/defaults:1';
-const defaults = [
-  'ENV PATH=/bin',
-  'ENV OF_IMAGE=1',
-  'ENTRYPOINT ["env"]',
-  'CMD ["sleep","1000"]',
-  'LABEL of.image=1',
-  'EXPOSE 80',
-  'VOLUME /state',
-  'WORKDIR /www',
-];
 
 let lone: LoneEngine;
 const cli = (...args: readonly string[]): string => lone.engine.cli(...args).trim();
@@ -56,111 +45,7 @@ async function projectOf(name: string): Promise<HostProject> {
   );
 }
 
-/** All that the engine reports of a container, except its identity and the form in which its client gave mounts and networks. */
-function reportOf(name: string): unknown {
-  const [{ Id, Image, Config, HostConfig, Mounts, NetworkSettings }] = JSON.parse(cli('inspect', name)) as [
-    Inspected,
-  ];
-  const report = {
-    Image,
-    ...Config,
-    ...HostConfig,
-    Labels: Object.entries(Config.Labels ?? {}).filter(([key]) => !key.startsWith('com.docker.compose.')),
-    Mounts: Mounts?.map(({ Type, Source, Destination, RW, Propagation }) =>
-      [Destination, Type, Source, RW, Propagation].join(),
-    ).toSorted(),
-    tmpfsOptions: HostConfig.Mounts?.flatMap(({ TmpfsOptions }) => TmpfsOptions ?? []),
-    Env: Config.Env?.toSorted(),
-    Ulimits: HostConfig.Ulimits?.toSorted((a, b) => a.Name.localeCompare(b.Name)),
-    Ports: Object.entries(NetworkSettings.Ports ?? {}).map(([port, all]) => [
-      port,
-      all?.map((one) => `${one.HostIp} ${one.HostPort}`).toSorted(),
-    ]),
-    Networks: Object.entries(NetworkSettings.Networks ?? {}).map(([network, { Aliases, IPAMConfig }]) => [
-      network,
-      Aliases?.filter((alias) => alias !== name) ?? [],
-      IPAMConfig?.IPv4Address,
-    ]),
-  };
-  const form = /^(?:Attach\w+|Binds|Volumes|PortBindings|PublishAllPorts|ConsoleSize)$/;
-  const given = Object.entries(report)
-    .map(([key, value]) => [key, JSON.stringify(value ?? null).replaceAll(Id.slice(0, 12), 'ID')] as const)
-    .filter(([key, text]) => !form.test(key) && !['null', '[]', '{}', 'false', '[""]'].includes(text));
-  return Object.fromEntries(given);
-}
-
-const text = fc.oneof(
-  fc.constantFrom(
-    '',
-    '$HOME',
-    '${A:-b}',
-    '$$',
-    'no',
-    '010',
-    '1e3',
-    'a: b # c',
-    'two\nlines\n',
-    ' \'"\\ ',
-    'ü=€',
-    '~',
-  ),
-  fc.string(),
-);
-const words = (...choices: readonly string[]): fc.Arbitrary<readonly string[]> =>
-  fc.constantFrom(...choices).map((choice) => choice.split(' '));
-
-/** The arguments of `docker run`. Each group of options is there or not. */
-function argumentsIn(directory: string): fc.Arbitrary<readonly string[]> {
-  const groups = [
-    ...['-eA', '-eOF_IMAGE', '-eyes', '-l1.0', '-lof.image'].map((flag) =>
-      text.map((value) => [`${flag}=${value}`]),
-    ),
-    text.map((value) => [`--health-cmd=true ${value}`, '--health-interval=90s', '--health-timeout=1500ms']),
-    words(
-      '--network=host',
-      '--network=none',
-      '-P',
-      '-p 8080:80 -p 127.0.0.1:5353:53/udp -p 81',
-      '--network=shared --network-alias=other --ip=10.99.0.9 -p 7000-7001:90-91 --hostname=box',
-      '--dns=10.99.0.53 --dns-search=lan --dns-option=ndots:2 --sysctl=net.ipv4.ip_forward=1 --expose=99',
-    ),
-    words(
-      `-v ${directory}:/bound`,
-      `-v ${directory}/:/bound:ro,z`,
-      `--mount=type=bind,src=${directory},dst=/bound,bind-propagation=rslave`,
-    ),
-    words('-v data:/state', '-v data:/data:ro', '-v /anonymous', '--mount=src=data,dst=/data,volume-nocopy'),
-    words(
-      '--tmpfs=/tmp',
-      '--tmpfs=/tmp:size=1m,exec',
-      '--mount=type=tmpfs,dst=/tmp,tmpfs-size=1m,tmpfs-mode=1770',
-    ),
-    words('--restart=always', '--restart=unless-stopped', '--restart=on-failure:3'),
-    words('--user=1000', '--user=1000:50 --group-add=44'),
-    words('--workdir=/', '--workdir=/etc'),
-    words('--cap-add=NET_ADMIN', '--cap-drop=ALL --cap-add=CHOWN'),
-    words('--memory=64m', '--memory=64m --memory-swap=96m --memory-reservation=32m'),
-    words('--cpus=0.25', '--cpu-shares=512 --cpuset-cpus=0', '--cpu-period=50000 --cpu-quota=25000'),
-    words(
-      '--security-opt=no-new-privileges',
-      '--security-opt=seccomp=unconfined',
-      '--security-opt=systempaths=unconfined',
-    ),
-    words('--ulimit=nofile=512:1024 --ulimit=core=0', '--pids-limit=50', '--oom-score-adj=100'),
-    words('--log-driver=none', '--log-opt=max-size=1m'),
-    words('--device=/dev/null:/dev/other:rw', '--shm-size=16m', '--ipc=host'),
-    words('--add-host=nas:10.99.0.5', '--domainname=lan', '--stop-signal=SIGINT'),
-    words('--read-only', '--tty', '--interactive', '--init'),
-  ];
-  const commands = fc.oneof(
-    fc.constant([image]),
-    text.map((value) => [image, 'sh', '-c', 'sleep 1000', value]),
-    words(`--entrypoint=sleep ${image} 999`, `--entrypoint= ${image} sleep 998`),
-  );
-  return fc
-    .tuple(...groups.map((group) => fc.oneof(fc.constant([]), group)), commands)
-    .map((parts) => parts.flat());
-}
+const reportOf = (name: string): unknown => reportIn(lone.engine, name);
 
 describe.skipIf(!canRunApps)('the projects of an engine', () => {
   beforeAll(async () => {
@@ -174,13 +59,16 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
   });
 
   test.skipIf(!canCompose)('Compose recreates a container with random options from its file', async () => {
-    cli('network', 'create', '--subnet=10.99.0.0/24', 'shared');
+    for (const network of networks) cli('network', 'create', ...network);
     const directory = fs.mkdtempSync(join(lone.box.directory, 'bound-'));
-    const recreates = fc.asyncProperty(argumentsIn(directory), async (args) => {
+    const recreates = fc.asyncProperty(argumentsIn(directory, 0), async (args) => {
       try {
         run('random', ...args);
         const [before, project] = [reportOf('random'), await projectOf('random')];
-        expect(project).toMatchObject({ source: 'containers', obstacles: [], differences: [] });
+        const obstacles = args.includes('--workdir=/')
+          ? [expect.stringContaining('working directory /')]
+          : [];
+        expect(project).toMatchObject({ source: 'containers', obstacles, differences: [] });
         expect(convertCompose(diskOf(project), project.paths, project.options).services).toHaveLength(1);
         saveFile(project);
         cli('rm', '--force', 'random');
@@ -250,6 +138,9 @@ secrets: { key: { file: live.env } }
     for (const [from, to, difference] of [
       ['sleep 900', 'sleep 901', 'web: the command differs from the file'],
       ['${PASSWORD}', 'other', 'web: the variable PASSWORD differs from the file'],
+      ['sleep 900', 'sleep 900\n    working_dir: /tmp', 'web: the working directory differs from the file'],
+      ['sleep 900', 'sleep 900\n    labels: [auth=off]', 'web: the label auth differs from the file'],
+      ['sleep 900', 'sleep 900\n    restart: always', 'web: the restart policy differs from the file'],
       ['./data', './empty', 'web: the mount at /data differs from the file'],
       ['db: {}', 'db: { name: other }', 'web: the mount at /state differs from the file'],
       ['9000-9001', '9002-9003', 'web: the port 9001:81/tcp differs from the file'],
@@ -276,7 +167,6 @@ secrets: { key: { file: live.env } }
     expect(await projectOf('shop')).toMatchObject({ source: 'file', paths: project.paths });
 
     cli('stop', 'shop-extra-1');
-    fs.rmSync(project.paths[0] ?? '');
     const partial = await projectOf('shop');
     expect(partial.differences).toContain('extra is stopped, and stays so');
     expect(convertCompose(diskOf(partial), partial.paths, partial.options).services).toHaveLength(2);
@@ -289,6 +179,18 @@ secrets: { key: { file: live.env } }
   ])('the container %s is left', async (name, args, obstacle) => {
     run(name, '--network=none', ...args, image);
     expect((await projectOf(name)).obstacles).toEqual([obstacle]);
+  });
+
+  test('a container that restarts is left if the engine cannot turn that off', async () => {
+    run('lasting', '--network=none', '--restart=always', image);
+    const isOld = isPodmanBefore(await new Engine(() => lone.engine.socket).kind(), 5, 1);
+    expect((await projectOf('lasting')).obstacles).toEqual(isOld ? [expect.stringContaining('5.1')] : []);
+  });
+
+  test.skipIf(!isDocker)('a container that would not become ready is left', async () => {
+    run('frozen', '--network=none', image);
+    cli('pause', 'frozen');
+    expect((await projectOf('frozen')).obstacles).toEqual(['frozen is paused: fix or stop it first']);
   });
 
   test.skipIf(!isDocker)('a setting that no file would have is named', async () => {

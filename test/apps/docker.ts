@@ -41,12 +41,13 @@ export const dockerdCommand = [
 export class TestDocker {
   readonly directory: string;
   readonly socket: string;
-  readonly #daemon: ChildProcess;
+  readonly #command: readonly string[];
+  #daemon: ChildProcess;
 
   private constructor(box: Box, usesContainerdStore: boolean) {
     this.directory = fs.mkdtempSync(join(box.directory, 'orion-docker-'));
     this.socket = join(this.directory, 'socket');
-    const [program, ...args] = [
+    this.#command = [
       ...box.prefix,
       ...dockerdCommand,
       `--host=unix://${this.socket}`,
@@ -55,9 +56,19 @@ export class TestDocker {
       '--exec-opt=native.cgroupdriver=cgroupfs',
       `--cgroup-parent=/${basename(this.directory)}`,
     ];
+    this.#daemon = this.#spawn();
+  }
+
+  #spawn(): ChildProcess {
+    const [program = '', ...args] = this.#command;
     const log = fs.openSync(join(this.directory, 'log'), 'a');
-    this.#daemon = spawn(program, args, { env: this.#environment, stdio: ['ignore', log, log] });
+    const daemon = spawn(program, args, { env: this.#environment, stdio: ['ignore', log, log] });
     fs.closeSync(log);
+    return daemon;
+  }
+
+  #responds(): Promise<unknown> {
+    return until('Docker responds', () => fs.existsSync(this.socket) && this.cli('version'), 60_000);
   }
 
   /** `box` must have its own mounts. It gets an empty /run. */
@@ -70,7 +81,7 @@ export class TestDocker {
     box.inside.do('sh', '-ec', 'mount -t tmpfs none /run; mount --make-rshared /');
     const engine = new TestDocker(box, usesContainerdStore);
     try {
-      await until('Docker responds', () => fs.existsSync(engine.socket) && engine.cli('version'), 60_000);
+      await engine.#responds();
       return engine;
     } catch (error) {
       const log = fs.readFileSync(join(engine.directory, 'log'), 'utf8');
@@ -83,6 +94,13 @@ export class TestDocker {
   cli(...args: readonly string[]): string {
     const command = [`--target=${this.#daemon.pid}`, '--mount', '--net', '/usr/bin/docker', ...args];
     return execFileSync('nsenter', command, { env: this.#environment, encoding: 'utf8', stdio: 'pipe' });
+  }
+
+  /** As at a reboot, it stops all containers, and starts those whose policy asks for it. */
+  async restart(): Promise<void> {
+    if (this.#daemon.kill('SIGTERM')) await once(this.#daemon, 'exit');
+    this.#daemon = this.#spawn();
+    await this.#responds();
   }
 
   async remove(): Promise<void> {

@@ -1,6 +1,7 @@
 // The containers of this node's engine that are not orion's: what they mount, and the volumes that Compose has given them.
 
 import { posix } from 'node:path';
+import { validName } from '../../../src/importing/compose/translate/names.ts';
 import {
   type ComposeProject,
   conversionLimits,
@@ -8,6 +9,7 @@ import {
   type Leftovers,
 } from '../../../src/model/volumes/conversion-schema.ts';
 import { EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import { originalLimits, type RunningOriginal } from '../../../src/protocol/agent/originals.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import type { ImportEngine, ImportSource, ListedContainer } from '../history/import-source.ts';
 import { contains, type Spot, spotOf } from './sharing.ts';
@@ -27,6 +29,11 @@ interface Inspected {
 const labelOf = ({ Labels }: ListedContainer, name: string): string | undefined =>
   Labels?.[`com.docker.compose.${name}`];
 
+const nameOf = ({ Names }: ListedContainer): string => Names[0]?.replace(/^\//, '') ?? '';
+
+const isRunning = ({ State = '' }: ListedContainer): boolean =>
+  ['running', 'paused', 'restarting'].includes(State);
+
 export async function listForeign(engine: ImportEngine): Promise<readonly ForeignContainer[]> {
   try {
     const all = await engine.ask<readonly ForeignContainer[]>({ path: '/containers/json?all=1' });
@@ -36,6 +43,21 @@ export async function listForeign(engine: ImportEngine): Promise<readonly Foreig
     throw error;
   }
 }
+
+/** The running containers that `orion adopt` would give to one of `apps`. */
+export const originalsOf = async (
+  apps: readonly string[],
+  engine: ImportEngine,
+): Promise<RunningOriginal[]> =>
+  (await listForeign(engine))
+    .filter(isRunning)
+    .map((one) => ({
+      app: validName(labelOf(one, 'project') || nameOf(one)),
+      container: nameOf(one).slice(0, originalLimits.nameCharsMax),
+    }))
+    .filter(({ app }) => apps.includes(app))
+    .toSorted((a, b) => (a.container < b.container ? -1 : 1))
+    .slice(0, originalLimits.containersMax);
 
 export interface LocatedMount {
   readonly container: ListedContainer;
@@ -69,10 +91,10 @@ export function foreignMountsOf(
     if (!isWithinIt && !isAbove) continue;
     const [project, directory] = [labelOf(container, 'project'), labelOf(container, 'project.working_dir')];
     all.push({
-      container: container.Names[0]?.replace(/^\//, '') ?? '',
+      container: nameOf(container),
       ...(project !== undefined && { project }),
       ...(directory !== undefined && { directory }),
-      isRunning: ['running', 'paused', 'restarting'].includes(container.State ?? ''),
+      isRunning: isRunning(container),
       isWritable: mount.RW !== false,
       ...(!isWithinIt && { parent: mount.Source }),
     });

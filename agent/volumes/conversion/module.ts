@@ -1,8 +1,10 @@
 // Adds surveys and conversions to the volumes of this node (src/model/volumes/conversion.ts).
 
+import { findOriginals } from '../../../src/protocol/agent/originals.ts';
 import { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import type { AgentModule } from '../../module.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
+import { originalsOf } from './containers.ts';
 import { conversions } from './filling.ts';
 import { Surveyor } from './survey.ts';
 
@@ -15,4 +17,5 @@ export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconcil
   const surveyor = new Surveyor(surroundings, reconciler);
   reconciler.extend(conversions({ ...surroundings, host: reconciler, log }));
   serve(surveyOriginals, (body) => surveyor.survey(body));
+  serve(findOriginals, async ({ apps }) => ({ running: await originalsOf(apps, engine) }));
 };

@@ -12,6 +12,7 @@ import {
   diskProblem,
   drainedType,
   proxyType,
+  runningOriginals,
 } from '../../model/scheduling/node.ts';
 import { spreadType } from '../../model/scheduling/spread.ts';
 import type { View } from '../../server/state/view.ts';
@@ -92,6 +93,11 @@ export const statusFinders: readonly Finder[] = [
     const { name } = node.metadata;
     const blocked = node.status.state !== 'down' && blockedPorts(node);
     return blocked && { summary: `Node ${name}: ${blocked.message}`, node: name };
+  }),
+  ofEach('node', 'original-running', 0, (node) => {
+    const { name } = node.metadata;
+    const running = node.status.state !== 'down' && runningOriginals(node);
+    return running && { summary: `Node ${name}: ${running}`, severity: 'critical', node: name };
   }),
   ofEach('node', 'drain-blocked', builtInDelayMs.planned, ({ metadata: { name }, spec, status }) => {
     const drained = spec.drain && failing(status.conditions, drainedType);

@@ -7,7 +7,7 @@
 
 import { basename, dirname } from '../../lib/posix-path.ts';
 import type { StoredValue, UnsetUse } from '../../model/commit-plan.ts';
-import { protectLabel } from '../../model/volumes/conversion.ts';
+import { adoptedLabel, protectLabel } from '../../model/volumes/conversion.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
 import { costOfText } from './load/budget.ts';
@@ -185,6 +185,7 @@ function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): 
   setEnvironment(member, app);
   draft.set('container', withoutAbsent({ ...container, labels: withoutAbsent(Object.fromEntries(labels)) }));
   if (app.storage.isProtected) draft.label(protectLabel, 'true');
+  if (app.storage.adoptedOn !== undefined) draft.label(adoptedLabel, app.storage.adoptedOn);
   draft.set('placement', withoutAbsent(placement));
   if (ports.length > 0) draft.set('ports', ports);
   app.unset.checkText(JSON.stringify([draft.get('container'), draft.get('mounts')]), app);

@@ -89,7 +89,7 @@ const withoutEmpty = (keys: Keys): Keys =>
   );
 
 /** A step that a running service has waited for is not stopped, but done. Nothing is singled out if nothing runs. */
-function stoppedIn({ containers }: Group): readonly string[] {
+export function stoppedIn({ containers }: Group): readonly string[] {
   const active = new Set(containers.filter(isRunning).map(serviceOf));
   if (active.size === 0) return [];
   for (const title of active) {
@@ -124,6 +124,16 @@ function imageOf({ Config: { Image: name = '' }, image, hasCurrentImage }: Conta
   const digests = image?.RepoDigests ?? [];
   const own = digests.find((one) => canonicalImage(one).startsWith(`${repository}@`));
   return own === undefined ? (image?.RepoTags?.[0] ?? digests[0]) : name + own.slice(own.indexOf('@'));
+}
+
+/** The names of the images that no registry has. Podman and containerd list digests for builds, too. */
+export function localImagesOf({ name, containers }: Group): readonly string[] {
+  const local = containers.filter(
+    ({ image }) =>
+      (image?.RepoDigests ?? []).every((digest) => digest.startsWith('localhost/')) ||
+      image?.Config?.Labels?.['com.docker.compose.project'] === name,
+  );
+  return [...new Set(local.flatMap((one) => imageOf(one) ?? []))].filter((image) => !image.includes('@'));
 }
 
 function obstaclesOf(container: Container): readonly string[] {

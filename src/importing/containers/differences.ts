@@ -10,23 +10,25 @@ import type { Field } from '../compose/load/field.ts';
 import { type LoadOptions, loadProject, type Project } from '../compose/load/project.ts';
 import { definitionOf, externalNameOf, type Member } from '../compose/translate/app.ts';
 import { UnsetVariables } from '../compose/translate/coolify.ts';
-import { readEnvironment } from '../compose/translate/environment.ts';
+import { labelsOf, readEnvironment } from '../compose/translate/environment.ts';
 import { targetOf } from '../compose/translate/files.ts';
 import { joinedTitle, membersOf } from '../compose/translate/members.ts';
 import { commandLineOf } from '../compose/translate/program.ts';
 import { networksOf as networkKeysOf } from '../compose/translate/shared-networks.ts';
 import { Findings } from '../draft.ts';
+import { stoppedIn } from './compose-file.ts';
 import {
   canonicalImage,
   entrypointOf,
   isAnonymous,
   mountsOf,
   networksOf,
-  requestedPortsOf,
+  portsOf,
   variablesIn,
   variablesOf,
 } from './facts.ts';
 import { type Config, type Container, type Group, isRunning, joinedIn, serviceOf } from './inspected.ts';
+import { isOfTool, restartTextOf } from './settings.ts';
 
 type Fact = readonly [title: string, value: string | undefined];
 
@@ -66,12 +68,19 @@ export function compareProject(
       differences.push(
         `${title}: the number of containers is ${containers.length}, and ${replicas} in the file`,
       );
+    // The file would start it. A step that has completed runs at each `docker compose up`, too.
+    if (stoppedIn(group).includes(title) && !containers.every(hasCompleted))
+      differences.push(`${title}: the file starts it`);
     if (member.build !== undefined || service.get('pull_policy')?.text() === 'always')
       differences.push(
         `${title}: the file builds or pulls an image, which may differ from the one that runs`,
       );
     for (const container of containers) {
-      const wanted = new Map(factsOfService(member, project, container.image?.Config ?? {}));
+      const image = container.image?.Config ?? {};
+      const wanted = new Map([
+        ...factsOfService(member, project, image),
+        ...labelFacts([...Object.entries(image.Labels ?? {}), ...labelsOf(service, { project, unset })]),
+      ]);
       const actual = new Map(factsOfContainer(container, group, wanted));
       for (const fact of new Set([...wanted.keys(), ...actual.keys()]))
         if (wanted.get(fact) !== actual.get(fact))
@@ -83,6 +92,11 @@ export function compareProject(
   );
   return { options, differences: [...new Set(differences)], copied };
 }
+
+const hasCompleted = ({ State, HostConfig }: Container): boolean =>
+  State.Status === 'exited' &&
+  State.ExitCode === 0 &&
+  !['always', 'unless-stopped'].includes(HostConfig.RestartPolicy.Name);
 
 /** Those whose services all have containers. */
 function profilesOf({ services }: Project, existing: ReadonlyMap<string, unknown>): readonly string[] {
@@ -98,6 +112,9 @@ const variableFacts = (variables: Iterable<readonly [string, string | undefined]
   [...variables]
     .filter(([name]) => !agentVariables.includes(name))
     .map(([name, value]) => [`the variable ${name}`, value]);
+
+const labelFacts = (labels: readonly (readonly [string, string])[]): readonly Fact[] =>
+  labels.filter(([name]) => !isOfTool(name)).map(([name, value]) => [`the label ${name}`, value]);
 
 const mountFact = (target: string, source: string, isReadOnly = false): Fact => [
   `the mount at ${resolve('/', target)}`,
@@ -137,9 +154,34 @@ function factsOfContainer(
     ...variableFacts(variablesOf(container, group.host)),
     ...mounts,
     ...Object.keys(HostConfig.Tmpfs ?? {}).map((target) => mountFact(target, 'tmpfs')),
-    ...requestedPortsOf(container).map(({ address, published, port }) => portFact(address, published, port)),
+    ...settingFactsOf(container),
+    ...portsOf(container).map(({ address, published, port }) => portFact(address, published, port)),
     ['the network mode', owner === undefined ? mode : serviceOf(owner)],
     ...networksOf(container).map((name): Fact => [`the network ${name}`, 'joined']),
+  ];
+}
+
+/** The further settings that decide where a container writes, who reaches it, and whether it runs. */
+const settingFactsOf = ({ Config, HostConfig }: Container): readonly Fact[] => [
+  ['the working directory', resolve('/', Config.WorkingDir ?? '')],
+  ['the restart policy', restartTextOf(HostConfig.RestartPolicy)?.replace(/:.*/, '')],
+  ['privileged', String(HostConfig['Privileged'] === true)],
+  ['read_only', String(HostConfig['ReadonlyRootfs'] === true)],
+  ...labelFacts(Object.entries(Config.Labels ?? {})),
+];
+
+function settingFactsOfService(service: Field, image: Config): readonly Fact[] {
+  const policy = service.get('deploy')?.get('restart_policy');
+  const restart = policy
+    ? (policy.get('condition')?.text() ?? 'any')
+    : (service.get('restart')?.text() ?? '');
+  return [
+    ['the working directory', resolve('/', service.get('working_dir')?.text() || (image.WorkingDir ?? ''))],
+    [
+      'the restart policy',
+      restart.replace(/^(?:no|none|false)$|:.*/, '').replace('any', 'always') || undefined,
+    ],
+    ...['privileged', 'read_only'].map((key): Fact => [key, String(service.get(key)?.flag() === true)]),
   ];
 }
 
@@ -161,6 +203,7 @@ function factsOfService(member: Member, project: Project, image: Config): readon
     ['the image', canonicalImage(name)],
     ['the command', JSON.stringify(words)],
     ['the user', service.get('user')?.text() || image.User || undefined],
+    ...settingFactsOfService(service, image),
     ...variableFacts([...variablesIn(image), ...env]),
     ...Object.keys(image.Volumes ?? {}).map((target) => mountFact(target, 'anonymous')),
     ...mountsOfService(service, project),

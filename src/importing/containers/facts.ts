@@ -16,8 +16,7 @@ const listed = (bindings: Inspected['HostConfig']['PortBindings']): readonly Bin
     (all ?? []).map(({ HostIp, HostPort }) => ({ address: HostIp, published: HostPort, port })),
   );
 
-export const requestedPortsOf = ({ HostConfig }: Inspected): readonly Binding[] =>
-  listed(HostConfig.PortBindings);
+const requestedPortsOf = ({ HostConfig }: Inspected): readonly Binding[] => listed(HostConfig.PortBindings);
 
 /** With the numbers that the engine has chosen, at which clients find it today. */
 export function portsOf(container: Inspected): readonly Binding[] {

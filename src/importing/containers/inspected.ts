@@ -113,7 +113,12 @@ export interface Inspected {
   readonly Image: string;
   readonly Path: string;
   readonly Args: Texts;
-  readonly State: { readonly Status: string; readonly StartedAt: string };
+  readonly State: {
+    readonly Status: string;
+    readonly StartedAt: string;
+    readonly ExitCode?: number;
+    readonly Health?: { readonly Status: string } | null;
+  };
   readonly Config: Config;
   readonly HostConfig: HostConfig;
   readonly Mounts: readonly Mount[] | null;
@@ -155,6 +160,8 @@ interface Network {
 
 export interface Host {
   readonly isPodman: boolean;
+  /** Podman can change the restart policy of a container since version 5.1. */
+  readonly canChangeRestart: boolean;
   readonly info: {
     readonly Name?: string;
     readonly LoggingDriver?: string;
@@ -185,7 +192,11 @@ export const isRunning = ({ State }: Inspected): boolean =>
 
 /** The container of `group` that a mode such as `container:ID` names. */
 export const joinedIn = ({ containers }: Group, mode: string): Container | undefined =>
-  containers.find((one) => [one.Id, nameOf(one)].some((name) => mode === `container:${name}`));
+  containers.find((one) =>
+    [one.Id, one.Id.slice(0, 12), nameOf(one)].some((name) => mode === `container:${name}`),
+  );
+
+export const restarts = ({ Name }: RestartPolicy): boolean => !['', 'no'].includes(Name);
 
 /** Whether `value` is what the engine reports for a setting that was not given. */
 export const isUnset = (value: unknown): boolean =>

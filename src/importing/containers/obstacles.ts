@@ -1,7 +1,7 @@
 // Why containers must stay as they are, whichever file describes them.
 
 import { networksOf } from './facts.ts';
-import { type Container, type Group, joinedIn, nameOf } from './inspected.ts';
+import { type Container, type Group, isRunning, joinedIn, nameOf, restarts } from './inspected.ts';
 
 const managers = [
   ['com.docker.swarm.task', 'Swarm'],
@@ -14,7 +14,7 @@ export const obstaclesIn = (group: Group): readonly string[] =>
   );
 
 function reasonsOf(container: Container, group: Group): readonly string[] {
-  const { AutoRemove, NetworkMode, PidMode = '', IpcMode = '' } = container.HostConfig;
+  const { AutoRemove, NetworkMode, PidMode = '', IpcMode = '', RestartPolicy } = container.HostConfig;
   const labels = Object.keys(container.Config.Labels ?? {});
   const manager = managers.find(([prefix]) => labels.some((label) => label.startsWith(prefix)));
   if (manager !== undefined) return [`belongs to ${manager[1]}`];
@@ -26,7 +26,20 @@ function reasonsOf(container: Container, group: Group): readonly string[] {
   const lans = group.host.networks.filter(
     ({ Name, Driver }) => Driver.endsWith('vlan') && networksOf(container).includes(Name),
   );
+  const { Config, State, image } = container;
+  const state = State.Status === 'running' ? State.Health?.Status : State.Status;
+  const losesDirectory = Config.WorkingDir === '/' && (image?.Config?.WorkingDir || '/') !== '/';
   return [
+    // Its app would not become ready, and would be stopped as a whole.
+    ...(['restarting', 'paused', 'unhealthy'].includes(state ?? '')
+      ? [`is ${state}: fix or stop it first`]
+      : []),
+    ...(restarts(RestartPolicy) && !group.host.canChangeRestart
+      ? ['could return at a reboot: Podman can turn off its restart policy only since version 5.1']
+      : []),
+    ...(losesDirectory && isRunning(container)
+      ? ['has the working directory / instead of that of its image, which orion cannot carry over']
+      : []),
     ...(AutoRemove === true ? ['was started with --rm, so stopping it would remove it'] : []),
     ...joined.map(([what]) => `shares the ${what} of a container outside its project`),
     ...lans.map(({ Name, Driver }) => `has its own address in the ${Driver} network ${Name}`),

@@ -3,7 +3,7 @@
 // S1. Each setting that the engine reports is written, or has its default, or is named by `unknownSettingsOf`.
 
 import { entrypointOf, portsOf, variablesIn, variablesOf } from './facts.ts';
-import { type Container, type Host, isSame, isUnset } from './inspected.ts';
+import { type Container, type Host, isSame, isUnset, type RestartPolicy, restarts } from './inspected.ts';
 
 export type Keys = Readonly<Record<string, unknown>>;
 
@@ -106,11 +106,10 @@ export function settingsOf(container: Container, host: Host): Keys {
         .filter(([name]) => Boolean(from[name]) && defaults[name]?.includes(from[name]) !== true)
         .map(([name, key]) => [key, from[name]]),
     );
-  const { Name: restart, MaximumRetryCount: retries } = HostConfig.RestartPolicy;
   const { StopTimeout: grace = null } = Config;
   return {
     ...commandOf(container, host),
-    restart: ['', 'no'].includes(restart) ? undefined : restart + (retries > 0 ? `:${retries}` : ''),
+    restart: restartTextOf(HostConfig.RestartPolicy),
     environment: ownOf(variablesOf(container, host), variablesIn(container.image?.Config)),
     labels: labelsOf(container),
     ...portKeysOf(container),
@@ -128,6 +127,10 @@ export function settingsOf(container: Container, host: Host): Keys {
   };
 }
 
+/** As Compose and `docker run` write it. */
+export const restartTextOf = (policy: RestartPolicy): string | undefined =>
+  restarts(policy) ? [policy.Name, policy.MaximumRetryCount || []].flat().join(':') : undefined;
+
 const ownOf = (all: Iterable<readonly [string, unknown]>, ofImage: ReadonlyMap<string, unknown>): Keys =>
   Object.fromEntries(
     [...all].filter(([name, value]) => ofImage.get(name) !== value).toSorted(([a], [b]) => (a < b ? -1 : 1)),
@@ -142,11 +145,13 @@ function commandOf(container: Container, host: Host): Keys {
   return isKept && command.length > 0 ? { command } : { entrypoint, command };
 }
 
+/** Whether Compose, Podman or Docker Desktop sets this label. */
+export const isOfTool = (label: string): boolean =>
+  /^(?:com\.docker\.compose\.|io\.podman\.|desktop\.docker\.io\/|PODMAN_SYSTEMD_UNIT$)/.test(label);
+
 const labelsOf = ({ Config, image }: Container): Keys =>
   ownOf(
-    Object.entries(Config.Labels ?? {}).filter(
-      ([name]) => !/^(?:com\.docker|io\.podman)\.compose\./.test(name),
-    ),
+    Object.entries(Config.Labels ?? {}).filter(([name]) => !isOfTool(name)),
     new Map(Object.entries(image?.Config?.Labels ?? {})),
   );
 

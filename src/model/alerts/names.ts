@@ -75,6 +75,7 @@ export const builtInNames = [
   'update-done',
   'update-failed',
   'rehearsal-failed',
+  'original-running',
 ] as const;
 
 export type BuiltInName = (typeof builtInNames)[number];

@@ -33,6 +33,12 @@ export const reachableType = 'Reachable';
 export const blockedPorts = ({ status }: Node): Condition | undefined =>
   status.conditions.find(({ type }) => type === reachableType);
 
+/** The condition of a node on which the original containers of an adopted app run. Otherwise there is none. */
+export const originalsType = 'Originals';
+
+export const runningOriginals = ({ status }: Node): string | undefined =>
+  status.conditions.find(({ type }) => type === originalsType)?.message;
+
 /**
  * Whether the user and the agent allow new replicas of `service` on the node. A service with `everyNode` also
  * runs on nodes that take no others.

@@ -18,6 +18,9 @@ export const recognitionLevel = 5;
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';
 
+/** On the services of an app that `orion adopt` has taken over: the node that has its original containers. */
+export const adoptedLabel = 'orion/adopted-on';
+
 /** N4. On a service that may mount an original again. */
 export const usesOriginalLabel = 'orion/uses-original';
 

@@ -20,6 +20,7 @@ import { logChunkReport, logOrders } from './log-streams.ts';
 import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
 import { networkOrders, networkReports } from './network.ts';
+import { findOriginals } from './originals.ts';
 import { otelOrder, otelReport } from './otel.ts';
 import { checkPaths } from './paths.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
@@ -75,6 +76,7 @@ export const calls = [
   orderUpgrade,
   readUsage,
   surveyOriginals,
+  findOriginals,
   summarizeVersions,
   readVersion,
   readBackupVersion,

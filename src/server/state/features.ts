@@ -14,6 +14,7 @@ export { gitState } from '../../features/git/apply.ts';
 export { imageState } from '../../features/images/apply.ts';
 export { isolationStopState } from '../../features/isolation-stops/apply.ts';
 export { llmState } from '../../features/llm/apply.ts';
+export { originalState } from '../../features/originals/apply.ts';
 export { pathState } from '../../features/paths/apply.ts';
 export { placeState } from '../../features/places/apply.ts';
 export { portProbeState } from '../../features/port-probes/apply.ts';

@@ -1,7 +1,7 @@
 // The view of nodes: their capacity, reservations and actual usage.
 
 import type { Assignment, Node } from '../../model/objects.ts';
-import { blockedPorts, diskProblem, shownNodeState } from '../../model/scheduling/node.ts';
+import { blockedPorts, diskProblem, runningOriginals, shownNodeState } from '../../model/scheduling/node.ts';
 import { shownState, isReserving } from '../../model/services/replica.ts';
 import { runtimesText } from '../../model/services/runtime-versions.ts';
 import { placeHint, placeNamesOf, placeOf, placeProblem } from '../../model/volumes/places.ts';
@@ -132,6 +132,7 @@ const faultOf = (node: Node): string | undefined =>
     .map((name) => placeProblem(node, name))
     .find(Boolean) ??
   diskProblem(node) ??
+  runningOriginals(node) ??
   blockedPorts(node)?.message;
 
 function isDraining({ world }: ViewContext): boolean {

@@ -3,6 +3,7 @@
 // D1. The journal has a project before its originals change, and until it runs again, in orion or under Compose.
 // D2. The originals run again only once the app has stopped, and unasked only if no client can have reached it.
 // D3. The command never ends without naming a project that it has stopped.
+// D4. A conversion that cannot continue, and has left no app, is undone by the next command.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
@@ -14,7 +15,6 @@ import { Engine } from '../../../platform/engine/engine.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
-import { interruptible } from '../../interruptible.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { ImportingCommand } from '../services/importing-command.ts';
 import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
@@ -22,17 +22,19 @@ import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
 import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
-import { type Begun, Journal } from './journal.ts';
 import { readMachine } from './machine.ts';
+import { type Begun, Journal, presentIn } from './journal.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
+import { assertDataIsFound, pushLocalImages } from './preparation.ts';
 import { isInCluster, type Subject } from './relations.ts';
 import { assumedCluster, type Setting, subjectOf } from './subjects.ts';
 import { planViews } from './table.ts';
+import { despiteHangup, exclusively } from './undisturbed.ts';
 
-/** How the start of an app has ended. `detached`: by Ctrl-C. */
-type End = 'ready' | 'unready' | 'error' | 'detached';
+/** How the start of an app has ended. `refused`: before anything was sent to the cluster. `detached`: by Ctrl-C. */
+type End = 'ready' | 'refused' | 'unready' | 'error' | 'detached';
 
 type Result = 'adopted' | 'returned' | 'unfinished';
 
@@ -73,8 +75,12 @@ export class AdoptCommand extends ImportingCommand {
     return new Journal(this.context.env);
   }
 
-  protected override async run(): Promise<void> {
+  protected override run(): Promise<void> {
     this.timeoutMs();
+    return this.dryRun ? this.#adopt() : exclusively(() => this.#adopt());
+  }
+
+  async #adopt(): Promise<void> {
     const directories = directoriesBelow(this.directories);
     const setting = { ...(await this.#readCluster()), begun: this.#journal.read() };
     const { subjects, unchosen } = await this.#findSubjects(directories, setting);
@@ -92,11 +98,15 @@ export class AdoptCommand extends ImportingCommand {
     if (isFinal || this.showsTable) await this.show({ items }, planViews);
     else this.say(planViews.table({ items }, this.tableStyle('table')).trimEnd());
     this.warn(plan.warnings);
+    const leftOver = plan.steps.flatMap(({ subject, item }) =>
+      item.action === 'leave' && subjects.includes(subject) ? subject : [],
+    );
+    if (!this.dryRun) for (const subject of leftOver) await this.#maybeUndo(subject, setting);
     if (steps.length === 0) this.say('there is nothing to adopt');
     if (isFinal) return;
     const names = steps.map(({ subject }) => subject.name).join(', ');
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
-    const results = await interruptible(({ signal }) => this.#convertAll(steps, setting, signal));
+    const results = await despiteHangup(this.context, (signal) => this.#convertAll(steps, setting, signal));
     this.warn(plan.warnings);
     if (this.showsTable) return;
     await this.show(
@@ -129,8 +139,9 @@ export class AdoptCommand extends ImportingCommand {
         throw new OrionError('CONFLICT', 'orion adopt needs feature level 4: see `orion cluster status`');
       return { cluster, localNode, isReplaceable };
     } catch (error) {
-      if (!this.dryRun || !isOrionError(error, 'UNREACHABLE')) throw error;
-      this.say('note: no cluster responds, so the plan assumes three machines like this one');
+      if (!this.dryRun || !isOrionError(error, 'UNREACHABLE', 'UNAUTHENTICATED')) throw error;
+      const cause = error.code === 'UNREACHABLE' ? 'no cluster responds' : 'you are not logged in';
+      this.say(`note: ${cause}, so the plan assumes three machines like this one`);
       return { cluster: assumedCluster, localNode: 'this-machine', isReplaceable: true };
     }
   }
@@ -167,13 +178,32 @@ export class AdoptCommand extends ImportingCommand {
       );
 
     return {
-      subjects: all.map((one) =>
-        this.skip.some((name) => validName(name) === one.name) ? left(one, '--skip names it') : one,
-      ),
+      subjects: all.map((one) => (this.#isSkipped(one) ? left(one, '--skip names it') : one)),
       unchosen: known
         .filter((one) => !isChosen(one))
         .map((one) => left(subjectOf(one, setting), 'it is in another directory')),
     };
+  }
+
+  #isSkipped(subject: Subject): boolean {
+    return this.skip.some((name) => validName(name) === subject.name);
+  }
+
+  /** D4. */
+  async #maybeUndo(subject: Subject, { begun, cluster }: Setting): Promise<void> {
+    const { name, project } = subject;
+    const entry = begun.get(name);
+    const hasApp = cluster.data?.services.some(({ app }) => app === name) === true;
+    if (entry === undefined || hasApp || this.#isSkipped(subject)) return;
+    if (!this.yes)
+      await confirm(
+        this.context,
+        `the conversion of ${name} cannot continue, so this starts its containers again`,
+      );
+    const result = await this.#restore(name, presentIn(project, entry));
+    this.say(`${titles[result]}: ${name}`);
+    if (result === 'returned') this.#journal.end(name);
+    else this.exitCode = exitFailed;
   }
 
   async #readEngine(): ReturnType<typeof readProjects> {
@@ -191,17 +221,18 @@ export class AdoptCommand extends ImportingCommand {
   /** It ends early if a project may run nowhere, since the next one could fare the same. */
   async #convertAll(
     steps: readonly Step[],
-    { begun }: Setting,
+    { begun, localNode = '' }: Setting,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, Result>> {
     const results = new Map<string, Result>();
     // Those that have begun are stopped, so they come first.
     for (const step of steps.toSorted((a, b) => Number(b.subject.isBegun) - Number(a.subject.isBegun))) {
-      const { name, project, isBegun } = step.subject;
-      if (!isBegun) saveFile(project);
-      const entry = (isBegun ? begun.get(name) : undefined) ?? this.#journal.begin(name, project); // D1
+      const { name, isBegun } = step.subject;
       this.exitCode = exitOk;
-      const result = await this.#convert(this.client(), step, entry);
+      const entry = await this.#prepare(step.subject, localNode, isBegun ? begun.get(name) : undefined);
+      const untouched = isBegun ? 'unfinished' : 'returned';
+      const result =
+        entry === undefined || signal.aborted ? untouched : await this.#convert(this.client(), step, entry);
       results.set(name, result);
       if (result !== 'unfinished') this.#journal.end(name);
       if (result === 'unfinished' || signal.aborted) break;
@@ -217,9 +248,28 @@ export class AdoptCommand extends ImportingCommand {
     return results;
   }
 
-  async #convert(client: OrionClient, step: Step, { input, originals }: Begun): Promise<Result> {
+  /** Leaves the originals as they are. Returns undefined after an error. */
+  async #prepare(
+    { name, project }: Subject,
+    node: string,
+    begun: Begun | undefined,
+  ): Promise<Begun | undefined> {
+    try {
+      await assertDataIsFound(this.client(), node, project);
+      if (begun !== undefined) return begun;
+      const say = (text: string): void => this.say(printable(`${name}: ${text}`));
+      this.warn(await pushLocalImages(this.client(), project, { env: this.context.env, say }));
+      saveFile(project);
+      return this.#journal.begin(name, project); // D1
+    } catch (error) {
+      this.reportError(error);
+      return undefined;
+    }
+  }
+
+  async #convert(client: OrionClient, step: Step, begun: Begun): Promise<Result> {
     const { name, project } = step.subject;
-    const present = originals.filter(({ id }) => project.containers.some((one) => one.id === id));
+    const present = presentIn(project, begun);
     const watch = new AbortController();
     const reached = watchForClients(client, name, watch.signal);
     const wasReached = async (): Promise<boolean> => {
@@ -229,11 +279,13 @@ export class AdoptCommand extends ImportingCommand {
     };
     try {
       this.say(`${name}: stopping it for the conversion. If this command is interrupted, run it again.`);
-      const end = await this.#start(client, step, { input, originals: present });
+      const end = await this.#start(client, step, { ...begun, originals: present });
       if (end === 'ready') return 'adopted';
+      // This needs no cluster, whose failure may have been the cause.
+      if (end === 'refused' && !isInCluster(step.subject)) return await this.#restore(name, present);
       const exists = (await programsIn(client)).some((one) => ownerOf(one) === name);
       // After an error of this command, an app that exists may well be working.
-      const isLost = exists ? end === 'unready' : end === 'error';
+      const isLost = exists ? end === 'unready' : end !== 'detached';
       if (isLost && (!exists || (await this.#withdraw(client, name, present, wasReached))))
         return await this.#restore(name, present);
     } catch (error) {
@@ -263,8 +315,9 @@ export class AdoptCommand extends ImportingCommand {
       say: (text: string) => this.say(text),
       style: this.tableStyle('table'),
     };
+    let hasSent = false;
     try {
-      await retire(this.#engine, originals);
+      this.#journal.write(subject.name, { input, originals: await retire(this.#engine, originals) });
       const compose = await ComposeStart.read(
         client,
         { paths, options, protect: true, move: false, yes: true, neighbours },
@@ -273,6 +326,7 @@ export class AdoptCommand extends ImportingCommand {
       await compose.plan();
       const edits = editsOf(compose.draft);
       if (edits.length > 0) throw new OrionError('CONFLICT', edits.join('\n'));
+      hasSent = true;
       await this.startImported(
         client,
         compose.draft,
@@ -282,7 +336,7 @@ export class AdoptCommand extends ImportingCommand {
     } catch (error) {
       if (error instanceof Detached) return 'detached';
       this.reportError(error);
-      return 'error';
+      return hasSent ? 'error' : 'refused';
     }
     if (this.exitCode !== exitOk) return this.exitCode === exitInterrupted ? 'detached' : 'unready';
     if (source === 'containers')

@@ -57,4 +57,6 @@ export const projectIn = (directory: string, env: Environment): HostProject => (
   differences: [],
   obstacles: [],
   unsaved: [],
+  localImages: [],
+  changes: [],
 });

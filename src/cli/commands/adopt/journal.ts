@@ -19,9 +19,13 @@ export type Original = Pick<
 
 export interface Begun {
   readonly input: Pick<HostProject, 'name' | 'source' | 'directory' | 'paths' | 'options'>;
-  /** As they were before. */
+  /** As they were before, each with its last start before the conversion. */
   readonly originals: readonly Original[];
 }
+
+/** The originals that the engine still has. */
+export const presentIn = ({ containers }: HostProject, { originals }: Begun): readonly Original[] =>
+  originals.filter(({ id }) => containers.some((one) => one.id === id));
 
 const suffix = '.json';
 
@@ -42,10 +46,11 @@ export class Journal {
 
   begin(app: string, { name, source, directory, paths, options, containers }: HostProject): Begun {
     const originals = containers.map(
-      ({ id, name: title, service, isRunning, restart, startedAt, labels }) => {
-        const needs = (labels['com.docker.compose.depends_on'] ?? '')
-          .split(',')
-          .map((one) => one.replace(/:.*/, ''));
+      ({ id, name: title, service, isRunning, restart, startedAt, labels, networkMode }) => {
+        const needs = [
+          ...(labels['com.docker.compose.depends_on'] ?? '').split(',').map((one) => one.replace(/:.*/, '')),
+          ...containers.filter((one) => networkMode === `container:${one.id}`).map((one) => one.service),
+        ];
         return { id, name: title, service, isRunning, restart, startedAt, needs };
       },
     );
@@ -58,9 +63,13 @@ export class Journal {
       options: { ...options, env },
     };
     const begun = { input, originals };
+    this.write(app, begun);
+    return begun;
+  }
+
+  write(app: string, begun: Begun): void {
     makeDirectories(this.#directory, 0o700);
     writeDurably(join(this.#directory, app + suffix), JSON.stringify(begun));
-    return begun;
   }
 
   end(app: string): void {

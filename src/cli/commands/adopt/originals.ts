@@ -1,9 +1,10 @@
 // Stops the containers that an app replaces, and brings them back. None is ever removed.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { restartTextOf } from '../../../importing/containers/settings.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import type { Engine } from '../../../platform/engine/engine.ts';
-import { setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
+import { inspect, setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
 import type { Original } from './journal.ts';
 
 /** How long the proxy may take to close the ports of a deleted app. */
@@ -18,26 +19,26 @@ function startOrderOf(originals: readonly Original[]): readonly (readonly Origin
   return [originals.filter((one) => !waits(one)), ...startOrderOf(later)];
 }
 
-/** Afterwards, a reboot starts none of them. */
-export async function retire(engine: Engine, originals: readonly Original[]): Promise<void> {
+/** Afterwards, a reboot starts none of them. Returns them with the time of their last start, which a crash may have changed. */
+export async function retire(engine: Engine, originals: readonly Original[]): Promise<readonly Original[]> {
   for (const { id } of originals) await setRestartPolicy(engine, id, { Name: 'no', MaximumRetryCount: 0 });
   for (const group of startOrderOf(originals).toReversed()) {
     // No stop may still be in flight when a failure brings the containers back.
     const results = await Promise.allSettled(group.map(({ id }) => stopContainer(engine, id)));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
+  return Promise.all(
+    originals.map(async (one) => ({ ...one, startedAt: (await inspect(engine, one.id)).State.StartedAt })),
+  );
 }
 
 /** Returns a line for each container that is not as it was. */
 export async function restore(engine: Engine, originals: readonly Original[]): Promise<readonly string[]> {
   const problems: string[] = [];
   for (const { id, name, restart, isRunning } of startOrderOf(originals).flat()) {
-    try {
-      await setRestartPolicy(engine, id, restart);
-      if (isRunning) await startOncePortsAreFree(engine, id);
-    } catch (error) {
-      problems.push(`${name}: ${messageOf(error)}`);
-    }
+    const report = (error: unknown): void => void problems.push(`${name}: ${messageOf(error)}`);
+    await setRestartPolicy(engine, id, restart).catch(report);
+    if (isRunning) await startOncePortsAreFree(engine, id).catch(report);
   }
   return problems;
 }
@@ -47,9 +48,13 @@ export const commandsToRestore = (originals: readonly Original[]): string =>
   startOrderOf(originals)
     .flat()
     .filter(({ isRunning }) => isRunning)
-    .map(
-      ({ name, restart }) => `docker update --restart ${restart.Name || 'no'} ${name}; docker start ${name}`,
-    )
+    .flatMap(({ name, restart }) => {
+      const policy = restartTextOf(restart);
+      return [
+        policy === undefined ? [] : `docker update --restart ${policy} ${name}`,
+        `docker start ${name}`,
+      ].flat();
+    })
     .join('; ');
 
 async function startOncePortsAreFree(engine: Engine, id: string): Promise<void> {

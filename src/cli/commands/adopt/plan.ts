@@ -8,6 +8,7 @@ import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { Survives } from '../../../protocol/api/apps.ts';
 import { formatBytes } from '../../../views/text.ts';
+import { changesOf } from './changes.ts';
 import { dataOf, overlaps } from './data.ts';
 import {
   isInCluster,
@@ -190,6 +191,7 @@ function adoption(subject: Subject, outlook: Outlook, left: readonly Subject[], 
         (one) => `${one} is stopped and left out: for updates, set x-orion.update to auto`,
       ),
       ...project.differences.map((one) => `taken from its containers: ${one}`),
+      ...changesOf(subject),
       ...project.unsaved.map(
         ({ container, path, bytes: size }) =>
           `${formatBytes(size)} in ${container}:${path} are in no volume, and stay behind`,

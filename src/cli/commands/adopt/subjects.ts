@@ -7,7 +7,7 @@ import { editsOf } from '../../../importing/draft.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { HostProject } from './host/projects.ts';
 import { diskOf } from './host/written-file.ts';
-import type { Begun } from './journal.ts';
+import { type Begun, presentIn } from './journal.ts';
 import type { Subject } from './relations.ts';
 
 /** Three machines like this one, with nothing on them. */
@@ -41,7 +41,10 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
     found.containers.some((one) => one.id === id && one.startedAt !== startedAt),
   );
   const isReplaced = found.containers.some(({ id }) => entry?.originals.every((one) => one.id !== id));
-  const isBegun = entry !== undefined && hasRunSince === false && !isReplaced;
+  // Originals that have run since are just stopped again, unless orion has a copy from before.
+  const isOutdated =
+    hasRunSince === true && earlierDataOf(validName(found.name), found, cluster) !== undefined;
+  const isBegun = entry !== undefined && !isOutdated && !isReplaced;
   // The containers have lost their restart policy since, so the file from before counts.
   const project = isBegun
     ? { ...found, ...entry.input, text: undefined, differences: [], obstacles: [] }
@@ -61,6 +64,10 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
   if (isBegun) return { name, project, draft, obstacles, isBegun };
   const earlier = earlierDataOf(name, project, cluster);
   if (earlier !== undefined) return { name, project, draft, obstacles: [earlier], isBegun };
+  if (entry !== undefined && presentIn(found, entry).length > 0) {
+    obstacles = ['some containers were recreated during its conversion: adopt it once all run again'];
+    return { name, project, draft, obstacles, isBegun };
+  }
   const isStopped = project.containers.length > 0 && !project.containers.some(({ isRunning }) => isRunning);
   if (isStopped) obstacles = ['none of its containers runs: start it first'];
   else if (draft !== undefined) {

@@ -49,6 +49,7 @@ export interface ComposeRequest {
   readonly protect: boolean;
   readonly move: boolean;
   readonly yes: boolean;
+  /** Only `orion adopt` has them. */
   readonly neighbours?: Neighbours;
 }
 
@@ -86,6 +87,7 @@ export class ComposeStart {
     this.#state = state;
     this.#protection = {
       isAsked: request.protect,
+      isAdoption: request.neighbours !== undefined,
       localNode: state.localNode,
       command: protectCommandOf(request),
     };

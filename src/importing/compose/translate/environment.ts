@@ -75,7 +75,10 @@ export function unsetInPair(
   return project.unsetIn.get(name)?.slice(0, inheritedMax) ?? [];
 }
 
-export function labelsOf(service: Field, { project, unset }: App): Map<string, string> {
+export function labelsOf(
+  service: Field,
+  { project, unset }: Pick<App, 'project' | 'unset'>,
+): Map<string, string> {
   const labels = new Map<string, string>();
   for (const item of service.get('label_file')?.items() ?? []) {
     if (!project.disk.isFile(item.filePath())) throw item.error(`there is no file ${item.filePath()}`);

@@ -23,6 +23,8 @@ export interface Protection {
   readonly isAsked: boolean;
   /** The node of this machine. */
   readonly localNode: string | undefined;
+  /** `orion adopt` takes the app over from the containers of that node. */
+  readonly isAdoption?: boolean;
   /** The same command with `--protect`. */
   readonly command?: string;
   readonly fates?: ReadonlyMap<string, Fate>;
@@ -148,6 +150,12 @@ export class Storage {
     this.isProtected =
       cluster?.data !== undefined && (isAsked || (this.extension.protect ?? (wasProtected || isConverted)));
     this.reviewsAll = this.isProtected && (isAsked || !wasProtected);
+  }
+
+  /** The node that has the original containers of an adopted app. */
+  get adoptedOn(): string | undefined {
+    const { isAdoption, localNode } = this.protection ?? {};
+    return isAdoption === true ? localNode : this.services.map(({ adoptedOn }) => adoptedOn).find(Boolean);
   }
 
   get protection(): Protection | undefined {

@@ -1,7 +1,7 @@
 // Reads the containers of an engine that are not orion's, with their images, volumes and networks.
 
 import type { Container, Host, Image, Inspected } from '../../../../importing/containers/inspected.ts';
-import { type Engine, ignoreMissing } from '../../../../platform/engine/engine.ts';
+import { type Engine, ignoreMissing, isPodmanBefore } from '../../../../platform/engine/engine.ts';
 
 interface Listed {
   readonly Id: string;
@@ -10,13 +10,14 @@ interface Listed {
 
 /** Throws EngineError or EngineGone. */
 export async function readHost(engine: Engine): Promise<Host> {
-  const [isPodman, info, { Volumes }, networks] = await Promise.all([
-    engine.isPodman(),
+  const [kind, info, { Volumes }, networks] = await Promise.all([
+    engine.kind(),
     engine.ask<Host['info']>({ path: '/info' }),
     engine.ask<{ readonly Volumes: Host['volumes'] | null }>({ path: '/volumes' }),
     engine.ask<Host['networks']>({ path: '/networks' }),
   ]);
-  return { isPodman, info, volumes: Volumes ?? [], networks };
+  const [isPodman, canChangeRestart] = [kind.podman !== undefined, !isPodmanBefore(kind, 5, 1)];
+  return { isPodman, canChangeRestart, info, volumes: Volumes ?? [], networks };
 }
 
 /** Without those of `docker compose run`. Throws EngineError or EngineGone. */

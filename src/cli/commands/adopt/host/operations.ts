@@ -1,11 +1,15 @@
 // Changes the original containers. Each function can be repeated, and throws EngineError or EngineGone.
 
 import type { Inspected, RestartPolicy } from '../../../../importing/containers/inspected.ts';
+import { restartTextOf } from '../../../../importing/containers/settings.ts';
 import { answerMs, type Engine } from '../../../../platform/engine/engine.ts';
+
+export const inspect = (engine: Engine, id: string): Promise<Inspected> =>
+  engine.ask({ path: `/containers/${id}/json` });
 
 /** Waits as long as the container's own stop timeout allows. */
 export async function stopContainer(engine: Engine, id: string): Promise<void> {
-  const { Config } = await engine.ask<Inspected>({ path: `/containers/${id}/json` });
+  const { Config } = await inspect(engine, id);
   const timeoutMs = answerMs + Math.max(Config.StopTimeout ?? 0, 0) * 1_000;
   await engine.perform({ method: 'POST', path: `/containers/${id}/stop`, timeoutMs });
 }
@@ -13,6 +17,8 @@ export async function stopContainer(engine: Engine, id: string): Promise<void> {
 export const startContainer = (engine: Engine, id: string): Promise<void> =>
   engine.perform({ method: 'POST', path: `/containers/${id}/start` });
 
-/** Podman can do this since version 5.1. */
-export const setRestartPolicy = (engine: Engine, id: string, policy: RestartPolicy): Promise<void> =>
-  engine.perform({ method: 'POST', path: `/containers/${id}/update`, body: { RestartPolicy: policy } });
+/** Sends nothing if the container has that policy, because Podman before 5.1 has no such request. */
+export async function setRestartPolicy(engine: Engine, id: string, policy: RestartPolicy): Promise<void> {
+  if (restartTextOf((await inspect(engine, id)).HostConfig.RestartPolicy) === restartTextOf(policy)) return;
+  await engine.perform({ method: 'POST', path: `/containers/${id}/update`, body: { RestartPolicy: policy } });
+}

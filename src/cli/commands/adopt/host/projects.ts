@@ -4,7 +4,8 @@
 import { resolve } from 'node:path';
 import type { LoadOptions } from '../../../../importing/compose/load/project.ts';
 import { validName } from '../../../../importing/compose/translate/names.ts';
-import { composeFileOf } from '../../../../importing/containers/compose-file.ts';
+import { changesIn } from '../../../../importing/containers/changes.ts';
+import { composeFileOf, localImagesOf, stoppedIn } from '../../../../importing/containers/compose-file.ts';
 import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
 import { mountsOf, networksOf, portsOf } from '../../../../importing/containers/facts.ts';
 import {
@@ -75,6 +76,9 @@ export interface HostProject extends ProjectFile {
   /** Where Compose was run, which may have been in another container. */
   readonly directory: string | undefined;
   readonly unsaved: readonly Unsaved[];
+  readonly localImages: readonly string[];
+  /** What its app will lack, as far as no file shows it. */
+  readonly changes: readonly string[];
 }
 
 /** Sorted by name. Throws EngineError or EngineGone. */
@@ -92,7 +96,17 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
     for (const container of obstacles.length === 0 ? containers.filter(isRunning) : [])
       unsaved.push(...((await unsavedOf(engine, container).catch(ignoreMissing)) ?? []));
     const directory = labelOf(containers, 'project.working_dir');
-    projects.push({ ...file, name, containers: containers.map(summaryOf), directory, obstacles, unsaved });
+    const restarted = file.source === 'file' ? stoppedIn(group) : [];
+    projects.push({
+      ...file,
+      name,
+      containers: containers.map(summaryOf),
+      directory,
+      obstacles,
+      unsaved,
+      localImages: localImagesOf(group),
+      changes: [...restarted.map((title) => `${title} has ended, and runs again`), ...changesIn(group)],
+    });
   }
   return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -1,0 +1,33 @@
+// What an app lacks of its containers, as far as only the engine shows it. The importer names what a file shows.
+
+import { stoppedIn } from './compose-file.ts';
+import { isAnonymous, mountsOf } from './facts.ts';
+import { type Container, type Group, isRunning, isUnset, nameOf, serviceOf } from './inspected.ts';
+
+export const changesIn = (group: Group): readonly string[] =>
+  group.containers
+    .filter((one) => !stoppedIn(group).includes(serviceOf(one)))
+    .flatMap((one) => changesOf(one, group).map((change) => `${nameOf(one)} ${change}`));
+
+function changesOf(container: Container, { containers, host }: Group): readonly string[] {
+  const { Memory = 0, MemorySwap, LogConfig: log, Devices } = container.HostConfig;
+  const joined = Object.keys(container.NetworkSettings.Networks ?? {});
+  const networks = host.networks.filter(({ Name }) => joined.includes(Name));
+  const hasReplicas = containers.some(
+    (one) => one !== container && isRunning(one) && serviceOf(one) === serviceOf(container),
+  );
+  const hasOwnLog = !isUnset(log?.Config) || (!host.isPodman && log?.Type !== 'json-file');
+  const anonymous = hasReplicas ? mountsOf(container).filter(isAnonymous) : [];
+  return [
+    ...anonymous.map(({ Destination }) => `is one of several replicas, so its ${Destination} starts empty`),
+    joined.some((name) => ['bridge', 'podman'].includes(name)) &&
+      'leaves the default bridge, so containers there no longer reach it by its address',
+    networks.length > 0 &&
+      networks.every(({ Internal }) => Internal === true) &&
+      'is only on internal networks, and can then open connections to the outside',
+    Memory > 0 && MemorySwap !== Memory && 'gets no swap beyond its memory limit',
+    hasOwnLog && `loses its logging settings (${log?.Type}), since orion keeps its output`,
+    Devices?.some(({ CgroupPermissions: given }) => !['', 'rwm'].includes(given)) === true &&
+      'gets the permissions rwm for its devices',
+  ].filter((change) => change !== false);
+}

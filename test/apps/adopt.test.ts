@@ -1,0 +1,279 @@
+// `orion adopt` converts what a real engine runs, on the first of two nodes of a secure cluster.
+
+import fc from 'fast-check';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Item } from '../../src/cli/commands/adopt/plan.ts';
+import type { Inspected } from '../../src/importing/containers/inspected.ts';
+import { assert, present } from '../../src/lib/assert.ts';
+import type { Service } from '../../src/model/objects.ts';
+import { lineOf } from '../../src/project/import/command-line.ts';
+import type { Outcome } from '../cli/terminal.ts';
+import { mainFile } from '../e2e/program.ts';
+import { unnamedDifferences } from './adopted-differences.ts';
+import { AppLab, canRunApps, image } from './app-lab.ts';
+import { TestDocker } from './docker.ts';
+import { isDocker } from './engine-name.ts';
+import { packBusybox } from './engines.ts';
+import * as random from './run-options.ts';
+
+const composeProgram = process.env['ORION_TEST_COMPOSE'];
+const seed = Number(process.env['ORION_TEST_SEED'] ?? Date.now() % 2 ** 31);
+const randomContainers = Number(process.env['ORION_TEST_CONTAINERS'] ?? 8);
+
+const web = { image, restart: 'always', stop_grace_period: '1s', command: 'httpd -f -h /data' };
+/** Passes only outside orion. */
+const healthcheck = { test: 'test -z "$$ORION_MANAGED"', interval: '1s' };
+
+describe.skipIf(!canRunApps)('orion adopt', () => {
+  let lab: AppLab;
+  let files: string;
+
+  const cli = (...args: readonly string[]): string => lab.node.engine.cli(...args).trim();
+  const inspect = (name: string): Inspected => (JSON.parse(cli('inspect', name)) as [Inspected])[0];
+  const stateOf = (name: string): string => {
+    const { State, HostConfig } = inspect(name);
+    return `${State.Status} ${HostConfig.RestartPolicy.Name || 'no'}`;
+  };
+
+  /** The arguments of `env` for a command on the first node. */
+  const wordsOf = (...args: readonly string[]): readonly string[] => [
+    ...['DOCKER_HOST', 'CONTAINER_HOST'].map((name) => `${name}=unix://${lab.node.engine.socket}`),
+    ...args,
+  ];
+  const orionWords = (...args: readonly string[]): readonly string[] =>
+    wordsOf(process.execPath, mainFile, ...args);
+  const attempt = (...args: readonly string[]): Promise<Outcome> =>
+    lab.node.box.run('env', orionWords(...args));
+
+  async function orion(...args: readonly string[]): Promise<string> {
+    const { exitCode, stdout, stderr } = await attempt(...args);
+    if (exitCode !== 0) throw new Error(`orion ${args.join(' ')}: ${stdout}${stderr}`);
+    return stdout;
+  }
+
+  /** Starts a project whose ./data/rows has its name. Returns its directory. */
+  async function up(name: string, services: object, top: object = {}): Promise<string> {
+    const directory = join(lab.directory, name);
+    fs.mkdirSync(join(directory, 'data'), { recursive: true });
+    fs.writeFileSync(join(directory, 'data/rows'), name);
+    fs.writeFileSync(join(directory, 'Dockerfile'), 'FROM scratch\n');
+    fs.writeFileSync(join(directory, 'compose.yaml'), JSON.stringify({ services, ...top }));
+    const words = wordsOf(composeProgram ?? '', 'up', '--wait', '--no-build');
+    expect(await lab.node.box.run('env', ['-C', directory, ...words])).toMatchObject({ exitCode: 0 });
+    return directory;
+  }
+
+  const serving = (port: number): object => ({ ...web, ports: [`${port}:80`], volumes: ['./data:/data'] });
+
+  const rowsAt = (port: number, node = lab.node): Promise<string> =>
+    lab.cluster.until(`port ${port} responds`, () =>
+      lab.fetch(lab.stranger, `http://${node.box.address}:${port}/rows`),
+    );
+
+  /** Sends `signal` to an adoption once it has printed `line`, and waits for its end. */
+  async function interrupt(directory: string, line: RegExp, signal: NodeJS.Signals): Promise<void> {
+    const [program = '', ...args] = [
+      ...lab.node.box.prefix,
+      'env',
+      ...orionWords('adopt', '--yes', directory),
+    ];
+    const child = spawn(program, args, { detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
+    const closed = once(child, 'exit');
+    let output = '';
+    for await (const chunk of child.stderr) if (line.test((output += String(chunk)))) break;
+    expect(output).toMatch(line);
+    process.kill(-present(child.pid, 'it has started'), signal);
+    await closed;
+  }
+
+  const problems = (): Promise<string> => orion('get', 'alerts');
+
+  beforeAll(async () => {
+    lab = await AppLab.start({ nodes: 2 });
+    files = packBusybox(lab.directory);
+    // Alerts are evaluated once there is a rule.
+    await lab.apply('rules', { alerts: [{ name: 'queued', metric: 'node.diskPercent', above: 100 }] });
+    await orion('cluster', 'lock', '--peers', `http://${lab.stranger.address}:6060`);
+    await lab.cluster.until('the cluster is secure', () =>
+      orion('cluster', 'lock', '--finish', '--yes').then(() => true),
+    );
+  });
+  afterAll(() => lab.close());
+
+  describe.skipIf(!isDocker || composeProgram === undefined)('of Compose projects', () => {
+    test('it continues after kills, and the originals stay stopped or raise an alert', async () => {
+      const db = { ...web, stop_grace_period: '3s', volumes: ['rows:/data'], environment: { PASSWORD: 'p' } };
+      const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
+      const directory = await up('shop', { web: serving(8101), db, side }, { volumes: { rows: {} } });
+      cli('exec', 'shop-db-1', 'sh', '-c', 'echo 1 > /data/rows; echo 2 > /data/late');
+
+      // A start in between, as after a crash, is harmless until the data is copied.
+      await interrupt(directory, /stopping it/, 'SIGKILL');
+      cli('restart', '-t0', 'shop-db-1');
+      cli('exec', 'shop-db-1', 'sh', '-c', 'echo 3 > /data/late');
+      await interrupt(directory, /volume\/shop/, 'SIGKILL');
+      await interrupt(directory, /service\/shop/, 'SIGKILL');
+      await orion('adopt', '--yes', directory);
+      expect(await rowsAt(8101)).toBe('shop');
+      expect(await orion('exec', 'shop-db', '--', 'cat', '/data/rows', '/data/late')).toBe('1\n3\n');
+      expect((await attempt('adopt', '--yes', directory)).stdout).toMatch(
+        /shop +leave +orion has it already/,
+      );
+      // The user's own file still gives the app as it is.
+      expect(await orion('start', join(directory, 'compose.yaml'))).toContain('shop-web unchanged');
+
+      const { engine } = lab.node;
+      assert(engine instanceof TestDocker, 'the engine is Docker');
+      await engine.restart();
+      expect(['web', 'db', 'side'].map((one) => stateOf(`shop-${one}-1`))).toEqual(
+        Array(3).fill('exited no'),
+      );
+      expect(await rowsAt(8101)).toBe('shop');
+
+      const warning = /original-running.*shop-db-1 of app\/shop/;
+      const untilAlert = (isRaised: boolean): Promise<unknown> =>
+        lab.cluster.until(
+          `the alert is ${isRaised}`,
+          async () => warning.test(await problems()) === isRaised,
+        );
+      cli('start', 'shop-db-1');
+      await untilAlert(true);
+      expect(await orion('describe', 'node', 'pi-1')).toContain('shop-db-1 of app/shop');
+      await orion('stop', 'app/shop');
+      await lab.cluster.until(
+        'the condition has ended',
+        async () => !(await orion('get', 'node', 'pi-1', '-o', 'json')).includes('OriginalRunning'),
+      );
+      cli('stop', '-t0', 'shop-db-1');
+    });
+
+    test('a project that no client has reached returns to Compose', async () => {
+      const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
+      const directory = await up('never', { web: { ...serving(8102), healthcheck }, a: side });
+      const { exitCode, stderr } = await attempt('adopt', '--yes', '--timeout=5s', directory);
+      expect([exitCode, stderr]).toEqual([1, expect.stringContaining('not adopted, and as before: never')]);
+      expect(['never-web-1', 'never-a-1'].map(stateOf)).toEqual(['running always', 'running always']);
+      expect(await rowsAt(8102)).toBe('never');
+      expect(await orion('get', 'volumes')).toContain('never-data');
+      expect(await orion('adopt', '--yes', directory)).toContain('volumes of it from earlier');
+    });
+
+    test('one that a client can have reached returns only if the user agrees', async () => {
+      const directory = await up('half', {
+        web: serving(8103),
+        worker: { ...web, command: 'sleep 1000', healthcheck },
+      });
+      const args = ['adopt', '--yes', '--timeout=20s', directory];
+      const [{ exitCode, stderr }] = await Promise.all([
+        attempt(...args),
+        lab.cluster.until(
+          'its port is served by orion',
+          async () => stateOf('half-web-1') === 'exited no' && rowsAt(8103),
+        ),
+      ]);
+      expect([exitCode, stderr]).toEqual([1, expect.stringContaining('MAY NOT BE RUNNING: half')]);
+      expect(stateOf('half-web-1')).toBe('exited no');
+
+      const line = lineOf({
+        kind: 'words',
+        words: ['env', ...orionWords('adopt', '--yes', '--timeout=2s', directory)],
+      });
+      const { stdout } = await lab.node.box.run('sh', ['-c', 'echo y | script -qec "$0" /dev/null', line]);
+      expect(stdout).toMatch(/Clients may have written to half[^]*as before: half/);
+      expect([stateOf('half-web-1'), await rowsAt(8103)]).toEqual(['running always', 'half']);
+    });
+
+    test('a conversion that cannot continue is undone', async () => {
+      const directory = await up('lost', { web: { ...serving(8104), stop_grace_period: '3s' } });
+      await interrupt(directory, /stopping it/, 'SIGKILL');
+      cli('stop', '-t0', 'lost-web-1');
+      fs.writeFileSync(join(directory, 'compose.yaml'), 'services: [');
+      expect((await attempt('adopt', '--yes', directory)).stderr).toContain('as before: lost');
+      expect([stateOf('lost-web-1'), await rowsAt(8104)]).toEqual(['running always', 'lost']);
+    });
+
+    test('a project whose directory was moved under it keeps running', async () => {
+      const directory = await up('moved', { web: serving(8105) });
+      const { StartedAt } = inspect('moved-web-1').State;
+      fs.renameSync(join(directory, 'data'), join(directory, 'elsewhere'));
+      const { exitCode, stderr } = await attempt('adopt', '--yes', directory);
+      expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`does not find ${directory}/data`)]);
+      expect(inspect('moved-web-1').State).toMatchObject({ Status: 'running', StartedAt });
+    });
+
+    test('a built image reaches the other node, even if the terminal is lost', async () => {
+      cli('import', '-c', 'ENV PATH=/bin', '-c', 'ENV BUILT=1', files, 'built-web');
+      const directory = await up('built', { web: { ...serving(8106), image: undefined, build: '.' } });
+      await interrupt(directory, /stopping it/, 'SIGHUP');
+      expect(await rowsAt(8106)).toBe('built');
+      await orion('volume', 'move', 'app/built', 'pi-2');
+      const other = present(lab.nodes[1], 'there are two nodes');
+      expect(await rowsAt(8106, other)).toBe('built');
+      expect(other.engine.cli('ps', '--format={{.Names}}')).toContain('built');
+    });
+  });
+
+  test(`containers with random options stay the same, or the plan names the difference (ORION_TEST_SEED=${seed})`, async () => {
+    const others = cli('ps', '-aq', '--filter=label=com.docker.compose.project').match(/\w+/g);
+    if (others !== null) cli('rm', '--force', ...others);
+    cli('import', ...random.defaults.flatMap((line) => ['-c', line]), files, random.image);
+    if (isDocker) for (const network of random.networks) cli('network', 'create', ...network);
+    const originals = Array.from({ length: isDocker ? randomContainers : 2 }, (_, slot) => {
+      const [name, directory] = [`random${slot}`, join(lab.directory, `bound${slot}`)];
+      fs.mkdirSync(directory);
+      const [args = []] = isDocker
+        ? fc.sample(random.argumentsIn(directory, slot), { seed: seed + slot, numRuns: 1 })
+        : [
+            [
+              ...(slot === 0 ? ['--restart=always'] : []),
+              '-v',
+              `${directory}:/bound`,
+              '-p',
+              `810${slot}:80`,
+              random.image,
+            ],
+          ];
+      cli('run', '-d', '--stop-timeout=1', `--name=${name}`, ...args);
+      const before = inspect(name);
+      const kept = (before.Mounts ?? []).filter(({ Type }) => Type !== 'tmpfs');
+      for (const { Source, Destination } of kept) fs.writeFileSync(join(Source, 'mark'), Destination);
+      return { name, args, before, paths: kept.map(({ Destination }) => Destination) };
+    });
+    const planOf = async (...args: readonly string[]): Promise<readonly (Item & { result?: string })[]> =>
+      (JSON.parse(await orion('adopt', ...args, '-o', 'json')) as { items: Item[] }).items;
+    const planned = await planOf('--dry-run');
+    expect(await planOf('--yes', '--timeout=60s')).toMatchObject(planned);
+    const services = (JSON.parse(await orion('get', 'services', '-o', 'json')) as { items: Service[] }).items;
+    for (const { name, args, before, paths } of originals) {
+      const { action, reasons } = present(
+        planned.find(({ project }) => project === name),
+        'the plan has it',
+      );
+      const about = `${JSON.stringify(args)}: ${reasons.join('; ')}`;
+      if (action === 'leave') {
+        expect.soft(reasons.join(), about).toMatch(/working directory \/|since version 5\.1/);
+        expect
+          .soft(inspect(name).State)
+          .toMatchObject({ Status: 'running', StartedAt: before.State.StartedAt });
+        continue;
+      }
+      const id = cli('ps', '-q', `--filter=label=orion.service=${name}`);
+      const { spec } = present(
+        services.find(({ metadata }) => metadata.name === name),
+        'it is a service',
+      );
+      expect.soft(unnamedDifferences({ before, after: inspect(id), spec, reasons }), about).toEqual([]);
+      expect
+        .soft(
+          paths.map((path) => cli('exec', id, 'cat', `${path}/mark`)),
+          about,
+        )
+        .toEqual(paths);
+      expect.soft(stateOf(name)).toBe('exited no');
+    }
+  }, 900_000);
+});
