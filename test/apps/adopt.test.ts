@@ -121,7 +121,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       expect(await rowsAt(8101)).toBe('shop');
       expect(await orion('exec', 'shop-db', '--', 'cat', '/data/rows', '/data/late')).toBe('1\n3\n');
       expect((await attempt('adopt', '--yes', directory)).stdout).toMatch(
-        /shop +leave +orion has it already/,
+        /shop +leave .*orion has it already/,
       );
       // The user's own file still gives the app as it is.
       expect(await orion('start', join(directory, 'compose.yaml'))).toContain('shop-web unchanged');
@@ -203,6 +203,16 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const { exitCode, stderr } = await attempt('adopt', '--yes', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`does not find ${directory}/data`)]);
       expect(inspect('moved-web-1').State).toMatchObject({ Status: 'running', StartedAt });
+    });
+
+    test('a developer stops nothing', async () => {
+      const directory = await up('guarded', { web: serving(8107) });
+      const token = `ORION_TOKEN=${(await orion('token', 'create', '--role', 'developer')).trim()}`;
+      const { stderr } = await lab.node.box.run('env', [token, ...orionWords('adopt', '--yes', directory)]);
+      expect([stderr, stateOf('guarded-web-1')]).toEqual([
+        expect.stringContaining('role admin'),
+        'running always',
+      ]);
     });
 
     test('a built image reaches the other node, even if the terminal is lost', async () => {

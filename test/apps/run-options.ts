@@ -63,6 +63,7 @@ const text = fc.oneof(
     '${A:-b}',
     '$$',
     '${port} ${secrets.a}',
+    '${settings.a}',
     'no',
     '010',
     '1e3',
@@ -83,7 +84,11 @@ export function argumentsIn(directory: string, slot: number): fc.Arbitrary<reado
     ...['-eA', '-eOF_IMAGE', '-eyes', '-ePORT', '-eDB_PASSWORD', '-l1.0', '-lof.image'].map((flag) =>
       text.map((value) => [`${flag}=${value}`]),
     ),
-    text.map((value) => [`--health-cmd=true ${value}`, '--health-interval=90s', '--health-timeout=1500ms']),
+    text.map((value) => [
+      `--health-cmd=exit 0\n${value}`,
+      '--health-interval=90s',
+      '--health-timeout=1500ms',
+    ]),
     words(
       '--network=host',
       '--network=none',

@@ -1,5 +1,7 @@
 // The mounts and networks of containers as keys of their Compose services, and the definitions that those refer to.
 
+import { basename } from '../../lib/posix-path.ts';
+import { validName } from '../compose/translate/names.ts';
 import { isAnonymous, mountsOf, networksOf } from './facts.ts';
 import {
   type Container,
@@ -58,7 +60,7 @@ export class Attachments {
   }
 
   #mountOf(mount: Mount, request: MountRequest | undefined, hasReplicas: boolean): Keys {
-    const { Type: type, Destination: target, Name = '', Propagation = '' } = mount;
+    const { Type: type, Destination: target, Propagation = '' } = mount;
     const flags = mount.Mode?.split(',') ?? [];
     const common = { target, read_only: given(!mount.RW) };
     if (type === 'tmpfs') {
@@ -66,7 +68,7 @@ export class Attachments {
       return { type, ...common, tmpfs: given({ size, mode }) };
     }
     if (type === 'volume') {
-      const source = hasReplicas && isAnonymous(mount) ? undefined : this.#volumeOf(Name);
+      const source = hasReplicas && isAnonymous(mount) ? undefined : this.#volumeOf(mount);
       const { NoCopy = flags.includes('nocopy'), Subpath: subpath } = request?.VolumeOptions ?? {};
       return { type, source, ...common, volume: given({ nocopy: given(NoCopy), subpath }) };
     }
@@ -77,13 +79,18 @@ export class Attachments {
     return { type, source: mount.Source, ...common, bind: given(bind) };
   }
 
-  /** Returns its key. */
-  #volumeOf(name: string): string {
+  /** Returns its key. That of an anonymous volume says where it is mounted. */
+  #volumeOf(mount: Mount): string {
+    const { Name: name = '', Destination } = mount;
+    const known = [...this.volumes].find(([, volume]) => volume['name'] === name);
+    if (known !== undefined) return known[0];
     const { Driver = 'local', Options } = this.#group.host.volumes.find(({ Name }) => Name === name) ?? {};
-    const short = this.#shortOf(name);
+    const short = isAnonymous(mount)
+      ? validName(`${basename(Destination)}-${name.slice(0, 6)}`)
+      : this.#shortOf(name);
     const key = this.#group.host.volumes.some(({ Name }) => Name === short) ? name : short;
     this.volumes.set(key, {
-      name: key === name ? name : undefined,
+      name: name === `${this.#group.name}_${key}` ? undefined : name,
       driver: Driver === 'local' ? undefined : Driver,
       driver_opts: given(Options),
     });

@@ -27,7 +27,7 @@ import { type Begun, Journal, presentIn } from './journal.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
-import { assertDataIsFound, pushLocalImages } from './preparation.ts';
+import { assertConvertible, pushLocalImages } from './preparation.ts';
 import { isInCluster, type Subject } from './relations.ts';
 import { assumedCluster, type Setting, subjectOf } from './subjects.ts';
 import { planViews } from './table.ts';
@@ -249,13 +249,10 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Leaves the originals as they are. Returns undefined after an error. */
-  async #prepare(
-    { name, project }: Subject,
-    node: string,
-    begun: Begun | undefined,
-  ): Promise<Begun | undefined> {
+  async #prepare(subject: Subject, node: string, begun: Begun | undefined): Promise<Begun | undefined> {
+    const { name, project } = subject;
     try {
-      await assertDataIsFound(this.client(), node, project);
+      await assertConvertible(this.client(), node, subject);
       if (begun !== undefined) return begun;
       const say = (text: string): void => this.say(printable(`${name}: ${text}`));
       this.warn(await pushLocalImages(this.client(), project, { env: this.context.env, say }));

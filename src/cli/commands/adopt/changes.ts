@@ -7,7 +7,8 @@ export function changesOf({ project, draft }: Subject): readonly string[] {
   const ofImport = (draft === undefined ? [] : findingsOf(draft))
     .filter(
       ({ urgency, subject, text }) =>
-        urgency === 'check' || (subject !== undefined && /^Left out: (?!logging|depends_on)/.test(text)),
+        urgency === 'check' ||
+        (subject !== undefined && /^Left out: (?!logging|depends_on|network_mode)/.test(text)),
     )
     .map(({ subject, text }) => [subject ?? [], text.replace(/\.?(?:\n.*)?$/s, '')].flat().join(': '));
   const images = project.localImages.map((image) => `no registry has ${image}, so the cluster stores it`);

@@ -4,42 +4,56 @@ import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { conversionLimits } from '../../../model/volumes/conversion-schema.ts';
+import { formatBytes } from '../../../views/text.ts';
 import type { Environment } from '../../connection/context-file.ts';
 import { storeLocalImage } from '../images/local-image.ts';
 import { surveyOn } from '../services/protect/survey.ts';
 import type { HostProject } from './host/projects.ts';
+import type { Subject } from './relations.ts';
+
+const refusal = (text: string): OrionError => new OrionError('CONFLICT', text);
 
 /** `--protect` would replace data that the agent does not find with an empty volume. Throws CONFLICT. */
-export async function assertDataIsFound(
+export async function assertConvertible(
   client: OrionClient,
   node: string,
-  { containers }: HostProject,
+  { project: { containers }, draft }: Subject,
 ): Promise<void> {
-  const mounts = containers
+  const all = containers
     .filter(({ isRunning }) => isRunning)
     .flatMap((one) => one.mounts)
-    .filter(({ type, source }) => type === 'volume' || (type === 'bind' && !isSystemPath(source)))
-    .slice(0, conversionLimits.originalsMax);
+    .filter(({ type, source }) => type === 'volume' || (type === 'bind' && !isSystemPath(source)));
+  const mounts = [...new Map(all.map((one) => [one.source, one])).values()].slice(
+    0,
+    conversionLimits.originalsMax,
+  );
   if (mounts.length === 0) return;
-  const originals = mounts.map(({ volume, source: path }) => ({
-    source: volume ? ({ kind: 'docker', volume } as const) : ({ kind: 'path', path } as const),
-  }));
-  const { findings } = await surveyOn(client, node, { originals });
+  // A path that does not fit stays where it is, but a volume of the engine cannot.
+  const copied = [...(draft?.data.engineVolumes ?? [])].flatMap(([volume, ofEngine]) =>
+    draft?.data.diskOf(volume) === undefined ? ofEngine : [],
+  );
+  const originals = mounts.map(({ volume, source: path }) =>
+    volume
+      ? { source: { kind: 'docker', volume } as const, measures: copied.includes(volume) }
+      : { source: { kind: 'path', path } as const },
+  );
+  const { findings, spareBytes } = await surveyOn(client, node, { originals });
   for (const [at, { volume, source }] of mounts.entries()) {
     const { kind, foreignMounts } = findings[at] ?? {};
     // Another engine may have a volume of the same name.
     const isOther = foreignMounts?.every((one) => containers.every(({ name }) => name !== one.container));
     if (volume && (kind === 'missing' || isOther === true))
-      throw new OrionError(
-        'CONFLICT',
+      throw refusal(
         `the agent of ${node} does not find the volume ${volume}: it must use the engine that runs these containers`,
       );
     if (kind === 'missing')
-      throw new OrionError(
-        'CONFLICT',
+      throw refusal(
         `the agent of ${node} does not find ${source}, which a running container mounts: if it was moved, move it back`,
       );
   }
+  const needed = findings.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  if (needed > Math.max(spareBytes, 0))
+    throw refusal(`${node} has no space for a copy of its volumes: free ${formatBytes(needed - spareBytes)}`);
 }
 
 /** Gives the other nodes the images that no registry has. Returns a warning for each that they do not get. */

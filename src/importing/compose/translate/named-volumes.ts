@@ -79,13 +79,14 @@ const usersOf = ({ members }: App, key: string): readonly Member[] =>
 
 /** In Compose, `name` and `external` mean the same volume in every project. A volume that already exists as PROJECT-KEY keeps that name. */
 function nameOf(
-  { project, cluster, volumeNames, storage }: App,
+  { project, cluster, volumeNames, storage, adapts }: App,
   key: string,
   globalName: string | undefined,
 ): string {
   const own = volumeNames.of(key);
   if (globalName === undefined || !storage.hasLevel4 || cluster?.volumes.has(own) === true) return own;
-  const name = storage.filledFrom(globalName)?.name ?? validName(globalName);
+  const isAnonymous = adapts && /^[0-9a-f]{64}$/.test(globalName);
+  const name = storage.filledFrom(globalName)?.name ?? (isAnonymous ? own : validName(globalName));
   const isOfOtherKey = (project.model.get('volumes')?.entries() ?? []).some(
     ([other]) => other !== key && volumeNames.of(other) === name && globalName !== `${project.name}_${other}`,
   );
