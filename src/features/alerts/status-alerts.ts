@@ -94,7 +94,7 @@ export const statusFinders: readonly Finder[] = [
     const blocked = node.status.state !== 'down' && blockedPorts(node);
     return blocked && { summary: `Node ${name}: ${blocked.message}`, node: name };
   }),
-  ofEach('node', 'original-running', 0, (node) => {
+  ofEach('node', 'original-running', builtInDelayMs.brief, (node) => {
     const { name } = node.metadata;
     const running = node.status.state !== 'down' && runningOriginals(node);
     return running && { summary: `Node ${name}: ${running}`, severity: 'critical', node: name };

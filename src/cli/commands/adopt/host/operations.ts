@@ -5,7 +5,7 @@ import { restartTextOf } from '../../../../importing/containers/settings.ts';
 import { answerMs, type Engine } from '../../../../platform/engine/engine.ts';
 
 export const inspect = (engine: Engine, id: string): Promise<Inspected> =>
-  engine.ask({ path: `/containers/${id}/json` });
+  engine.ask<Inspected>({ path: `/containers/${id}/json` });
 
 /** Waits as long as the container's own stop timeout allows. */
 export async function stopContainer(engine: Engine, id: string): Promise<void> {
