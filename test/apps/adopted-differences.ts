@@ -91,19 +91,18 @@ function dutiesOf({ before, after, spec }: Adoption): Record<string, readonly [u
       [HostIp.replace(/^(?:0\.0\.0\.0|::)$/, ''), HostPort, port].join(),
     ),
   );
-  const served = servicePorts(spec).flatMap(({ address, publish, target, protocol = 'tcp' }) =>
+  const served = servicePorts(spec).flatMap(({ address, publish, target, protocol }) =>
     publish === undefined ? [] : [address, publish, `${target}/${protocol}`].join(),
   );
   const { Test, Interval = 0, Timeout = 0 } = Config.Healthcheck ?? {};
   const ready = spec.health?.ready;
   const { Name, MaximumRetryCount } = HostConfig.RestartPolicy;
-  const limits = (HostConfig.Ulimits ?? []).map((one) => one.Name);
+  const limits = new Set(HostConfig.Ulimits?.map((one) => one.Name));
   return {
     ports: [sorted(published), sorted(served)],
     Healthcheck: [
       Test && [Test[1], Interval / 1e9, Timeout / 1e9],
-      ready &&
-        'command' in ready && [ready.command?.[2], ready.everySeconds, ready.timeoutSeconds],
+      ready && 'command' in ready && [ready.command?.[2], ready.everySeconds, ready.timeoutSeconds],
     ],
     RestartPolicy: [
       MaximumRetryCount > 0 ? 'limited' : Name.replace('unless-stopped', 'always'),
@@ -115,7 +114,7 @@ function dutiesOf({ before, after, spec }: Adoption): Record<string, readonly [u
     // The agent adds its own.
     Ulimits: [
       sorted(HostConfig.Ulimits ?? []),
-      sorted(after.HostConfig.Ulimits?.filter((one) => limits.includes(one.Name)) ?? []),
+      sorted(after.HostConfig.Ulimits?.filter((one) => limits.has(one.Name)) ?? []),
     ],
     LogConfig: [HostConfig.LogConfig, { Type: 'json-file', Config: {} }],
   };

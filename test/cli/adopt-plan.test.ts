@@ -160,7 +160,7 @@ test('the verdict counts on the space, shares and hardware of the other machines
     'a | adopt | yes',
     expect.stringMatching(/^b \| adopt \| no .* no space to hold its .* twice/),
     'nas | adopt | yes',
-    'ai | adopt | no | it needs a GPU',
+    "ai | adopt | no | it needs a GPU | ai-web: It uses one of its node's GPUs, which other services may share",
     'vpn | adopt | yes',
   ]);
   expect(
@@ -223,7 +223,7 @@ test('a device ties an app to its machine, unless it runs without', () => {
     project('tail', { volumes: ['/var/run/tailscale:/var/run/tailscale'] }),
   ];
   expect(rowsOf(planOf(all))).toEqual([
-    'films | adopt | yes',
+    'films | adopt | yes | films-web: It prefers a node that has /dev/dri, and runs without it on any other',
     'radio | adopt | no | it needs the device /dev/ttyUSB0',
     'stick | adopt | no | it needs /dev/ttyACM0 on another machine, too',
     'tail | adopt | no | /var/run/tailscale stays on this machine: it belongs to a program of the node',
@@ -278,6 +278,13 @@ test('a conversion continues, unless the originals have run since', () => {
     expect(now(change)).toEqual([
       expect.stringMatching(/^notes \| leave .* volumes of it from earlier.*notes-data$/),
     ]);
+  // A container that has crashed once more before its stop has changed nothing that orion has.
+  const restarted = before.containers.map((one) =>
+    Object.assign({}, one, { isRunning: false, startedAt: 'later' }),
+  );
+  expect(rowsOf(planOf([{ ...before, containers: restarted }], { begun: journal.read() }))).toEqual([
+    'notes | adopt | yes | an earlier command has begun it',
+  ]);
   journal.end('notes');
   expect(journal.read().size).toBe(0);
 });

@@ -22,13 +22,13 @@ import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
 import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
-import { readMachine } from './machine.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
+import { readMachine } from './machine.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
 import { assertConvertible, pushLocalImages } from './preparation.ts';
-import { isInCluster, type Subject } from './relations.ts';
+import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
 import { assumedCluster, type Setting, subjectOf } from './subjects.ts';
 import { planViews } from './table.ts';
 import { despiteHangup, exclusively } from './undisturbed.ts';
@@ -169,7 +169,14 @@ export class AdoptCommand extends ImportingCommand {
     const files = directories
       .filter((directory) => !known.some((one) => isFrom(one, directory)))
       .map((directory) => projectIn(directory, env));
-    const all = [...known.filter(isChosen), ...files].map((one) => subjectOf(one, setting));
+    const all = [...known.filter(isChosen), ...files]
+      .map((one) => subjectOf(one, setting))
+      // The file alone could start the app on other directories than those of the containers.
+      .map((one) =>
+        one.project.containers.length === 0 && running.some(({ name }) => validName(name) === one.name)
+          ? left(one, 'its containers were started from another directory: run orion adopt without DIR')
+          : one,
+      );
     const unknown = this.skip.find((name) => all.every((one) => one.name !== validName(name)));
     if (unknown !== undefined)
       throw new OrionError(
@@ -225,9 +232,21 @@ export class AdoptCommand extends ImportingCommand {
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, Result>> {
     const results = new Map<string, Result>();
-    // Those that have begun are stopped, so they come first.
-    for (const step of steps.toSorted((a, b) => Number(b.subject.isBegun) - Number(a.subject.isBegun))) {
+    const guestsOf = ({ subject }: Step): readonly string[] =>
+      steps
+        .filter((other) => other.subject !== subject)
+        .filter((other) => sharedNetworksOf(subject, other.subject).some((one) => !staysOn(subject, one)))
+        .map((other) => other.subject.name);
+    // Those that have begun are stopped, so they come first. A project follows those that use its own network.
+    const rankOf = (step: Step): number => (step.subject.isBegun ? -1 : guestsOf(step).length);
+    for (const step of steps.toSorted((a, b) => rankOf(a) - rankOf(b))) {
       const { name, isBegun } = step.subject;
+      const guest = guestsOf(step).find((one) => results.get(one) === 'returned');
+      if (guest !== undefined && !isBegun) {
+        this.say(`${name} stays under Compose, because ${guest} would no longer reach it`);
+        results.set(name, 'returned');
+        continue;
+      }
       this.exitCode = exitOk;
       const entry = await this.#prepare(step.subject, localNode, isBegun ? begun.get(name) : undefined);
       const untouched = isBegun ? 'unfinished' : 'returned';

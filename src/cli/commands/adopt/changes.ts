@@ -3,13 +3,13 @@
 import { findingsOf } from '../../../importing/draft.ts';
 import type { Subject } from './relations.ts';
 
+/** The plan has its own words for these, or they change nothing. */
+const saidOtherwise = /^Left out: (?:logging|depends_on|network_mode: bridge)|^Containers on the /;
+
 export function changesOf({ project, draft }: Subject): readonly string[] {
   const ofImport = (draft === undefined ? [] : findingsOf(draft))
-    .filter(
-      ({ urgency, subject, text }) =>
-        urgency === 'check' ||
-        (subject !== undefined && /^Left out: (?!logging|depends_on|network_mode)/.test(text)),
-    )
+    .filter(({ urgency, subject, text }) => urgency === 'check' || (subject && text.startsWith('Left out')))
+    .filter(({ text }) => !saidOtherwise.test(text))
     .map(({ subject, text }) => [subject ?? [], text.replace(/\.?(?:\n.*)?$/s, '')].flat().join(': '));
   const images = project.localImages.map((image) => `no registry has ${image}, so the cluster stores it`);
   return [...new Set([...images, ...project.changes, ...ofImport])];

@@ -29,12 +29,14 @@ export async function assertConvertible(
   );
   if (mounts.length === 0) return;
   // A path that does not fit stays where it is, but a volume of the engine cannot.
-  const copied = [...(draft?.data.engineVolumes ?? [])].flatMap(([volume, ofEngine]) =>
-    draft?.data.diskOf(volume) === undefined ? ofEngine : [],
+  const copied = new Set(
+    [...(draft?.data.engineVolumes ?? [])].flatMap(([volume, ofEngine]) =>
+      draft?.data.diskOf(volume) === undefined ? ofEngine : [],
+    ),
   );
   const originals = mounts.map(({ volume, source: path }) =>
     volume
-      ? { source: { kind: 'docker', volume } as const, measures: copied.includes(volume) }
+      ? { source: { kind: 'docker', volume } as const, measures: copied.has(volume) }
       : { source: { kind: 'path', path } as const },
   );
   const { findings, spareBytes } = await surveyOn(client, node, { originals });
@@ -66,11 +68,7 @@ export async function pushLocalImages(
   for (const image of localImages) {
     say(`storing the image ${image} in the cluster`);
     try {
-      const stored = await storeLocalImage(
-        image,
-        async (blob) => void (await client.uploadArchive(blob)),
-        env,
-      );
+      const stored = await storeLocalImage(image, (blob) => client.uploadArchive(blob), env);
       await client.pushImage(image, stored);
     } catch (error) {
       warnings.push(`only this node has the image ${image}: ${messageOf(error)}`);
