@@ -256,6 +256,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     const planOf = async (...args: readonly string[]): Promise<readonly (Item & { result?: string })[]> =>
       (JSON.parse(await orion('adopt', ...args, '-o', 'json')) as { items: Item[] }).items;
     const planned = await planOf('--dry-run');
+    const { stderr: notes } = await attempt('adopt', '--dry-run');
     expect(await planOf('--yes', '--timeout=60s')).toMatchObject(planned);
     const services = (JSON.parse(await orion('get', 'services', '-o', 'json')) as { items: Service[] }).items;
     for (const { name, args, before, paths } of originals) {
@@ -276,7 +277,9 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
         services.find(({ metadata }) => metadata.name === name),
         'it is a service',
       );
-      expect.soft(unnamedDifferences({ before, after: inspect(id), spec, reasons }), about).toEqual([]);
+      expect
+        .soft(unnamedDifferences({ before, after: inspect(id), spec, reasons: [...reasons, notes] }), about)
+        .toEqual([]);
       expect
         .soft(
           paths.map((path) => cli('exec', id, 'cat', `${path}/mark`)),

@@ -22,6 +22,10 @@ const names: Readonly<Record<string, RegExp>> = {
   Devices: /permissions rwm/,
   DnsOptions: /dns_opt/,
   Domainname: /domainname/,
+  'generated host name': /new host name/,
+  IpcShared: /shareable IPC/,
+  MacAddress: /MAC address/,
+  MKNOD: /loses MKNOD/,
   LogConfig: /logging settings/,
   MemorySwap: /swap/,
   OomScoreAdj: /oom_score_adj/,
@@ -38,6 +42,9 @@ const form = /^(?:Attach\w+|Binds|Volumes|ExposedPorts|PortBindings|PublishAllPo
 
 const sorted = (all: Iterable<unknown>): readonly string[] =>
   [...new Set([...all].map((one) => JSON.stringify(one)))].toSorted();
+
+const capabilitiesIn = (list: unknown): readonly string[] =>
+  ((list ?? []) as readonly string[]).map((one) => one.replace('CAP_', ''));
 
 function settingsOf({
   Id,
@@ -64,7 +71,15 @@ function settingsOf({
     Image,
     Entrypoint: undefined,
     Cmd: [Path, ...(Args ?? [])],
-    Hostname: Config.Hostname === Id.slice(0, 12) ? undefined : Config.Hostname,
+    Hostname: undefined,
+    [Config.Hostname === Id.slice(0, 12) || Config.Hostname?.endsWith('-0')
+      ? 'generated host name'
+      : 'Hostname']: Config.Hostname,
+    IpcMode: HostConfig.IpcMode?.replace('shareable', 'private'),
+    IpcShared: HostConfig.IpcMode === 'shareable',
+    CapAdd: capabilitiesIn(HostConfig['CapAdd']),
+    CapDrop: capabilitiesIn(HostConfig['CapDrop']).filter((one) => one !== 'MKNOD'),
+    MKNOD: capabilitiesIn(HostConfig['CapDrop']).includes('MKNOD'),
     Env: Config.Env?.filter((one) => !one.startsWith('ORION_')).toSorted(),
     Labels: Object.entries(Config.Labels ?? {}).filter(([key]) => !/^orion\.|watchtower|ouroboros/.test(key)),
     NetworkMode: ['host', 'none'].find((mode) => mode === HostConfig.NetworkMode),

@@ -2,7 +2,7 @@
 
 import { stoppedIn } from './compose-file.ts';
 import { isAnonymous, mountsOf } from './facts.ts';
-import { type Container, type Group, isRunning, isUnset, nameOf, serviceOf } from './inspected.ts';
+import { type Container, type Group, isRunning, isUnset, nameOf, restarts, serviceOf } from './inspected.ts';
 
 export const changesIn = (group: Group): readonly string[] =>
   group.containers
@@ -10,7 +10,7 @@ export const changesIn = (group: Group): readonly string[] =>
     .flatMap((one) => changesOf(one, group).map((change) => `${nameOf(one)} ${change}`));
 
 function changesOf(container: Container, { containers, host }: Group): readonly string[] {
-  const { Memory = 0, MemorySwap, LogConfig: log, Devices } = container.HostConfig;
+  const { Memory = 0, MemorySwap, LogConfig: log, Devices, RestartPolicy } = container.HostConfig;
   const joined = Object.keys(container.NetworkSettings.Networks ?? {});
   const networks = host.networks.filter(({ Name }) => joined.includes(Name));
   const hasReplicas = containers.some(
@@ -25,6 +25,7 @@ function changesOf(container: Container, { containers, host }: Group): readonly 
     networks.length > 0 &&
       networks.every(({ Internal }) => Internal === true) &&
       'is only on internal networks, and can then open connections to the outside',
+    isRunning(container) && !restarts(RestartPolicy) && 'has no restart policy, but orion restarts it',
     Memory > 0 && MemorySwap !== Memory && 'gets no swap beyond its memory limit',
     hasOwnLog && `loses its logging settings (${log?.Type}), since orion keeps its output`,
     Devices?.some(({ CgroupPermissions: given }) => !['', 'rwm'].includes(given)) === true &&

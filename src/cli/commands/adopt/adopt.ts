@@ -20,6 +20,7 @@ import { ImportingCommand } from '../services/importing-command.ts';
 import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
+import { commonChanges } from './changes.ts';
 import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
@@ -102,7 +103,7 @@ export class AdoptCommand extends ImportingCommand {
       item.action === 'leave' && subjects.includes(subject) ? subject : [],
     );
     if (!this.dryRun) for (const subject of leftOver) await this.#maybeUndo(subject, setting);
-    if (steps.length === 0) this.say('there is nothing to adopt');
+    this.say(steps.length === 0 ? 'there is nothing to adopt' : `note: ${commonChanges}`);
     if (isFinal) return;
     const names = steps.map(({ subject }) => subject.name).join(', ');
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
