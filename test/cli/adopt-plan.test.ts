@@ -168,7 +168,7 @@ test('the verdict counts on the space, shares and hardware of the other machines
   ).toEqual([
     expect.stringMatching(/^b \| adopt \| no .* no other machine has space/),
     'nas | adopt | no | it needs /nas/films on another machine, too',
-    'ai | adopt | yes',
+    "ai | adopt | yes | ai-web: It uses one of its node's GPUs, which other services may share",
   ]);
 });
 
