@@ -8,7 +8,7 @@ import { definingFilesSchema } from './defining-files.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
 import { stackFactsOf, stackFactsSchema, type StackSource } from './network/stack-facts.ts';
-import { type Node, serviceSchema } from './objects.ts';
+import { type Node, serviceSchema, type Setting } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
 
@@ -106,7 +106,7 @@ export function clusterFactsOf(
   cluster: DataSources & {
     readonly isSecure: boolean;
     readonly nodes?: readonly Node[];
-    readonly settings: readonly Named[];
+    readonly settings: readonly Setting[];
     readonly stacks?: StackSource | undefined;
   },
 ): ClusterFacts {
@@ -114,7 +114,8 @@ export function clusterFactsOf(
     objects.map(({ metadata }) => metadata.name).filter((name) => name.startsWith(app.slice(0, prefixChars)));
   const services = cluster.services.filter(({ metadata }) => metadata.owner === app);
   const service = services.find(({ metadata }) => metadata.name === app);
-  const stacks = cluster.stacks && stackFactsOf(cluster.stacks, cluster.services, cluster.nodes ?? []);
+  const stacks =
+    cluster.stacks && stackFactsOf(cluster.stacks, cluster.services, cluster.nodes ?? [], cluster.settings);
   const data = dataFactsOf(cluster, app);
   return {
     ...(data !== undefined && { data }),

@@ -3,7 +3,10 @@
 import { aiSetting, parseAiOptions } from './ai-options.ts';
 import { acmeSetting, parseAcmeOptions } from './network/acme-options.ts';
 import { dnsSetting, parseDnsZones } from './network/dns-zones.ts';
+import { parseHosts } from './network/hosts.ts';
+import { parseMiddlewares } from './network/middlewares.ts';
 import { parseProxyOptions } from './network/proxy-options.ts';
+import { hostsSetting, middlewaresSetting } from './network/setting-names.ts';
 import { otelSetting, parseOtelOptions } from './otel-options.ts';
 import { checkRehearsalSchedule, rehearsalSetting } from './rehearsal-schedule.ts';
 import { checkMountsSetting, mountsSetting, proxySetting } from './security/privileges.ts';
@@ -12,6 +15,8 @@ const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [acmeSetting]: parseAcmeOptions,
   [aiSetting]: parseAiOptions,
   [dnsSetting]: parseDnsZones,
+  [hostsSetting]: parseHosts,
+  [middlewaresSetting]: parseMiddlewares,
   [mountsSetting]: checkMountsSetting,
   [otelSetting]: parseOtelOptions,
   [proxySetting]: parseProxyOptions,

@@ -398,7 +398,8 @@ export class Proxy implements Heir {
   #serve(): void {
     const [first] = this.#local.attachments;
     if (first === undefined) return;
-    const { isExposed } = this.#local;
+    const { isExposed, attachments } = this.#local;
+    this.#published.serveFor(attachments.map(({ node }) => node));
     const wanted = JSON.stringify([first.ports, isExposed]);
     if (wanted === this.#served) return;
     this.#served = wanted;
@@ -413,7 +414,7 @@ export class Proxy implements Heir {
     const [first] = this.#local.attachments;
     const hasRoutes = this.#table.entries('route').length + this.#table.entries('certificate').length > 0;
     if (first === undefined || (!hasRoutes && this.#routesServed === '')) return;
-    const ports = routePortsOf(this.#table, first.ports);
+    const ports = routePortsOf(this.#table, first.ports, this.#published.kept);
     const wanted = JSON.stringify([this.#served, ports]);
     if (wanted === this.#routesServed) return;
     this.#routesServed = wanted;

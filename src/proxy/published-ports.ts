@@ -3,10 +3,12 @@
 //
 // P1. The ports follow the rows. A removed port accepts nothing more, and its connections stay open.
 // P2. While other machines may not connect, only loopback addresses are opened, whatever `address` a port has.
+// P3. A port that this machine keeps for an app leads only there (kept-ports.ts).
 
 import { isLoopback } from '../lib/address.ts';
-import { type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
+import { keptPortsKey, type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
 import { addressOfService, routedAddressOf } from '../model/network/service-address.ts';
+import { isKept, type KeptPort, keptPortsOn } from './kept-ports.ts';
 import type { Place } from './ports.ts';
 import type { NetworkTable } from './table.ts';
 
@@ -29,12 +31,14 @@ export class PublishedPorts {
   readonly #options: PublishedPortsOptions;
   /** Release functions, by service and then by address. */
   readonly #claimed = new Map<string, Map<string, () => void>>();
+  #nodes: readonly string[] = [];
   #isExposed = false;
   #isRouted = false;
 
   constructor(options: PublishedPortsOptions) {
     this.#options = options;
     options.table.onChange((changed) => {
+      if (changed.includes(keptPortsKey)) this.#followAll();
       for (const key of changed) {
         const { kind, name } = parseNetworkKey(key) ?? {};
         if (kind === 'service' && name !== undefined) this.#follow(name);
@@ -44,6 +48,17 @@ export class PublishedPorts {
 
   get isRouted(): boolean {
     return this.#isRouted;
+  }
+
+  get kept(): readonly KeptPort[] {
+    return keptPortsOn(this.#options.table, this.#nodes);
+  }
+
+  /** `nodes`: those of this machine. */
+  serveFor(nodes: readonly string[]): void {
+    if (String(nodes) === String(this.#nodes)) return;
+    this.#nodes = nodes;
+    this.#followAll();
   }
 
   /** `isExposed`: other machines may connect. */
@@ -88,13 +103,32 @@ export class PublishedPorts {
     else this.#claimed.delete(service);
   }
 
-  #placesOf(service: string, { port, publish, only }: ServicePort): Place[] {
-    const places = [{ host: addressOfService(service), port }];
-    if (this.#isRouted) places.push({ host: routedAddressOf(service), port });
-    if (publish !== undefined) places.push({ host: this.#isExposed ? 'any' : 'loopback', port: publish });
-    if (only === undefined) return places;
-    const host = this.#isExposed ? only.address : loopbackWithin(only.address); // P2
-    return host === undefined ? places : [...places, { host, port: only.port }];
+  #placesOf(service: string, { name, protocol, port, publish, only }: ServicePort): Place[] {
+    const { kept } = this;
+    const hosts = [addressOfService(service), ...(this.#isRouted ? [routedAddressOf(service)] : [])];
+    // A listener at any of these would keep the engine from the port.
+    const ofEngine = kept.filter(({ target }) => target === undefined);
+    const published: readonly Pick<KeptPort, 'port' | 'address'>[] = only
+      ? [only]
+      : publish === undefined
+        ? []
+        : [{ port: publish }];
+    return [
+      ...hosts
+        .filter((address) => !isKept(ofEngine, { protocol, port, address }))
+        .map((host) => ({ host, port })),
+      ...[
+        ...published.filter((one) => !isKept(kept, { protocol, ...one })), // P3
+        ...kept.filter(({ target }) => target?.service === service && target.port === name),
+      ].flatMap((one) => this.#opened(one)),
+    ];
+  }
+
+  /** P2. */
+  #opened({ port, address }: Pick<KeptPort, 'port' | 'address'>): Place[] {
+    if (address === undefined) return [{ host: this.#isExposed ? 'any' : 'loopback', port }];
+    const host = this.#isExposed ? address : loopbackWithin(address);
+    return host === undefined ? [] : [{ host, port }];
   }
 }
 

@@ -1,6 +1,7 @@
 // The ports that a proxy keeps for routes. It gives up one that no route needs if a service publishes it, or if a user's own proxy
-// on a shared network may want it back.
+// on a shared network may want it back. It never has one that its machine keeps for an app.
 
+import { isKept, type KeptPort } from './kept-ports.ts';
 import type { NetworkTable } from './table.ts';
 
 interface RoutePorts {
@@ -8,7 +9,16 @@ interface RoutePorts {
   readonly https: number;
 }
 
-export function routePortsOf(table: NetworkTable, { http, https }: RoutePorts): Partial<RoutePorts> {
+export const routePortsOf = (
+  table: NetworkTable,
+  ports: RoutePorts,
+  kept: readonly KeptPort[],
+): Partial<RoutePorts> =>
+  Object.fromEntries(
+    Object.entries(wantedPorts(table, ports)).filter(([, port]) => !isKept(kept, { protocol: 'tcp', port })),
+  );
+
+function wantedPorts(table: NetworkTable, { http, https }: RoutePorts): Partial<RoutePorts> {
   const routes = table.entries('route');
   if (routes.some(([, { tls }]) => tls !== 'off')) return { http, https };
   if (routes.length === 0 && table.get('networks', 'all') !== undefined) return {};

@@ -4,12 +4,13 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { arrange } from '../../src/cli/commands/adopt/access/arrangement.ts';
 import { directoriesBelow, projectIn } from '../../src/cli/commands/adopt/candidates.ts';
 import type { HostProject } from '../../src/cli/commands/adopt/host/projects.ts';
 import { Journal } from '../../src/cli/commands/adopt/journal.ts';
 import { measure } from '../../src/cli/commands/adopt/measure.ts';
 import { type Machine, type Plan, planAdoption } from '../../src/cli/commands/adopt/plan.ts';
-import { assumedCluster, type Setting, subjectOf } from '../../src/cli/commands/adopt/subjects.ts';
+import { assumedCluster, type Setting } from '../../src/cli/commands/adopt/subjects.ts';
 import { assumedSite } from '../../src/cli/commands/adopt/survival.ts';
 import type { VolumeFacts } from '../../src/model/data-facts.ts';
 
@@ -43,6 +44,7 @@ function project(
     networks: [],
     mounts: [],
     ports: [],
+    details: { words: [], variables: {}, exposed: [80], fixedOn: [] },
     ...running,
   } as Container;
   return { ...projectIn(directory, {}), containers: [container] };
@@ -54,10 +56,11 @@ function planOf(
   machine: Partial<Machine> = {},
 ): Plan {
   const setting = { cluster: assumedCluster, localNode: 'this-machine', begun: new Map(), ...given };
-  return planAdoption(
-    projects.map((one) => subjectOf(one, setting)),
-    { isReplaceable: true, measure, ...machine },
-  );
+  return planAdoption(projects.map(arrange(projects, setting).subjectOf), {
+    isReplaceable: true,
+    measure,
+    ...machine,
+  });
 }
 
 const rowsOf = ({ steps }: Plan): readonly string[] =>
@@ -198,23 +201,6 @@ test('a media app above the files of two others shares them', () => {
   expect(rowsOf(plan)[0]).toBe('films | adopt | no | /data/films stays on this machine: tv uses it, too');
 });
 
-test('a proxy stays, and an app that only it reaches does not survive', () => {
-  const top = { networks: { edge: { external: true } } };
-  expect(
-    rowsOf(
-      planOf([
-        project('blog', { networks: ['edge'] }, { top }),
-        project('edge', { image: 'caddy:2', networks: ['edge'] }, { top }),
-        project('shop', { networks: ['edge'], ports: ['8080:80'] }, { top }),
-      ]),
-    ),
-  ).toEqual([
-    'blog | adopt | no | it is reached only through edge, which stays on this machine',
-    expect.stringMatching(/^edge \| leave \| no \| it is a proxy/),
-    'shop | adopt | yes',
-  ]);
-});
-
 test('a device ties an app to its machine, unless it runs without', () => {
   const all = [
     project('films', { devices: ['/dev/dri:/dev/dri'] }),
@@ -253,14 +239,13 @@ test('a project that stays keeps what it uses', () => {
   ]);
 });
 
-test('a taken port, a broken file and stopped containers leave only their own project', () => {
+test('a broken file and stopped containers leave only their own project', () => {
   const all = [
     project('a', { ports: ['8080:80'] }),
-    project('b', { ports: ['8080:80'] }),
     project('c', { networks: ['undefined'] }),
     project('d', {}, { running: { isRunning: false } }),
   ];
-  expect(planOf(all).steps.map(({ item }) => item.action)).toEqual(['adopt', 'leave', 'leave', 'leave']);
+  expect(planOf(all).steps.map(({ item }) => item.action)).toEqual(['adopt', 'leave', 'leave']);
 });
 
 test('a conversion continues, unless the originals have run since', () => {

@@ -97,6 +97,44 @@ test.each<[string, string, App]>([
   expect(summaryOf(shopIn(await worldWith(app)))).toBe(summary);
 });
 
+const onEdge = { networks: [{ name: 'edge', engine: 'join' }] };
+
+test('an app that only a proxy under Compose reaches survives neither its own node nor that of the proxy', async () => {
+  const world = await worldWith({ together: true, services: { web: onEdge } });
+  const [home] = shopIn(world).status.nodes;
+  const other = present(
+    nodes.find((node) => node !== home),
+    'there are three',
+  );
+  expect(summaryOf(shopIn(world))).toBe('yes:');
+  world.run({
+    kind: 'setting.put',
+    name: 'orion-hosts',
+    data: `${other}: { proxies: [{ app: gate, networks: [edge] }] }`,
+  });
+  expect(summaryOf(shopIn(world))).toBe('no: proxy');
+  expect(shopIn(world).status.obstacles.every(blocksFailover)).toBe(true);
+  const lost = nodes.filter((node) => finish(planAppLoss(node, factsOf(world)))[0]?.survives === 'no');
+  expect(new Set(lost)).toEqual(new Set([home, other]));
+
+  world.applyApp({
+    together: true,
+    services: { web: { ...onEdge, ports: [{ name: 'tcp', target: 80, publish: 8080 }] } },
+  });
+  expect(shopIn(world).status.obstacles.map(({ kind }) => kind)).not.toContain('proxy');
+});
+
+test.each<[string, object, string]>([
+  ['a tunnel', { image: 'cloudflared' }, 'yes:'],
+  ['a tunnel that is tied to its node', { image: 'cloudflared', ...atHome }, 'no: proxy'],
+  ['Traefik', { image: 'traefik:3', ports: [{ name: 'tcp', target: 80, publish: 80 }] }, 'no: proxy'],
+])('an app behind %s that orion runs', async (_name, proxy, summary) => {
+  const world = await worldWith({ together: true, services: { web: onEdge } });
+  world.run(applyingApp({ gate: { ...onEdge, ...proxy } }, { name: 'gate' }));
+  await world.pass(6);
+  expect(summaryOf(shopIn(world))).toBe(summary);
+});
+
 test.each<[string, Setup, App, string]>([
   ['nothing', {}, {}, 'no: manual-failover pending?'],
   ['a label', {}, { services: { db: { ...db, ...atHome } } }, 'no: no-node manual-failover pending?'],

@@ -1,6 +1,8 @@
 // Holds back the orders for an app that a user's own proxy still serves. That proxy would get the challenges, and CAs limit failures.
 
 import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
+import { hostsIn } from '../../model/network/hosts.ts';
+import { hostsSetting } from '../../model/network/setting-names.ts';
 import { heldPortsOf } from '../../model/network/stack-facts.ts';
 import type { Certificate, Node } from '../../model/objects.ts';
 import type { View } from '../../server/state/view.ts';
@@ -14,19 +16,22 @@ export function isBehindOwnProxy({ spec }: Certificate, view: Pick<View, 'settin
     .flatMap((route) => view.table('service').get(route.spec.service ?? '')?.spec.networks ?? [])
     .filter(({ engine }) => engine !== undefined);
   if (networks.length === 0 || usesDns(view)) return false;
+  const hosts = hostsIn(view.settings.get(hostsSetting)?.spec.data);
   return [...view.table('node').values()]
     .filter(({ status }) => status.state !== 'down')
     .some(
       (node) =>
-        lacksRoutePorts(node) && networks.some(({ name }) => node.status.engineNetworks?.includes(name)),
+        lacksRoutePorts(node, hosts[node.metadata.name]?.ports ?? []) &&
+        networks.some(({ name }) => node.status.engineNetworks?.includes(name)),
     );
 }
 
 /** Also true while orion's proxy is still starting. */
-function lacksRoutePorts(node: Node): boolean {
+function lacksRoutePorts(node: Node, kept: readonly { readonly port: number }[]): boolean {
   const ports = node.status.proxy?.routePorts;
   return (
-    ports === undefined || heldPortsOf(node).some(({ port }) => port === ports.http || port === ports.https)
+    ports === undefined ||
+    [...heldPortsOf(node), ...kept].some(({ port }) => port === ports.http || port === ports.https)
   );
 }
 

@@ -1,7 +1,7 @@
 // Settings that hold options of the cluster itself, as YAML texts.
 
 import type { z } from 'zod';
-import { OrionError } from '../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { inWords, schemaIssues } from '../manifest/manifest.ts';
 import { parseDocument } from './document.ts';
 
@@ -21,4 +21,14 @@ export function parseYamlSetting<Schema extends z.ZodType>(
       issues: schemaIssues(parsed.error, document),
     },
   );
+}
+
+/** For readers of a stored setting: a release that did not know its name has accepted any text. */
+export function validOrUndefined<T>(parse: (text: string) => T, text: string): T | undefined {
+  try {
+    return parse(text);
+  } catch (error) {
+    if (isOrionError(error)) return undefined;
+    throw error;
+  }
 }

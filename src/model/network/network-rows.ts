@@ -62,6 +62,19 @@ export const networkRowSchemas = {
   }),
   /** {@link networksKey}: the networks that apps share (shared-networks.ts). */
   networks: sharedNetworksRowSchema,
+  /** {@link keptPortsKey}: the ports that nodes keep for one app each (hosts.ts). */
+  kept: z.strictObject({
+    ports: z.array(
+      z.strictObject({
+        node: z.string(),
+        protocol: protocolSchema,
+        port: z.int(),
+        address: z.string().optional(),
+        /** A service, and the name of its port. Absent: orion does not run the app. */
+        target: z.strictObject({ service: z.string(), port: z.string() }).optional(),
+      }),
+    ),
+  }),
   /** The `model` of a service. `created` is in seconds since 1970. */
   model: modelSchema.extend({ wakeSeconds: z.number(), created: z.int() }),
   /** `level3` replaces the other fields, which are for older proxies. */
@@ -172,6 +185,8 @@ export type NetworkKey = `${NetworkKind}/${string}`;
 export const namesKey = 'feature/names' satisfies NetworkKey;
 
 export const networksKey = 'networks/all' satisfies NetworkKey;
+
+export const keptPortsKey = 'kept/ports' satisfies NetworkKey;
 
 /** The `member` rows are complete, and nodes refuse every other key. */
 export const membersKey = 'members/all' satisfies NetworkKey;

@@ -2,8 +2,9 @@
 
 import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
-import type { Node, Route, Service } from '../objects.ts';
+import type { Node, Route, Service, Setting } from '../objects.ts';
 import { servicePorts } from './published-ports.ts';
+import { hostsSetting, middlewaresSetting } from './setting-names.ts';
 
 export const stackFactsSchema = z.object({
   /** The caller may join the networks of engines. */
@@ -26,6 +27,9 @@ export const stackFactsSchema = z.object({
   /** Those that a node's proxy has found in use by another program. */
   held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
   networks: z.array(z.object({ name: z.string(), node: z.string() })),
+  /** The texts of the settings `orion-hosts` and `orion-middlewares`. */
+  hosts: z.string().optional(),
+  middlewares: z.string().optional(),
 });
 
 export type StackFacts = z.infer<typeof stackFactsSchema>;
@@ -45,11 +49,16 @@ export function stackFactsOf(
   { level = 1, isAdmin, routes, peers = [installedPeer] }: StackSource,
   services: readonly Service[],
   nodes: readonly Node[],
+  settings: readonly Setting[] = [],
 ): StackFacts | undefined {
   if (level < 4) return undefined;
   const live = nodes.filter(({ status }) => status.state !== 'down');
+  const textOf = (name: string): string | undefined =>
+    settings.find(({ metadata }) => metadata.name === name)?.spec.data;
   return {
     isAdmin,
+    hosts: textOf(hostsSetting),
+    middlewares: textOf(middlewaresSetting),
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,

@@ -20,6 +20,7 @@ const obstacle = z.strictObject({
       'no-restart',
       'no-copy',
       'no-image',
+      'proxy',
       'rehearsal',
       'cache',
       'stale-copy',
@@ -29,6 +30,7 @@ const obstacle = z.strictObject({
     .describe(
       'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
         'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; no-image: its next node would need a registry; ' +
+        'proxy: it is reached only through an own proxy that would be lost, or would not reach it; ' +
         'rehearsal: its rehearsal has failed, which prevents no failover; ' +
         'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),
@@ -78,7 +80,10 @@ export const appViewSchema = z
       services: names('Its services.'),
       jobs: names('Its jobs.'),
       volumes: names('The volumes that they mount.'),
-      losses: z.array(appLoss).readonly().describe('What the loss of each of `nodes` would do.'),
+      losses: z
+        .array(appLoss)
+        .readonly()
+        .describe('What the loss of each of `nodes`, or of the node of its proxy, would do.'),
     }),
   })
   .describe('The services and jobs of one manifest.');

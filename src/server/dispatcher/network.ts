@@ -1,14 +1,24 @@
 // Pure functions from the state to the rows that proxies need (src/model/network/network-rows.ts).
 
-import { isOrionError } from '../../lib/errors.ts';
+import { groupBy } from '../../lib/group-by.ts';
+import { appNameOf } from '../../model/apps.ts';
+import { validOrUndefined } from '../../model/documents/yaml-setting.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
+import { hostsIn, keptPortsOf } from '../../model/network/hosts.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
-import { membersKey, namesKey, networksKey, parseNetworkKey } from '../../model/network/network-rows.ts';
+import {
+  keptPortsKey,
+  membersKey,
+  namesKey,
+  networksKey,
+  parseNetworkKey,
+} from '../../model/network/network-rows.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { routeLevel } from '../../model/network/route-schema.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
+import { hostsSetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
@@ -43,6 +53,7 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     ...memberKeys(view),
     namesKey,
     networksKey,
+    keptPortsKey,
     'trust/proxies',
     'api/peers',
     'keys/all',
@@ -108,6 +119,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
         ...[before, after].flatMap(modelKeys),
         ...namesKeys({ before, after }),
         ...networksKeys({ before, after }),
+        ...(before?.spec === after?.spec ? [] : ([keptPortsKey] as const)),
       ];
     case 'Job':
       return namesKeys({ before, after });
@@ -129,6 +141,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
       return [`node/${object.metadata.name}`];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
+      if (object.metadata.name === hostsSetting) return [keptPortsKey];
       if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:
@@ -149,6 +162,8 @@ export function networkRow(
       return serviceRow(name ?? '', view);
     case 'networks':
       return sharingIn(view)?.row;
+    case 'kept':
+      return keptRow(view);
     case 'model':
       return modelRow(view.services.get(name ?? ''));
     case 'route':
@@ -354,12 +369,27 @@ function routeRow(name: string, view: Pick<View, 'table'>): NetworkRowOf['route'
 function trustRow(view: Pick<View, 'settings' | 'level'>): NetworkRowOf['trust'] | undefined {
   const setting = view.settings.get(proxySetting);
   if (setting === undefined || view.level < 3) return undefined;
-  try {
-    return { ranges: parseProxyOptions(setting.spec.data).trustedProxies };
-  } catch (error) {
-    if (isOrionError(error)) return undefined; // an earlier release accepted any text
-    throw error;
-  }
+  const options = validOrUndefined(parseProxyOptions, setting.spec.data);
+  return options && { ranges: options.trustedProxies };
+}
+
+function keptRow(view: View): NetworkRowOf['kept'] | undefined {
+  const kept = keptPortsOf(hostsIn(view.settings.get(hostsSetting)?.spec.data));
+  if (kept.length === 0) return undefined;
+  const apps = groupBy([...view.services.values()], appNameOf);
+  const ports = kept.flatMap(({ node, app, port, protocol = 'tcp' as const, address, publish = port }) => {
+    const served = (apps.get(app) ?? [])
+      .filter(({ spec }) => spec.stopped !== true)
+      .flatMap(({ metadata, spec }) =>
+        servicePorts(spec)
+          .filter((one) => one.publish === publish && one.protocol === protocol)
+          .map((one) => ({ address: one.address, target: { service: metadata.name, port: one.name } })),
+      );
+    return (served.length > 0 ? served : [{ address }]).map((one) =>
+      Object.assign({ node, protocol, port }, one),
+    );
+  });
+  return { ports };
 }
 
 /** Sorted, so that the row does not change with the leader. */

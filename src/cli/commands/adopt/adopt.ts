@@ -19,6 +19,8 @@ import { isTerminal } from '../../is-terminal.ts';
 import { ImportingCommand } from '../services/importing-command.ts';
 import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
+import { reloadProxies, storeEntry } from './access/apply.ts';
+import { arrange, type Arrangement } from './access/arrangement.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
 import { commonChanges } from './changes.ts';
 import { readProjects } from './host/projects.ts';
@@ -30,7 +32,7 @@ import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
 import { assertConvertible, pushLocalImages } from './preparation.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
-import { assumedCluster, type Setting, subjectOf } from './subjects.ts';
+import { assumedCluster, type Setting } from './subjects.ts';
 import { planViews } from './table.ts';
 import { despiteHangup, exclusively } from './undisturbed.ts';
 
@@ -84,7 +86,7 @@ export class AdoptCommand extends ImportingCommand {
   async #adopt(): Promise<void> {
     const directories = directoriesBelow(this.directories);
     const setting = { ...(await this.#readCluster()), begun: this.#journal.read() };
-    const { subjects, unchosen } = await this.#findSubjects(directories, setting);
+    const { subjects, unchosen, arrangement } = await this.#findSubjects(directories, setting);
 
     const all = [...subjects, ...unchosen];
     const client = setting.cluster === assumedCluster ? undefined : this.client();
@@ -104,9 +106,19 @@ export class AdoptCommand extends ImportingCommand {
     );
     if (!this.dryRun) for (const subject of leftOver) await this.#maybeUndo(subject, setting);
     this.say(steps.length === 0 ? 'there is nothing to adopt' : `note: ${commonChanges}`);
+    const staying = plan.steps.flatMap(({ subject, item }) => (item.action === 'leave' ? subject : []));
+    const store = (): Promise<void> =>
+      storeEntry(this.client(), setting.localNode ?? '', arrangement.entryWith(staying));
+    const gone = arrangement.gone.join(', ');
+    if (gone !== '') this.say(`note: this machine no longer has ${gone}, so orion may take those ports`);
+    if (gone !== '' && isFinal && !this.dryRun) {
+      if (!this.yes) await confirm(this.context, `this removes ${gone} from the setting orion-hosts`);
+      await store();
+    }
     if (isFinal) return;
     const names = steps.map(({ subject }) => subject.name).join(', ');
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
+    await store();
     const results = await despiteHangup(this.context, (signal) => this.#convertAll(steps, setting, signal));
     this.warn(plan.warnings);
     if (this.showsTable) return;
@@ -151,7 +163,7 @@ export class AdoptCommand extends ImportingCommand {
   async #findSubjects(
     directories: readonly string[],
     setting: Setting,
-  ): Promise<Readonly<Record<'subjects' | 'unchosen', readonly Subject[]>>> {
+  ): Promise<Readonly<Record<'subjects' | 'unchosen', readonly Subject[]> & { arrangement: Arrangement }>> {
     const { env } = this.context;
     const hasEngine = engineSocket(env) !== undefined;
     if (!hasEngine && directories.length === 0)
@@ -170,8 +182,9 @@ export class AdoptCommand extends ImportingCommand {
     const files = directories
       .filter((directory) => !known.some((one) => isFrom(one, directory)))
       .map((directory) => projectIn(directory, env));
+    const arrangement = arrange([...known, ...files], setting);
     const all = [...known.filter(isChosen), ...files]
-      .map((one) => subjectOf(one, setting))
+      .map(arrangement.subjectOf)
       // The file alone could start the app on other directories than those of the containers.
       .map((one) =>
         one.project.containers.length === 0 && running.some(({ name }) => validName(name) === one.name)
@@ -186,10 +199,11 @@ export class AdoptCommand extends ImportingCommand {
       );
 
     return {
+      arrangement,
       subjects: all.map((one) => (this.#isSkipped(one) ? left(one, '--skip names it') : one)),
       unchosen: known
         .filter((one) => !isChosen(one))
-        .map((one) => left(subjectOf(one, setting), 'it is in another directory')),
+        .map((one) => left(arrangement.subjectOf(one), 'it is in another directory')),
     };
   }
 
@@ -254,7 +268,10 @@ export class AdoptCommand extends ImportingCommand {
       const result =
         entry === undefined || signal.aborted ? untouched : await this.#convert(this.client(), step, entry);
       results.set(name, result);
-      if (result !== 'unfinished') this.#journal.end(name);
+      if (result !== 'unfinished') {
+        this.warn(await reloadProxies(this.#engine, step.subject));
+        this.#journal.end(name);
+      }
       if (result === 'unfinished' || signal.aborted) break;
     }
     const isComplete = [...results.values()].every((one) => one === 'adopted');

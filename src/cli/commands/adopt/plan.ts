@@ -8,17 +8,10 @@ import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { Survives } from '../../../protocol/api/apps.ts';
 import { formatBytes } from '../../../views/text.ts';
+import { withAccess } from './access/verdict.ts';
 import { changesOf } from './changes.ts';
 import { dataOf, overlaps } from './data.ts';
-import {
-  isInCluster,
-  isProxy,
-  itemsOf,
-  joins,
-  sharedNetworksOf,
-  staysOn,
-  type Subject,
-} from './relations.ts';
+import { isInCluster, itemsOf, joins, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
 import { assumedSite, Forecast, type Outlook, type Site } from './survival.ts';
 import { Tools } from './tools.ts';
 
@@ -73,7 +66,7 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
     const reasons = left.get(subject);
     const item: Item =
       reasons === undefined
-        ? adoption(subject, forecast.outlookOf(subject, neighbours), [...left.keys()], machine)
+        ? adoption(subject, forecast.outlookOf(subject, neighbours), machine)
         : {
             project,
             action: 'leave',
@@ -86,7 +79,7 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
   const halted = [...left.keys()]
     .filter(({ isBegun }) => isBegun)
     .map(({ name }) => `${name} may not be running: its conversion has begun, and does not continue now`);
-  return { steps, warnings: [...all.flatMap(warningOf), ...halted] };
+  return { steps: withAccess(steps), warnings: [...all.flatMap(warningOf), ...halted] };
 }
 
 /** With the reasons. A project that is left can hold back another, so this repeats until nothing changes. */
@@ -97,9 +90,9 @@ function leftOf(
 ): ReadonlyMap<Subject, readonly string[]> {
   const left = new Map<Subject, readonly string[]>();
   const reasonsOf = (subject: Subject): readonly string[] => {
+    if (subject.access?.stays.length) return subject.access.stays;
     if (subject.obstacles.length > 0 || subject.isBegun) return subject.obstacles;
     if (tools.isTool(subject)) return ['it mounts the data of other projects, and would tie them together'];
-    if (isProxy(subject)) return ["it is a proxy, which would no longer see its clients' addresses"];
     const refusals = forecast.refusalsOf(subject, tools.neighboursOf(subject));
     if (refusals.length > 0) return refusals;
     const before = new Set(all.slice(0, all.indexOf(subject)));
@@ -146,27 +139,15 @@ function bondOf(subject: Subject, other: Subject, isLeft: boolean): string | und
   );
 }
 
-/** The name or port that `other` has first. Every node serves every published port. */
-function claimOf(subject: Subject, other: Subject): string | undefined {
-  if (other.name === subject.name) return `${other.project.paths[0]} has the same name: give it a \`name\``;
-  const taken = itemsOf(other, 'ports');
-  const port = itemsOf(subject, 'ports').find(
-    ({ publish, protocol }) =>
-      publish !== undefined && taken.some((one) => one.publish === publish && one.protocol === protocol),
-  );
-  return port && `${other.name} also publishes port ${port.publish}: give it another one`;
-}
+/** The name that `other` has first. */
+const claimOf = (subject: Subject, other: Subject): string | undefined =>
+  other.name === subject.name ? `${other.project.paths[0]} has the same name: give it a \`name\`` : undefined;
 
-function adoption(subject: Subject, outlook: Outlook, left: readonly Subject[], machine: Machine): Item {
+function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
   const { name, project, draft, isBegun } = subject;
-  const isPublished = itemsOf(subject, 'ports').some(({ publish }) => publish !== undefined);
   const ties = [
     ...(machine.isReplaceable ? [] : ['the cluster needs three machines']),
     ...outlook.ties, // A2
-    // A3
-    ...left
-      .filter((one) => sharedNetworksOf(subject, one).length > 0 && isProxy(one) && !isPublished)
-      .map((one) => `it is reached only through ${one.name}, which stays on this machine`),
   ];
   const { bytes } = outlook;
   const isManual = [draft?.imageVolumes, ...(draft?.lists?.['volumes'] ?? [])].some(
@@ -183,10 +164,6 @@ function adoption(subject: Subject, outlook: Outlook, left: readonly Subject[], 
     reasons: [
       ...(isBegun ? ['an earlier command has begun it'] : []),
       ...ties,
-      ...((draft?.lists?.['routes'] ?? []).length > 0 ? left.filter(isProxy) : []).map(
-        (one) =>
-          `it gets routes, which take ports 80 and 443 whenever ${one.name} does not hold them, such as after a reboot`,
-      ),
       ...(draft?.updaters ?? []).map(
         (one) => `${one} is stopped and left out: for updates, set x-orion.update to auto`,
       ),

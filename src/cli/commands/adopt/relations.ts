@@ -1,7 +1,6 @@
 // How the projects of one machine depend on each other: through ports and networks. Pure.
 
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
-import { shortNameOf } from '../../../importing/image-ports.ts';
 import type { HostProject } from './host/projects.ts';
 
 /** A project with its import. */
@@ -15,16 +14,23 @@ export interface Subject {
   readonly obstacles: readonly string[];
   /** An earlier command has begun its conversion. */
   readonly isBegun: boolean;
+  readonly access?: Access;
 }
 
-const proxies = /^(?:traefik|caddy.*|haproxy|nginx-proxy.*|npmplus|swag|zoraxy|bunkerweb)$/;
+/** What proxies and ports mean for a project (access/arrangement.ts). */
+export interface Access {
+  /** The reasons to leave it. */
+  readonly stays: readonly string[];
+  /** Those in front of it. */
+  readonly proxies: readonly Subject[];
+  readonly notes: readonly string[];
+}
 
 const unique = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
 
 /** The items of a drafted service's lists, as far as the plan reads them. */
 interface Items {
   readonly mounts: { readonly files?: string };
-  readonly ports: { readonly publish?: number; readonly protocol?: string };
   readonly networks: { readonly name: string; readonly engine?: string };
 }
 
@@ -36,20 +42,6 @@ export const itemsOf = <Field extends keyof Items>(
   (draft?.services ?? []).flatMap((service) => (service.get(field) as Items[Field][] | undefined) ?? []);
 
 export const isInCluster = ({ draft }: Subject): boolean => draft?.data.isNew === false;
-
-const imagesOf = ({ project, draft }: Subject): readonly string[] =>
-  [
-    ...project.containers.map(({ image }) => image),
-    ...(draft?.services ?? []).flatMap((service) => (service.get('image') as string | undefined) ?? []),
-  ].map(shortNameOf);
-
-export const isProxy = (subject: Subject): boolean => {
-  const published = [
-    ...subject.project.containers.flatMap(({ ports }) => ports.map((one) => one.published)),
-    ...itemsOf(subject, 'ports').map(({ publish }) => publish),
-  ];
-  return published.includes(443) || imagesOf(subject).some((image) => proxies.test(image));
-};
 
 const networksOf = (subject: Subject): readonly string[] =>
   [

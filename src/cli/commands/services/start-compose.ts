@@ -372,7 +372,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
         : local.length === nodes.length
           ? { kind: 'all' }
           : { kind: 'some', name },
-    stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes),
+    stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes, settings.items),
     listenerOn: name === undefined ? undefined : describeHolder,
     data: dataFactsOf({ ...clusterSizeOf(status), services: [...services, ...jobs.map(asService)], volumes }),
   };

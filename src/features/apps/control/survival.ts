@@ -24,6 +24,7 @@ import type { SurvivalFacts } from './facts.ts';
 import { addMachineHint } from './hints.ts';
 import { fitsOn, misfitsOn, openNodes } from './misfits.ts';
 import { type Outcome, planNodeLoss } from './node-loss.ts';
+import { type Front, frontsIn, localProxyObstacle, obstaclesBehind } from './proxies.ts';
 import {
   appOfMember,
   asStarted,
@@ -41,6 +42,8 @@ interface SurveyedApp {
   /** The members that are no jobs. */
   readonly services: readonly Service[];
   readonly units: readonly Unit[];
+  /** The own proxies without which no client reaches it. */
+  readonly fronts: readonly Front[];
 }
 
 interface Survey {
@@ -59,15 +62,15 @@ interface Survey {
 export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void, readonly AppView[]> {
   const survey = yield* surveyOf(facts);
   const apps = survey.apps.filter(({ name }) => name === (only ?? name));
-  const homesOf = ({ units }: SurveyedApp): readonly string[] =>
-    sortedUnique(units.flatMap((unit) => survey.homes.get(unit) ?? []));
   const outcomes = new Map<string, ReadonlyMap<Unit, Outcome>>();
-  for (const node of sortedUnique(apps.flatMap(homesOf)))
+  for (const node of sortedUnique(apps.flatMap((app) => concerning(app, survey))))
     outcomes.set(node, yield* outcomesWithout(node, survey, facts));
   const quorums = new Map([...outcomes.keys()].map((node) => [node, quorumObstacles(node, facts)]));
   return apps.map((app) => {
-    const nodes = homesOf(app);
-    const losses = nodes.map((node) => lossOf(app, node, facts, outcomes.get(node), quorums.get(node)));
+    const nodes = homesOf(app, survey);
+    const losses = concerning(app, survey).map((node) =>
+      lossOf(app, node, survey, facts, outcomes.get(node), quorums.get(node)),
+    );
     const found = [
       ...losses.flatMap((loss) => loss.obstacles),
       ...app.units.flatMap((unit) => survey.unplaced.get(unit) ?? []),
@@ -98,7 +101,7 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
   });
 }
 
-/** The apps that have something on `node`, that others would preempt, or that stop without a quorum. */
+/** The apps that have something on `node`, that others would preempt, that lose their proxy, or that stop without a quorum. */
 export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void, readonly PlannedApp[]> {
   const survey = yield* surveyOf(facts);
   const outcomes = yield* outcomesWithout(node, survey, facts);
@@ -106,8 +109,44 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
   const stops = ({ replicas }: Unit): boolean =>
     quorum.length > 0 && replicas.some((one) => isRunning(one) && one.spec.onIsolation === 'stop');
   return survey.apps
-    .filter(({ units }) => units.some((unit) => outcomes.has(unit) || stops(unit)))
-    .map((app) => Object.assign({ name: app.name }, lossOf(app, node, facts, outcomes, quorum)));
+    .filter(
+      (app) =>
+        app.units.some((unit) => outcomes.has(unit) || stops(unit)) ||
+        proxyObstacles(app, node, survey, outcomes).length > 0,
+    )
+    .map((app) => Object.assign({ name: app.name }, lossOf(app, node, survey, facts, outcomes, quorum)));
+}
+
+const homesOf = ({ units }: SurveyedApp, { homes }: Survey): readonly string[] =>
+  sortedUnique(units.flatMap((unit) => homes.get(unit) ?? []));
+
+/** Its nodes, and those of its proxies. */
+const concerning = (app: SurveyedApp, survey: Survey): readonly string[] =>
+  sortedUnique([
+    ...homesOf(app, survey),
+    ...app.fronts.flatMap((front) => (front.kind === 'local' ? (front.node ?? []) : [])),
+    ...survey.apps
+      .filter(({ name }) => app.fronts.some((front) => front.name === name))
+      .flatMap((proxy) => homesOf(proxy, survey)),
+  ]);
+
+function proxyObstacles(
+  app: SurveyedApp,
+  node: string,
+  survey: Survey,
+  outcomes: ReadonlyMap<Unit, Outcome> | undefined,
+): readonly Obstacle[] {
+  const homes = homesOf(app, survey);
+  return app.fronts.flatMap((front) => {
+    const units = survey.apps.find(({ name }) => name === front.name)?.units ?? [];
+    if (front.kind === 'app')
+      return obstaclesBehind(
+        front.name,
+        units.flatMap((unit) => outcomes?.get(unit)?.obstacles ?? []),
+      );
+    const isHit = [front.node, ...homes].includes(node) || units.some((unit) => outcomes?.has(unit));
+    return isHit ? localProxyObstacle(front.name, front.node ?? 'its own node') : [];
+  });
 }
 
 function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
@@ -119,11 +158,13 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
     const unit = unitOf(member, view);
     for (const { metadata } of unit.members) units.set(metadata.name, unit);
   }
+  const frontsOf = frontsIn(view);
   const apps = Array.from(groupBy(members, appOfMember), ([name, own]) => ({
     name,
     members: own,
     services: own.filter((one) => !isJobMember(one)),
     units: [...new Set(own.flatMap(({ metadata }) => units.get(metadata.name) ?? []))],
+    fronts: frontsOf(name, own),
   })).sort((a, b) => (a.name < b.name ? -1 : 1));
   const homes = new Map([...new Set(units.values())].map((unit) => [unit, nodesOf(unit)]));
   const unplaced = new Map<Unit, readonly Obstacle[]>();
@@ -180,6 +221,7 @@ function outcomesWithout(
 function lossOf(
   app: SurveyedApp,
   node: string,
+  survey: Survey,
   facts: SurvivalFacts,
   outcomes: ReadonlyMap<Unit, Outcome> | undefined,
   quorum: readonly Obstacle[] = [],
@@ -187,7 +229,12 @@ function lossOf(
   const { units } = app;
   const own = units.flatMap((unit) => outcomes?.get(unit) ?? []);
   const rehearsed = own.length > 0 ? rehearsalObstacles(app) : [];
-  const obstacles = ordered([...quorum, ...own.flatMap((one) => one.obstacles), ...rehearsed]);
+  const obstacles = ordered([
+    ...quorum,
+    ...own.flatMap((one) => one.obstacles),
+    ...proxyObstacles(app, node, survey, outcomes),
+    ...rehearsed,
+  ]);
   const volumes = units.flatMap((unit) => unit.volumes).filter(({ status }) => status.node === node);
   const isStuck = quorum.length > 0 || own.some(({ to }) => to.length === 0);
   return {
@@ -266,6 +313,7 @@ const kindOrder: readonly Obstacle['kind'][] = [
   'no-node',
   'no-copy',
   'no-restart',
+  'proxy',
   'rehearsal',
   'quorum',
   'no-image',

@@ -3,6 +3,7 @@
 import type { RandomRecipe } from '../../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
 import type { DataFacts } from '../../../model/data-facts.ts';
+import { type Hosts, hostsIn } from '../../../model/network/hosts.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
 import { shortNameOf } from '../../image-ports.ts';
@@ -130,6 +131,8 @@ export const imageNameOf = ({ service }: Member): string => shortNameOf(service.
 /** Whether its services may have shares, SELinux labels and mount propagation. Otherwise the result is that of release 0.4.0. */
 export const mayUseMountOptions = ({ cluster, storage }: App): boolean =>
   storage.hasLevel5 && cluster?.stacks?.isAdmin !== false;
+
+export const hostsOf = ({ cluster }: App): Hosts => hostsIn(cluster?.stacks?.hosts);
 
 /** Adds to an option of the container that is a list. */
 export function addToOption({ container }: Member, option: string, values: readonly string[]): void {

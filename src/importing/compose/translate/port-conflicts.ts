@@ -2,12 +2,13 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { keptPortsOf } from '../../../model/network/hosts.ts';
 import { addressesOverlap } from '../../../model/network/listening-address.ts';
 import { schemeOf } from '../../../model/network/port-schemes.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import type { App, Member, Port } from './app.ts';
+import { type App, hostsOf, type Member, type Port } from './app.ts';
 import { itemOfPort } from './ports.ts';
 
 interface Conflict {
@@ -41,7 +42,7 @@ export function checkPortConflicts(app: App): void {
   const members = [...app.members.values()];
   const taken = new Set([
     ...members.flatMap(({ ports }) => ports.flatMap(({ publish }) => publish ?? [])),
-    ...[...facts.ports, ...facts.held].map(({ port }) => port),
+    ...[...facts.ports, ...facts.held, ...keptPortsOf(hostsOf(app))].map(({ port }) => port),
     ...facts.peerPorts,
     ...facts.proxyPorts,
   ]);
@@ -109,6 +110,17 @@ function conflictOf(
   }
   if (isTcp && facts.peerPorts.includes(publish))
     return { cause: "orion's peers listen there", isRefused: false };
+  const kept = keptPortsOf(hostsOf(app)).find(
+    (one) =>
+      one.app !== app.name &&
+      one.port === publish &&
+      one.protocol === protocol &&
+      addressesOverlap(one.address, address),
+  );
+  if (kept !== undefined) {
+    const release = `if ${kept.app} is gone, run orion adopt on ${kept.node} again`;
+    return { cause: `${kept.node} keeps it for ${kept.app}`, release, isRefused: false };
+  }
   const held = facts.held.find((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
   const isOrions =
     users.length > 0 || facts.proxyPorts.includes(publish) || (isOfRoutes && facts.routes.length > 0);
@@ -122,13 +134,16 @@ function conflictOf(
     : undefined;
 }
 
+/** Where the search for a free port begins. Agents give ports from 20000 on to replicas. */
+export const nextPortAfter = (taken: number): number =>
+  taken < 1_024 ? taken + 8_000 : taken < 19_000 ? taken + 1 : 10_000;
+
 /** The item in its short form, with the next free ports. Adds these to `taken`. */
 function replacementOf(ports: readonly Published[], taken: Set<number>, { cluster }: App): string {
   const { publish = 0, target = 0, address, protocol } = ports[0] ?? {};
   const rangeFrom = (first: number): readonly number[] => ports.map((_, at) => first + at);
   const isTaken = (port: number): boolean => taken.has(port) || cluster?.listenerOn?.(port) !== undefined;
-  // Agents give ports from 20000 on to replicas.
-  let first = publish < 1_024 ? publish + 8_000 : publish < 19_000 ? publish + 1 : 10_000;
+  let first = nextPortAfter(publish);
   while (rangeFrom(first).some(isTaken)) first += 1;
   for (const port of rangeFrom(first)) taken.add(port);
   const written = (from: number): string =>

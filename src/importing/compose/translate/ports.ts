@@ -1,9 +1,10 @@
 // `ports` and `expose`. Their names never begin with `http`, so the proxy passes their bytes on unchanged.
 
+import { movedPortsOf } from '../../../model/network/hosts.ts';
 import { addressesOverlap, canonicalAddress } from '../../../model/network/listening-address.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import { type App, type Member, payForPortSearch, type Port } from './app.ts';
+import { type App, hostsOf, type Member, payForPortSearch, type Port } from './app.ts';
 
 /** Of one service. Each port costs a socket on every node. */
 const portsMax = 512;
@@ -60,10 +61,17 @@ function addPublished(member: Member, app: App, item: Field): void {
   if (address !== undefined && !/^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address)) {
     draft.note(`Only the node that has the address ${address} serves ${written}.`, 'ports');
   }
+  const moves = movedPortsOf(hostsOf(app), app.name).filter((one) => (one.protocol ?? 'tcp') === protocol);
   for (const [at, inner] of targets.entries()) {
+    const moved = moves.find(({ port }) => port === numbers[at]);
+    if (moved !== undefined)
+      draft.note(
+        `Port ${moved.port} was taken, so the setting orion-hosts gives it ${moved.publish}.`,
+        'ports',
+      );
     const port = {
       target: inner,
-      publish: numbers[at] ?? 0,
+      publish: moved?.publish ?? numbers[at] ?? 0,
       ...(address !== undefined && { address }),
       ...protocolOf(protocol),
     };

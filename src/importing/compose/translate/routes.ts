@@ -54,6 +54,8 @@ export function addRoute(
     return leaveOut('it is not on the network of the app');
   if (options.tls !== undefined && cluster?.isSecure === false)
     return leaveOut('TLS needs a secure cluster: orion cluster lock');
+  if (options['auth'] !== undefined && cluster?.isSecure === false)
+    return leaveOut('auth needs a secure cluster: orion cluster lock');
   const service = owner.draft.name;
   const port = portAt(owner, target);
   const other = routes.find((route) => route['host'] === host && (route['path'] ?? '/') === path);

@@ -1,7 +1,9 @@
 // Translates `networks` of a service, which connect it to other projects (src/model/network/shared-networks.ts).
 
+import { type OwnProxy, proxiesOf } from '../../../model/network/hosts.ts';
+import { proxyKindOf } from '../../../model/network/own-proxies.ts';
 import type { Field } from '../load/field.ts';
-import { type App, definitionOf, externalNameOf, imageNameOf, type Member } from './app.ts';
+import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
 import { containerNameOf } from './members.ts';
 
@@ -16,9 +18,6 @@ export interface JoinedNetwork {
   readonly isInternal: boolean;
   readonly options: Field;
 }
-
-/** These find containers through the engine: by its socket, or by its DNS server instead of /etc/hosts. */
-const engineProxies = /^(?:traefik|caddy-docker-proxy|nginx-proxy|nginx-proxy-manager|npmplus|swag)$/;
 
 const joinedByMember = new WeakMap<Member, readonly JoinedNetwork[]>();
 
@@ -68,25 +67,41 @@ export const sharedNetworksOf = (member: Member, app: App): readonly JoinedNetwo
 const nodesWith = ({ cluster }: App, { name }: JoinedNetwork): readonly string[] =>
   (cluster?.stacks?.networks ?? []).filter((one) => one.name === name).map(({ node }) => node);
 
+/** Those that the setting `orion-hosts` lists. */
+export const ownProxiesOf = (member: Member, app: App): readonly OwnProxy[] =>
+  proxiesOf(
+    hostsOf(app),
+    app.name,
+    joinedNetworksOf(member, app).map(({ name }) => name),
+  );
+
+/** Its networks on which one of these is. That may be the project's own. */
+export function proxyNetworksOf(member: Member, app: App): readonly JoinedNetwork[] {
+  const names = new Set(ownProxiesOf(member, app).flatMap(({ networks }) => networks));
+  return joinedNetworksOf(member, app).filter(({ name }) => names.has(name));
+}
+
 /** Whether a proxy outside the app may serve it already. */
 export const isBehindProxy = (member: Member, app: App): boolean =>
   app.cluster?.stacks?.isAdmin === true &&
-  sharedNetworksOf(member, app).some((one) => nodesWith(app, one).length > 0);
+  (ownProxiesOf(member, app).length > 0 ||
+    sharedNetworksOf(member, app).some((one) => nodesWith(app, one).length > 0));
 
 export function setNetworks(member: Member, app: App): void {
   const { title, draft } = member;
   reportExternalLinks(member, app);
   if (!canShareNetworks(app)) return;
   const mayJoin = app.cluster?.stacks?.isAdmin !== false;
-  const isProxy = engineProxies.test(imageNameOf(member));
+  const isProxy = proxyKindOf(imageNameOf(member)) === 'engine';
   const joined = new Map(
     joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])),
   );
+  const ofProxies = new Set(proxyNetworksOf(member, app).map(({ name }) => name));
   const networks = [...joined.values()].map(({ key, name, kind, options }) => {
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
     const creates = isProxy && (kind !== 'own' || key === 'default');
-    const engine = mayJoin && (creates ? 'create' : kind !== 'own' && 'join');
+    const engine = mayJoin && (creates ? 'create' : (kind !== 'own' || ofProxies.has(name)) && 'join');
     return engine === false ? { name, aliases } : { name, aliases, engine };
   });
   const isImplied = networks.every(

@@ -1,63 +1,45 @@
 // Traefik's labels as routes.
 //
-// T1. Only middlewares that are known to grant no access may be dropped. Any other one may be a login, so its router
-//     is left out, and with it every route of the service that could serve the same requests.
+// T1. A router with a guard (traefik-middlewares.ts) is left out, and with it every route of the service that could serve the same requests.
 // T2. If the app brings its own proxy, it gets no routes, and its containers keep their labels.
 // T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes, which take over
 //     once that Traefik frees ports 80 and 443. It gets none while a service of orion uses these ports.
+// T4. Behind a proxy that the setting `orion-hosts` lists, a container keeps its labels on any network, and gets routes only as
+//     that setting says.
 
 import { isLoopback } from '../../../lib/address.ts';
+import { validOrUndefined } from '../../../model/documents/yaml-setting.ts';
 import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
+import { parseMiddlewares } from '../../../model/network/middlewares.ts';
+import { middlewaresSetting } from '../../../model/network/setting-names.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
 import { serviceOnRoutePorts } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
 import { addRoute, proxyOf } from './routes.ts';
-import { isBehindProxy, sharedNetworksOf } from './shared-networks.ts';
+import { isBehindProxy, ownProxiesOf, proxyNetworksOf, sharedNetworksOf } from './shared-networks.ts';
+import { type Groups, groupsBelow, isSecure, isWeb, type Labels, listIn } from './traefik-labels.ts';
+import { addMiddlewares, type Definitions, type Effects, protections } from './traefik-middlewares.ts';
 import { type Match, matchesOf } from './traefik-rule.ts';
 
-/** By their names in lower case, which Traefik does not distinguish. */
-type Labels = ReadonlyMap<string, string>;
-type Groups = ReadonlyMap<string, Labels>;
-
-interface Router {
+interface Router extends Effects {
   readonly name: string;
   readonly matches: readonly Match[] | undefined;
-  readonly options: Record<string, unknown>;
   /** It listens for plain HTTP only. */
   readonly isPlain: boolean;
-  readonly prefixes: string[];
-  /** What may restrict access, and has no equivalent (T1). */
-  readonly guards: string[];
-  readonly dropped: string[];
+}
+
+/** What applies to every router of a container. */
+interface Entrance {
+  readonly middlewares: Definitions;
+  /** Those of the entry points. */
+  readonly first: readonly string[];
+  readonly tls: boolean;
+  /** The lowest that its container exposes. */
+  readonly port: number | undefined;
 }
 
 const isTraefik = (name: string): boolean => /^traefik\./i.test(name);
-
-/** The labels that begin with `prefix`, without it. */
-const below = (labels: Labels, prefix: string): Labels =>
-  new Map(
-    [...labels].flatMap(([name, value]) =>
-      name.startsWith(prefix) ? [[name.slice(prefix.length), value] as const] : [],
-    ),
-  );
-
-/** The labels of each router, service or middleware below `prefix`, by its name. */
-function groupsBelow(labels: Labels, prefix: string): Groups {
-  const groups = new Map<string, Map<string, string>>();
-  for (const [label, value] of below(labels, prefix)) {
-    const [name = '', key] = label.split(/\.(.*)/s);
-    const group = groups.get(name) ?? new Map<string, string>();
-    groups.set(name, key === undefined ? group : group.set(key, value));
-  }
-  return groups;
-}
-
-const listIn = (text = ''): readonly string[] =>
-  text
-    .split(',')
-    .map((item) => item.trim())
-    .filter(Boolean);
 
 /** Adds routes for Traefik's labels, and removes the labels that no Traefik can use. */
 export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, Map<string, string>>): void {
@@ -91,13 +73,44 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     new Map([...own.values()].flatMap((labels) => Array.from(labels))),
     'http.middlewares.',
   );
-  for (const [member, labels] of own) if (labels.size > 0) addRoutesOf(app, member, labels, middlewares);
+  const text = app.cluster?.stacks?.middlewares;
+  const given = text === undefined ? undefined : validOrUndefined(parseMiddlewares, text);
+  for (const [member, labels] of own) {
+    if (labels.size === 0) continue;
+    const proxies = ownProxiesOf(networkOwnerOf(member, app), app);
+    // T4. A later app cannot tell which of several Traefiks is its own.
+    const [routes, other] = proxies.flatMap((one) => one.routes ?? []);
+    if (proxies.length > 0 && (routes === undefined || other !== undefined)) {
+      const names = proxies.map((one) => one.app).join(' or ');
+      member.draft.say(`Traefik's labels become no routes, which could be less restricted than ${names}.`);
+    } else if (
+      /^(?:false|0)$/i.test(
+        labels.get('enable') ?? String(routes === undefined || routes.exposedByDefault === true),
+      )
+    ) {
+      member.draft.note("Left out: Traefik's labels, which are disabled.");
+    } else {
+      const shared = new Map(
+        [routes?.middlewares, given]
+          .flatMap((all) => Object.entries(all ?? {}))
+          .map(([name, options]) => [name.toLowerCase(), options]),
+      );
+      addRoutesOf(app, member, labels, {
+        middlewares: { provider: 'docker', own: middlewares, shared },
+        first: routes?.first ?? [],
+        tls: routes?.tls === true,
+        port: routes?.ports?.[`${app.name}/${member.title}`],
+      });
+    }
+  }
 }
 
-/** T3. False if it is on no shared network. */
+/** T3, T4. False if no Traefik can reach it. */
 function keepLabels(member: Member, labels: Map<string, string>, app: App): boolean {
-  const [network] = sharedNetworksOf(member, app);
-  if (network === undefined) return false;
+  const owner = networkOwnerOf(member, app);
+  const isListed = ownProxiesOf(owner, app).length > 0;
+  const [network] = [...proxyNetworksOf(owner, app), ...sharedNetworksOf(isListed ? owner : member, app)];
+  if (network === undefined) return isListed;
   member.draft.note(`Traefik's labels stay on the container, for a Traefik on the network ${network.name}.`);
   // Traefik could pick the network of the app, which it cannot reach.
   if (![...labels.keys()].some((name) => name.toLowerCase() === 'traefik.docker.network'))
@@ -105,17 +118,21 @@ function keepLabels(member: Member, labels: Map<string, string>, app: App): bool
   return true;
 }
 
-const protections = ({ options }: Router): number =>
-  Number('allow' in options) + Number('forwardAuth' in options);
-const strictness = (router: Router): number => protections(router) * 2 + Number('tls' in router.options);
+/** Such as the VPN in whose network it runs. */
+const networkOwnerOf = (member: Member, { members }: App): Member =>
+  member.container['network'] === undefined
+    ? member
+    : ([...members.values()].find(({ draft }) => member.container['network'] === `service:${draft.name}`) ??
+      member);
 
-function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Groups): void {
+const protectionsOf = ({ options }: Router): number => protections.filter((key) => key in options).length;
+const strictness = (router: Router): number => protectionsOf(router) * 2 + Number('tls' in router.options);
+
+function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entrance): void {
   const { draft } = member;
-  if (/^(?:false|0)$/i.test(labels.get('enable') ?? ''))
-    return draft.note("Left out: Traefik's labels, which are disabled.");
   const all = groupsBelow(labels, 'http.routers.');
   const services = groupsBelow(labels, 'http.services.');
-  const routers = [...all].map(([name, own]) => routerOf(app, name, own, middlewares));
+  const routers = [...all].map(([name, own]) => routerOf(app, name, own, entrance));
   const known =
     /^(?:enable$|(?:docker|swarm)\.network$|http\.(?:routers\.|middlewares\.|services\.[^.]+\.loadbalancer\.server\.(?:port|scheme)$))/;
   const others = [...labels.keys()].filter((name) => !known.test(name));
@@ -131,7 +148,8 @@ function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Grou
     const { name } = router;
     const closedMatches = closed.reduce((sum, { matches = [] }) => sum + 1 + matches.length, 0);
     member.service.spend(costOfSearch(closedMatches * (router.matches?.length ?? 1) + member.ports.length));
-    const target = problemOf(router, closed) ?? targetOf(member, services, all.get(name)?.get('service'));
+    const target =
+      problemOf(router, closed) ?? targetOf(member, services, all.get(name)?.get('service'), entrance);
     if (typeof target === 'string') {
       draft.add(
         isBehindProxy(member, app) ? 'check' : 'todo',
@@ -139,7 +157,7 @@ function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Grou
       );
     }
     const isAdded = typeof target === 'number' && addRouter(app, member, router, target);
-    if (!isAdded && protections(router) > 0) closed.push(router);
+    if (!isAdded && protectionsOf(router) > 0) closed.push(router);
   }
 }
 
@@ -149,7 +167,7 @@ function problemOf(
   closed: readonly Router[],
 ): string | undefined {
   if (guards.length > 0)
-    return `without ${guards.join(' and ')} it could be open to everyone. Add a route with auth or allow.`;
+    return `without ${guards.join(' and ')} it could be open to everyone. Add a route with auth or allow${guards.some((one) => /^the middleware \S+$/.test(one)) ? `, or define it in the setting ${middlewaresSetting}` : ''}.`;
   if (
     matches === undefined ||
     matches.some(({ host }) => host !== undefined && hostProblem(host) !== undefined)
@@ -194,7 +212,12 @@ const mayOverlap = (some: Router['matches'], others: Router['matches']): boolean
   some.some(({ host }) => host === undefined || others.some((other) => (other.host ?? host) === host));
 
 /** The port of the container, or why there is none. */
-function targetOf({ ports }: Member, services: Groups, service: string | undefined): number | string {
+function targetOf(
+  { ports }: Member,
+  services: Groups,
+  service: string | undefined,
+  entrance: Entrance,
+): number | string {
   const [only, second] = services.keys();
   const name = service?.toLowerCase().replace(/@(?:docker|swarm)$/, '') ?? only;
   if (service === undefined && second !== undefined)
@@ -208,14 +231,11 @@ function targetOf({ ports }: Member, services: Groups, service: string | undefin
   const lowest = Math.min(
     ...ports.filter(({ protocol }) => protocol === undefined).map(({ target }) => target),
   );
-  const port = Number(settings?.get('loadbalancer.server.port') ?? lowest);
+  const port = Number(settings?.get('loadbalancer.server.port') ?? entrance.port ?? lowest);
   return Number.isInteger(port) && port > 0 ? port : 'the file does not name its port: add it to expose.';
 }
 
-const isWeb = (entryPoint: string): boolean => /^(?:web|http)$/i.test(entryPoint);
-const isSecure = (entryPoint: string): boolean => /^(?:web-?secure|https)$/i.test(entryPoint);
-
-function routerOf(app: App, name: string, labels: Labels, middlewares: Groups): Router {
+function routerOf(app: App, name: string, labels: Labels, { middlewares, first, tls }: Entrance): Router {
   const { model } = app.project;
   const entryPoints = listIn(labels.get('entrypoints'));
 
@@ -231,7 +251,8 @@ function routerOf(app: App, name: string, labels: Labels, middlewares: Groups): 
   };
 
   const hasTls = labels.get('tls') !== 'false' && [...labels.keys()].some((key) => key.startsWith('tls'));
-  if (hasTls || (entryPoints.length > 0 && entryPoints.every(isSecure))) router.options['tls'] = 'auto';
+  if (hasTls || (tls && !isPlain) || (entryPoints.length > 0 && entryPoints.every(isSecure)))
+    router.options['tls'] = 'auto';
   // Another entry point may listen on a private address, and TLS options may ask for client certificates.
   if (entryPoints.length > 0 && !entryPoints.some((one) => isSecure(one) || isWeb(one))) {
     router.guards.push(`the entry point ${entryPoints.join(', ')}`);
@@ -242,54 +263,12 @@ function routerOf(app: App, name: string, labels: Labels, middlewares: Groups): 
       (key) => !/^(?:rule|entrypoints|service|middlewares|tls|tls\.certresolver)$/.test(key),
     ),
   );
-  const used = new Set(listIn(labels.get('middlewares')));
-  for (const middleware of used) {
-    const settings =
-      middlewares.get(middleware.toLowerCase().replace(/@(?:docker|swarm)$/, '')) ??
-      new Map<string, string>();
-    // Many routers may share a middleware, or a chain of them.
-    for (const [key, value] of settings)
-      model.spend({ values: 1 + listIn(value).length, chars: middleware.length + key.length + value.length });
-    if (settings.size === 0) router.guards.push(`the middleware ${middleware}`);
-    // A route asks one server, about the unchanged request.
-    const isFirst =
-      router.prefixes.length === 0 &&
-      !('forwardAuth' in router.options || 'requestHeaders' in router.options);
-    const forwardAuth = isFirst ? forwardAuthOf(app, settings) : undefined;
-    if (forwardAuth !== undefined) {
-      router.options['forwardAuth'] = forwardAuth;
-      continue;
-    }
-    for (const [key, value] of settings) {
-      if (key === 'chain.middlewares') for (const next of listIn(value)) used.add(next);
-      else addMiddleware(router, middleware, key, value);
-    }
-  }
+  addMiddlewares(router, [...first, ...listIn(labels.get('middlewares'))], {
+    ...middlewares,
+    spend: (cost) => model.spend(cost),
+    forwardAuthOf: (settings) => forwardAuthOf(app, settings),
+  });
   return { ...router, guards: [...new Set(router.guards)] };
-}
-
-const harmless =
-  /^(?:buffering|circuitbreaker|compress|contenttype|errors|headers|inflightreq|ratelimit|redirectregex|redirectscheme|retry|stripprefix)(?:\.|$)/;
-
-function addMiddleware(
-  { options, prefixes, guards, dropped }: Router,
-  middleware: string,
-  key: string,
-  value: string,
-): void {
-  const [, side, header] = /^headers\.custom(request|response)headers\.(.+)$/.exec(key) ?? [];
-  if (/^ip(?:allow|white)list\.sourcerange$/.test(key) && !('allow' in options) && listIn(value).length > 0)
-    options['allow'] = listIn(value);
-  else if (key === 'stripprefix.prefixes')
-    for (const prefix of listIn(value)) prefixes.push(prefix.replace(/\/$/, ''));
-  else if (key === 'redirectscheme.scheme' && value === 'https') options['tls'] = 'auto';
-  else if (key === 'compress') options['compress'] = value !== 'false';
-  else if (key === 'buffering.maxrequestbodybytes' && Number(value) > 0) options['bodyMax'] = Number(value);
-  else if (header !== undefined && value !== '') {
-    const field = side === 'request' ? 'requestHeaders' : 'headers';
-    options[field] = Object.assign(options[field] ?? {}, { [header]: value });
-  } else if (harmless.test(key)) dropped.push(`${middleware}.${key}`);
-  else guards.push(`the middleware ${middleware} (${key.split('.')[0]})`);
 }
 
 /** The setting `orion-proxy` replaces `trustforwardheader`, and responses are streamed. */

@@ -7,7 +7,7 @@ import { validName } from '../../../../importing/compose/translate/names.ts';
 import { changesIn } from '../../../../importing/containers/changes.ts';
 import { composeFileOf, localImagesOf, stoppedIn } from '../../../../importing/containers/compose-file.ts';
 import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
-import { mountsOf, networksOf, portsOf } from '../../../../importing/containers/facts.ts';
+import { mountsOf, networksOf, portsOf, variablesIn } from '../../../../importing/containers/facts.ts';
 import {
   composeLabelOf,
   type Container,
@@ -55,6 +55,13 @@ interface HostContainer {
     readonly target: number;
     readonly protocol: string;
   }[];
+  /** See `Program` of access/programs.ts. */
+  readonly details: {
+    readonly words: readonly string[];
+    readonly variables: Readonly<Record<string, string | undefined>>;
+    readonly exposed: readonly number[];
+    readonly fixedOn: readonly string[];
+  };
 }
 
 interface ProjectFile {
@@ -196,4 +203,14 @@ const summaryOf = (container: Container): HostContainer => ({
     target: Number.parseInt(port, 10),
     protocol: port.split('/')[1] ?? 'tcp',
   })),
+  details: {
+    words: container.Args ?? [],
+    variables: Object.fromEntries(variablesIn(container.Config)),
+    exposed: Object.keys({ ...container.image?.Config?.ExposedPorts, ...container.Config.ExposedPorts })
+      .filter((port) => !port.endsWith('/udp'))
+      .map((port) => Number.parseInt(port, 10)),
+    fixedOn: Object.entries(container.NetworkSettings.Networks ?? {})
+      .filter(([, { IPAMConfig }]) => IPAMConfig?.IPv4Address || IPAMConfig?.IPv6Address)
+      .map(([name]) => name),
+  },
 });

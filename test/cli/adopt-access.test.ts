@@ -1,0 +1,368 @@
+// What the plan of `orion adopt` does about proxies and ports, for Compose files on the disk.
+
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { arrange, textWith } from '../../src/cli/commands/adopt/access/arrangement.ts';
+import { projectIn } from '../../src/cli/commands/adopt/candidates.ts';
+import type { HostProject } from '../../src/cli/commands/adopt/host/projects.ts';
+import { planAdoption } from '../../src/cli/commands/adopt/plan.ts';
+import { assumedCluster } from '../../src/cli/commands/adopt/subjects.ts';
+import { present } from '../../src/lib/assert.ts';
+import { type Host, parseHosts } from '../../src/model/network/hosts.ts';
+import type { StackFacts } from '../../src/model/network/stack-facts.ts';
+import { checkSetting } from '../../src/model/reserved-settings.ts';
+
+type Container = HostProject['containers'][number];
+
+let root: string;
+beforeEach(() => void (root = realpathSync(mkdtempSync(join(tmpdir(), 'orion-access-')))));
+afterEach(() => rmSync(root, { recursive: true }));
+
+/** Its service `web` is on the network `edge`, unless it says otherwise. */
+function project(name: string, service: object, files: Readonly<Record<string, unknown>> = {}): HostProject {
+  const directory = join(root, name);
+  mkdirSync(directory, { recursive: true });
+  const web = { image: 'app:1', ...(!('network_mode' in service) && { networks: ['edge'] }), ...service };
+  const networks = { edge: { external: true }, shop_default: { external: true } };
+  for (const [file, content] of Object.entries({ 'compose.yaml': { services: { web }, networks }, ...files }))
+    writeFileSync(join(directory, file), typeof content === 'string' ? content : JSON.stringify(content));
+  return projectIn(directory, {});
+}
+
+function running(
+  found: HostProject,
+  more: Partial<Container> = {},
+  details: Partial<Container['details']> = {},
+): HostProject {
+  const container = {
+    id: found.name,
+    name: `${found.name}-web-1`,
+    service: 'web',
+    isRunning: true,
+    image: 'app:1',
+    labels: {},
+    networkMode: 'edge',
+    networks: ['edge'],
+    mounts: [],
+    ports: [],
+    details: { words: [], variables: {}, exposed: [80], fixedOn: [], ...details },
+    ...more,
+  } as Container;
+  return { ...found, containers: [container] };
+}
+
+interface Result {
+  /** By project: the action, the verdict and the reasons. */
+  readonly rows: Readonly<Record<string, string>>;
+  readonly host: Host;
+  readonly routesOf: (name: string) => unknown;
+  readonly fieldOf: (name: string, field: string) => unknown;
+}
+
+function planOf(projects: readonly HostProject[], facts: Partial<StackFacts> = {}): Result {
+  const cluster = {
+    ...assumedCluster,
+    stacks: { ...present(assumedCluster.stacks, 'it has facts'), ...facts },
+  };
+  const arrangement = arrange(projects, { cluster, localNode: 'this-machine', begun: new Map() });
+  const { steps } = planAdoption(projects.map(arrangement.subjectOf), {
+    isReplaceable: true,
+    measure: () => 0,
+  });
+  const host = arrangement.entryWith(
+    steps.flatMap(({ subject, item }) => (item.action === 'leave' ? subject : [])),
+  );
+  const text = textWith({}, 'pi-1', host);
+  if (text !== undefined) expect(parseHosts(text)).toEqual({ 'pi-1': host });
+  const draftOf = (name: string) => steps.find(({ subject }) => subject.name === name)?.subject.draft;
+  return {
+    rows: Object.fromEntries(
+      steps.map(({ item }) => [item.project, [item.action, item.survives, ...item.reasons].join(' | ')]),
+    ),
+    host,
+    routesOf: (name) => draftOf(name)?.lists?.['routes'],
+    fieldOf: (name, field) => draftOf(name)?.services[0]?.get(field),
+  };
+}
+
+const labelsOf = (name: string, middlewares?: string): Record<string, string> => ({
+  'traefik.enable': 'true',
+  [`traefik.http.routers.${name}.rule`]: `Host(\`${name}.test\`)`,
+  ...(middlewares !== undefined && { [`traefik.http.routers.${name}.middlewares`]: middlewares }),
+});
+const site = (name: string, middlewares?: string): HostProject =>
+  project(name, { expose: ['80'], labels: labelsOf(name, middlewares) });
+const route = (name: string, options: object = {}): object[] => [
+  { host: `${name}.test`, service: `${name}-web`, port: 'tcp-80', ...options },
+];
+
+function traefik(flags: readonly string[] = [], dynamic: unknown = {}, more: object = {}): HostProject {
+  const command = [
+    '--providers.docker',
+    '--entrypoints.web.address=:80',
+    '--providers.file.filename',
+    '/dynamic.yml',
+    ...flags,
+  ];
+  const service = {
+    image: 'traefik:3',
+    command,
+    ports: ['80:80'],
+    volumes: ['./dynamic.yml:/dynamic.yml:ro'],
+    ...more,
+  };
+  return project('gate', service, { 'dynamic.yml': dynamic });
+}
+
+const caddy = (more: object = { ports: ['80:80', '443:443'] }): HostProject =>
+  project('gate', { image: 'caddy:2', ...more });
+
+describe('a proxy', () => {
+  test('stays with its ports, and only an app with another way in survives', () => {
+    const { rows, host } = planOf([
+      caddy(),
+      project('blog', {}),
+      project('local', { ports: ['127.0.0.1:8081:80'] }),
+      project('git', { ports: ['2222:22'] }),
+      project('shop', { ports: ['8080:80'] }),
+      project('rows', { image: 'redis:7' }),
+    ]);
+    expect(rows['gate']).toBe("leave | no | it is a proxy, which would no longer see its clients' addresses");
+    for (const name of ['blog', 'local', 'git'])
+      expect(rows[name]).toMatch(
+        /^adopt \| no \| it is reached only through gate, which stays.* if it moves, gate cannot reach it/,
+      );
+    for (const name of ['shop', 'rows']) expect(rows[name]).toMatch(/^adopt \| yes/);
+    expect(host.ports).toEqual([80, 443].map((port) => ({ app: 'gate', port })));
+  });
+
+  test("still reaches an app on that app's own network", () => {
+    const { rows, fieldOf } = planOf([
+      running(caddy(), {
+        image: 'caddy:2',
+        networks: ['shop_default'],
+        ports: [{ address: '', published: 80, target: 80, protocol: 'tcp' }],
+      }),
+      running(project('shop', { networks: ['default'] }), { networks: ['shop_default'] }),
+    ]);
+    expect(rows['shop']).toMatch(/^adopt/);
+    expect(fieldOf('shop', 'networks')).toMatchObject([{ name: 'shop_default', engine: 'join' }]);
+  });
+
+  test('is adopted if it is a tunnel or in the network of the host, and its apps then share its fate', () => {
+    const tunnel = (more: object): HostProject =>
+      project('gate', { image: 'cloudflare/cloudflared', ...more });
+    expect(planOf([tunnel({}), project('blog', {})]).rows).toMatchObject({
+      gate: expect.stringMatching(/^adopt \| yes/),
+      blog: expect.stringMatching(/^adopt \| yes/),
+    });
+    expect(planOf([tunnel({ devices: ['/dev/ttyUSB0'] }), project('blog', {})]).rows['blog']).toMatch(
+      /^adopt \| no \| it is reached only through gate, which does not survive/,
+    );
+    const onHost = [caddy({ network_mode: 'host' }), project('blog', { ports: ['127.0.0.1:8080:80'] })];
+    expect(planOf(onHost).host.ports).toEqual([80, 443].map((port) => ({ app: 'gate', port })));
+    expect(planOf(onHost).rows['blog']).toMatch(/^adopt \| yes/);
+    expect(planOf(onHost, { routes: [{ name: 'a', app: 'a', hasTls: false }] }).rows['gate']).toMatch(
+      /^leave/,
+    );
+    expect(planOf([tunnel({}), running(project('blog', {}), {}, { exposed: [] })]).rows['gate']).toMatch(
+      /^leave .*blog, which exposes no port/,
+    );
+  });
+
+  test('is not a web server that serves only its own app, unless that admits by address', () => {
+    const nginx = (rule: string): HostProject =>
+      project(
+        'web',
+        { image: 'nginx', ports: ['8080:80'], volumes: ['./site.conf:/etc/nginx/conf.d/site.conf:ro'] },
+        { 'site.conf': `server {\n  ${rule};\n}` },
+      );
+    expect(planOf([nginx('root /www'), caddy({})]).rows).toMatchObject({
+      web: expect.stringMatching(/^adopt/),
+      gate: expect.stringMatching(/^adopt/),
+    });
+    expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^leave .*addresses/);
+  });
+
+  test('holds back a project that it knows by an address, or by a name that Compose gives', () => {
+    const fixed = running(project('blog', {}), {}, { fixedOn: ['edge'] });
+    expect(planOf([caddy(), fixed]).rows['blog']).toMatch(/^leave .*fixed address/);
+    const { rows } = planOf([
+      traefik(['--providers.docker.defaultRule=Host(`{{ .Name }}.test`)']),
+      project('blog', {}),
+      site('wiki'),
+    ]);
+    expect(rows).toMatchObject({
+      blog: expect.stringMatching(/^leave .*defaultRule/),
+      wiki: expect.stringMatching(/^adopt/),
+    });
+    const routers = { old: { rule: 'Host(`old.test`)', service: 'web-wiki@docker' } };
+    expect(planOf([traefik([], { http: { routers } }), running(site('wiki'))]).rows['wiki']).toMatch(
+      /^leave .*web-wiki@docker/,
+    );
+  });
+});
+
+describe('behind Traefik', () => {
+  const middlewares = {
+    lan: { ipAllowList: { sourceRange: ['10.0.0.0/8'] } },
+    gzip: { compress: {} },
+    usual: { chain: { middlewares: ['lan', 'gzip'] } },
+    login: { basicAuth: { users: ['me:$apr1$x'] } },
+    both: { chain: { middlewares: ['gzip', 'login'] } },
+  };
+
+  test('routes get the restrictions of its files, and a site with any other gets none', () => {
+    const { rows, routesOf, fieldOf } = planOf([
+      traefik([], { http: { middlewares } }),
+      site('wiki', 'usual@file'),
+      ...['both@file', 'missing@file', 'lan'].map((name, at) => site(`closed${at}`, name)),
+    ]);
+    expect(routesOf('wiki')).toEqual(route('wiki', { allow: ['10.0.0.0/8'], compress: true }));
+    expect(rows['wiki']).toMatch(/^adopt \| yes/);
+    for (const name of ['closed0', 'closed1', 'closed2']) {
+      expect(rows[name]).toMatch(/^adopt \| no \| it is reached only through gate/);
+      expect(routesOf(name)).toEqual([]);
+      expect(fieldOf(name, 'container')).toMatchObject({ labels: { 'traefik.enable': 'true' } });
+    }
+  });
+
+  test('the middlewares of entry points apply to every route', () => {
+    const behind = (name: string): unknown =>
+      planOf([
+        traefik([`--entrypoints.web.http.middlewares=${name}`], { http: { middlewares } }),
+        site('wiki'),
+      ]).routesOf('wiki');
+    expect(behind('lan@file')).toEqual(route('wiki', { allow: ['10.0.0.0/8'] }));
+    expect(behind('login@file')).toEqual([]);
+  });
+
+  test('its file counts instead of its flags, and a container that it does not expose gets no route', () => {
+    const options = {
+      providers: { docker: { exposedByDefault: false } },
+      entryPoints: {
+        web: { address: ':80', http: { redirections: { entryPoint: { to: 'websecure' } } } },
+        websecure: { address: ':443' },
+      },
+    };
+    const service = {
+      image: 'traefik',
+      command: ['--providers.docker.constraints=x'],
+      ports: ['80:80', '443:443'],
+      volumes: ['./traefik.yml:/etc/traefik/traefik.yml:ro'],
+    };
+    const { 'traefik.enable': _enable, ...labels } = labelsOf('hidden');
+    const { routesOf } = planOf([
+      project('gate', service, { 'traefik.yml': options }),
+      site('wiki'),
+      project('hidden', { expose: ['80'], labels }),
+    ]);
+    expect(routesOf('wiki')).toEqual(route('wiki', { tls: 'auto' }));
+    expect(routesOf('hidden')).toEqual([]);
+  });
+
+  test('a port that only the image exposes is that of the route', () => {
+    const labels = labelsOf('wiki');
+    expect(planOf([traefik(), running(project('wiki', { labels }), { labels })]).routesOf('wiki')).toEqual(
+      route('wiki'),
+    );
+  });
+
+  const admin = {
+    rule: 'Host(`wiki.test`) && PathPrefix(`/admin`)',
+    middlewares: ['login'],
+    service: 'x@docker',
+  };
+  test.each<[string, Parameters<typeof traefik>]>([
+    ['not at port 80 of all addresses', [[], {}, { ports: ['100.64.0.1:80:80'] }]],
+    ['not at port 80 of all addresses', [[], {}, { ports: [] }]],
+    ['has constraints', [['--providers.docker.constraints=Label(`a`,`b`)']]],
+    ['default entry point is vpn', [['--entrypoints.vpn.address=:81', '--entrypoints.vpn.asDefault']]],
+    ['client certificates', [[], { tls: { options: { default: { clientAuth: { caFiles: ['ca'] } } } } }]],
+    ['admin@file may restrict', [[], { http: { routers: { admin } } }]],
+    ['cannot be read', [[], '{{ range $x := list }}\nhttp: {}\n{{ end }}']],
+    ['cannot be read', [[], {}, { volumes: [] }]],
+  ])('there are no routes if it says: %s', (reason, args) => {
+    const { rows, routesOf } = planOf([traefik(...args), site('wiki')]);
+    expect(rows['gate']).toContain(reason);
+    expect(rows['wiki']).toMatch(/^adopt \| no/);
+    expect(routesOf('wiki')).toEqual([]);
+  });
+});
+
+describe('the setting orion-middlewares', () => {
+  const sso = { service: 'authelia', path: '/api/authz/forward-auth' };
+  const middlewares = JSON.stringify({
+    'Auth@file': { auth: 'users', headers: { A: '1' } },
+    'sso@docker': { forwardAuth: sso },
+    'lan@file': { allow: ['10.0.0.0/8'], headers: { B: '2' } },
+    'vpn@file': { allow: ['100.64.0.0/10'] },
+    'marked@file': { requestHeaders: { A: '1' } },
+    'nothing@file': {},
+  });
+
+  test.each<[string, object | undefined]>([
+    [
+      'auth@file,lan@file,nothing@file',
+      { auth: 'users', allow: ['10.0.0.0/8'], headers: { A: '1', B: '2' } },
+    ],
+    ['sso', { forwardAuth: sso }],
+    ['auth', undefined],
+    ['lan@file,unknown@file', undefined],
+    ['lan@file,vpn@file', undefined],
+    ['marked@file,sso@docker', undefined],
+  ])('gives the route for %s', (names, options) => {
+    expect(planOf([site('wiki', names)], { middlewares }).routesOf('wiki')).toEqual(
+      options ? route('wiki', options) : [],
+    );
+  });
+
+  test.each([
+    'auth: {}',
+    'a@file:',
+    'a@file: { alow: [10.0.0.0/8] }',
+    'a@file: { allow: [] }',
+    'a@file: { allow: [lan] }',
+  ])('refuses %s, and defines nothing if an earlier release has stored that', (text) => {
+    expect(() => checkSetting('orion-middlewares', text)).toThrow('is not valid');
+    expect(planOf([site('wiki', 'a@file')], { middlewares: text }).routesOf('wiki')).toEqual([]);
+  });
+});
+
+describe('a port that is taken', () => {
+  const ports = (['tcp', 'udp'] as const).map((protocol) => ({
+    port: 8080,
+    protocol,
+    service: 'old',
+    app: 'old',
+  }));
+  const published = [{ address: '', published: 8080, target: 80, protocol: 'tcp' }];
+
+  test('stays with its project on this node, which gets a free one on all', () => {
+    const wiki = running(project('wiki', { ports: ['8080:80', '8080:80/udp'] }), { ports: published });
+    const { rows, host, fieldOf } = planOf([wiki, project('next', { ports: ['8081:80'] })], { ports });
+    expect(rows['wiki']).toMatch(
+      /^adopt \| yes .*port 8080 belongs to old: it keeps that port on this one, and also gets 8082/,
+    );
+    expect(fieldOf('wiki', 'ports')).toMatchObject([{ publish: 8082 }, { publish: 8082, protocol: 'udp' }]);
+    expect(host.ports).toEqual([
+      { app: 'wiki', port: 8080, publish: 8082 },
+      { app: 'wiki', port: 8080, protocol: 'udp', publish: 8082 },
+    ]);
+  });
+
+  test('is kept for a project that stays, also against the adoption of another host', () => {
+    const stays = { ...running(project('wiki', {}), { ports: published }), obstacles: ['it has --rm'] };
+    const { host } = planOf([stays], { ports });
+    expect(host.ports).toEqual([{ app: 'wiki', port: 8080 }]);
+    const later = planOf([project('shop', { ports: ['8080:80'] })], { hosts: textWith({}, 'other', host) });
+    expect(later.rows['shop']).toMatch(/^adopt .*belongs to wiki, so it gets 8081/);
+  });
+
+  test('goes to the first of two files', () => {
+    const { host } = planOf(['a', 'b'].map((name) => project(name, { ports: ['8080:80'] })));
+    expect(host.ports).toEqual([{ app: 'b', port: 8080, publish: 8081, keeps: false }]);
+  });
+});
