@@ -14,6 +14,10 @@ export const agentLimits = {
   namesVerifyMs: 30_000,
   /** Interval between checks of the firewall rules and the data paths of containers. */
   dataPathCheckMs: 10_000,
+  /** The connections that strict isolation remembers to have refused, for how long, and how many of them a replica names. */
+  refusalsMax: 1_024,
+  refusalSeconds: 3_600,
+  refusalWarningsMax: 3,
   /** Apps whose networks are probed at once. Each probe is a process. */
   appProbesMax: 3,
   /** How long the firewall must stay unchanged before the rules of the engine are restored. */

@@ -168,6 +168,7 @@ const renamers = [
 
 /** Files that start a process for another purpose than its result. */
 const spawners = new Set([
+  'agent/network/strict/held-table.ts',
   'src/platform/process/run.ts',
   // These supervise a process that stays, or that outlives them.
   'agent/network/proxy-process.ts',

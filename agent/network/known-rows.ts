@@ -15,6 +15,7 @@ import {
   type NetworkRowOf,
   type NetworkRows,
   networksKey,
+  segmentsKey,
 } from '../../src/model/network/network-rows.ts';
 import { addressName } from '../../src/model/network/shared-address.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
@@ -82,6 +83,10 @@ export class KnownRows {
 
   get sharedNetworks(): NetworkRowOf['networks'] | undefined {
     return this.#rows.get(networksKey) as NetworkRowOf['networks'] | undefined;
+  }
+
+  get segments(): NetworkRowOf['segments'] | undefined {
+    return this.#rows.get(segmentsKey) as NetworkRowOf['segments'] | undefined;
   }
 
   get address(): NetworkRowOf['address'] | undefined {

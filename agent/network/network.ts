@@ -37,6 +37,7 @@ import { KnownSecrets } from './known-secrets.ts';
 import { chooseProxyPorts, type ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
+import { StrictIsolation } from './strict/strict-isolation.ts';
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
 
@@ -59,6 +60,7 @@ const logPollMs = 60_000;
 
 export class Network implements Lifecycle {
   readonly address: SharedAddress;
+  readonly strict: StrictIsolation;
   readonly #options: NetworkOptions;
   readonly #ports: ProxyPorts;
   readonly #rows: KnownRows;
@@ -112,6 +114,7 @@ export class Network implements Lifecycle {
       isExposed: () => this.#isExposed,
       pingProxy: (hasNewAddress) => this.#link.send({ type: 'ping', hasNewAddress }),
     });
+    this.strict = new StrictIsolation(options, () => this.#sendReport());
     this.#unsubscribe = [
       credentials.onChange(() => this.#link.refresh()),
       options.proxyCredentials.onChange(() => {
@@ -126,6 +129,7 @@ export class Network implements Lifecycle {
 
   /** Starts from the rows that an earlier agent saved. */
   start(): void {
+    this.#followSegments();
     this.#decide();
   }
 
@@ -197,6 +201,11 @@ export class Network implements Lifecycle {
     names?.share(this.#rows.sharedNetworks);
   }
 
+  /** Without rows, the rules of an earlier agent stay. */
+  #followSegments(): void {
+    if (this.#rows.version !== undefined) this.strict.follow(this.#rows.segments);
+  }
+
   #onEngineNetworks(): void {
     this.#followNames();
     if (String(this.#options.runtimes.container.networks.joinable) !== this.#reportedNetworks)
@@ -204,6 +213,7 @@ export class Network implements Lifecycle {
   }
 
   #onRows(): void {
+    this.#followSegments();
     this.#followNames();
     const { members } = this.#rows;
     if (isDeepStrictEqual(members, this.#members)) return;
@@ -214,6 +224,7 @@ export class Network implements Lifecycle {
   onStatus({ state }: Status): void {
     this.#sendReplicasSoon();
     if (state === 'running') this.#options.names?.onReplicaStart();
+    this.strict.onStatus();
   }
 
   /** N2. Changes within one turn are sent together. */
@@ -243,7 +254,7 @@ export class Network implements Lifecycle {
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
     this.#isAwaitingCertificate = false;
-    await Promise.all([this.#leaveProxy(), this.#options.names?.leave()]);
+    await Promise.all([this.#leaveProxy(), this.#options.names?.leave(), this.strict.leave()]);
   }
 
   async #leaveProxy(): Promise<void> {
@@ -263,6 +274,7 @@ export class Network implements Lifecycle {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#link.close();
     this.#rows.close();
+    this.strict.close();
     this.#options.names?.close();
   }
 
@@ -376,7 +388,7 @@ export class Network implements Lifecycle {
 
   #sendReport(): void {
     const { names, send } = this.#options;
-    const problems = [names?.problem ?? [], this.#proxy.problems ?? []]
+    const problems = [this.strict.problem ?? [], names?.problem ?? [], this.#proxy.problems ?? []]
       .flat()
       .slice(0, limits.proxyProblemsMax)
       .map((one) => one.slice(0, limits.proxyProblemChars));

@@ -60,7 +60,10 @@ const untilReached = (urls: () => readonly string[], isWanted: () => boolean): P
   untilReady(() => areReached(urls()), isWanted);
 
 /** Resolves when `isReady` returns true, `isWanted` returns false, or on timeout. */
-async function untilReady(isReady: () => boolean | Promise<boolean>, isWanted: () => boolean): Promise<void> {
+export async function untilReady(
+  isReady: () => boolean | Promise<boolean>,
+  isWanted: () => boolean,
+): Promise<void> {
   const endMs = performance.now() + patienceMs;
   while (isWanted() && !(await isReady()) && performance.now() < endMs) await sleep(pauseMs);
 }

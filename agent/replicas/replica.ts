@@ -67,6 +67,8 @@ export type ReplicaInput =
       readonly message: string;
       readonly isServing: boolean;
     }
+  /** It must start again for a change that has created no revision. That is no failure. */
+  | { readonly kind: 'outdated'; readonly process: Handle; readonly isServing: boolean }
   /** The replica exceeds its memory limit, or had processes killed for that. */
   | { readonly kind: 'outOfMemory'; readonly process: Handle; readonly message: string }
   /** An attempt has exceeded its time-out. */
@@ -121,6 +123,10 @@ export function step(replica: Replica, input: ReplicaInput, timing: ReplicaTimin
       return settle(replica, { state: 'failed', reason: input.reason, message: input.message });
     case 'exited':
       return isOf(replica.phase, input.process) ? onExited(replica, input.exit) : stay(replica); // S5
+    case 'outdated':
+      return isOf(replica.phase, input.process)
+        ? onOutdated(replica, input.isServing ? timing.leaveMs : 0)
+        : stay(replica);
     case 'unhealthy':
       return isOf(replica.phase, input.process) ? onUnhealthy(replica, input, timing) : stay(replica);
     case 'outOfMemory':
@@ -249,6 +255,13 @@ function onUnhealthy(
   return stop(replica, { ...phase, kind: 'stopping', end }, isServing ? timing.leaveMs : 0);
 }
 
+/** It starts again after the stop, whatever its restart policy. */
+function onOutdated(replica: Replica, leaveMs: number): Step {
+  const { phase } = replica;
+  if (phase.kind !== 'starting' && phase.kind !== 'running') return stay(replica);
+  return stop(replica, { ...phase, kind: 'stopping', end: stopped(undefined) }, leaveMs);
+}
+
 /** Kills a replica that exceeds its memory limit. It then counts as crashed (S9). */
 function onOutOfMemory(replica: Replica, message: string): Step {
   const { phase } = replica;
@@ -279,6 +292,7 @@ function onGroupGone(replica: Replica): Step {
     return end(replica, { ...stopped(exitCode), message, ...unhealthy });
   }
   if (unhealthy !== undefined && replica.wanted === 'running') {
+    if (unhealthy.reason === 'STOPPED') return launch(replica); // It was outdated.
     // S3. The first start follows at once, and so the replica is not reported as failed in between.
     const isAtOnce = replica.failures === 0 && replica.assigned.workload.restart !== 'never';
     if (isAtOnce) return launch({ ...replica, restarts: replica.restarts + 1, failures: 1 });

@@ -10,6 +10,7 @@ import type { Modules } from '../modules.ts';
 import { fileArchiveStep } from '../mounts/file-archives.ts';
 import { earlyMountStep, mountStep } from '../mounts/mount-step.ts';
 import { proxyStep } from '../network/proxy-step.ts';
+import { isolationStep } from '../network/strict/isolation-step.ts';
 import { filesStep, imageStep, namespaceStep, runtimeStep } from '../runtimes/runtime-step.ts';
 import type { SharedParts } from '../shared-parts.ts';
 import { sourceStep } from '../sources/source-step.ts';
@@ -25,7 +26,7 @@ import type { ReplicaStep } from './step.ts';
 
 export function replicaSteps(
   { directory, runtimes, logs, records, lease, names, archives }: SharedParts,
-  { sources, builds, files, volumes, keeper, versions, hooks, pausing }: Modules,
+  { sources, builds, files, volumes, keeper, versions, hooks, pausing, network }: Modules,
   { ports, healthFiles }: { readonly ports: PortBook; readonly healthFiles: HealthFiles },
 ): readonly ReplicaStep[] {
   const mounts = mountStep(directory, records, runtimes);
@@ -46,6 +47,7 @@ export function replicaSteps(
     volumes.step,
     keeper.step,
     proxyStep(names, (service) => runtimes.container.networks.has(service)),
+    isolationStep(network.strict),
     namespaceStep(runtimes),
     portStep(ports),
     filesStep(runtimes),

@@ -706,6 +706,14 @@ export class Supervisor {
       const fault = runtime.faultOf?.(assigned) ?? this.#options.faultOf(assigned);
       if (unit.adopted && !runtime.isAlive(phase.process)) void this.#onEnded(unit, phase.process);
       else if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
+      else if (
+        !isAttempt(assigned) &&
+        assigned.mustNotRestart !== true &&
+        runtime.isRewired?.(assigned) === true
+      ) {
+        this.#options.logs.note(assigned.assignmentId, 'restarting this replica: its networks have changed');
+        this.#input(unit, { kind: 'outdated', process: phase.process, isServing: this.#isServing(unit) });
+      }
     }
   }
 

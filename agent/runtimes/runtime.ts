@@ -246,6 +246,8 @@ export interface Runtime {
   startBlocker?(assigned: Assigned): string | undefined;
   /** Why a running replica has to be restarted. Undefined if it need not. Polled. */
   faultOf?(assigned: Assigned): string | undefined;
+  /** Whether it was started on other networks than it needs now. */
+  isRewired?(assigned: Assigned): boolean;
   /** The check of that image, if it applies. */
   healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
   /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */

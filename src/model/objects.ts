@@ -17,6 +17,7 @@ import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
 import { portSchema, publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
+import { reachableSchema } from './network/segment-schema.ts';
 import {
   engineNetworksSchema,
   exposedPortsSchema,
@@ -259,6 +260,7 @@ export const serviceSpecSchema = z.strictObject({
     .optional()
     .describe('Ports on which every node serves it, by name. A manifest lists them in `ports`.'),
   networks: networksSchema,
+  reachable: reachableSchema,
   health: healthSchema.optional().describe('How agents check its replicas.'),
   everyNode: z
     .boolean()

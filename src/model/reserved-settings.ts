@@ -6,6 +6,7 @@ import { dnsSetting, parseDnsZones } from './network/dns-zones.ts';
 import { parseHosts } from './network/hosts.ts';
 import { parseMiddlewares } from './network/middlewares.ts';
 import { parseProxyOptions } from './network/proxy-options.ts';
+import { checkIsolationSetting, isolationSetting } from './network/segments.ts';
 import { hostsSetting, middlewaresSetting } from './network/setting-names.ts';
 import { otelSetting, parseOtelOptions } from './otel-options.ts';
 import { checkRehearsalSchedule, rehearsalSetting } from './rehearsal-schedule.ts';
@@ -17,6 +18,7 @@ const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [dnsSetting]: parseDnsZones,
   [hostsSetting]: parseHosts,
   [middlewaresSetting]: parseMiddlewares,
+  [isolationSetting]: checkIsolationSetting,
   [mountsSetting]: checkMountsSetting,
   [otelSetting]: parseOtelOptions,
   [proxySetting]: parseProxyOptions,

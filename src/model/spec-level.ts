@@ -46,6 +46,7 @@ const fieldLevels = {
   networks: 4,
   restartWith: 4,
   update: 4,
+  reachable: 5,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */
@@ -95,6 +96,8 @@ const portLevels = { proxyProtocol: 3 } as const;
 
 const rolloutLevels = { drainSeconds: 3 } as const;
 
+const networkLevels = { internal: 5 } as const;
+
 const publishLevels = { address: 3 } as const;
 
 const mountLevels = {
@@ -141,6 +144,7 @@ const specLevel = (spec: ServiceSpec): number =>
     levelIn(spec.rollout ?? {}, rolloutLevels),
     ...spec.ports.map((port) => levelIn(port, portLevels)),
     ...Object.values(spec.publish ?? {}).map((port) => levelIn(port, publishLevels)),
+    ...(spec.networks ?? []).map((network) => levelIn(network, networkLevels)),
     containerLevel(spec),
     appOptionsLevel(spec),
     isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,

@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs';
 import type { Engine } from '../../../src/platform/engine/engine.ts';
 import { sourceAddressTo } from '../../../src/platform/net/interfaces.ts';
+import { isLinkName } from '../../runtimes/containers/app-bridges.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { subnetAround } from '../../runtimes/containers/subnets.ts';
 import type { Ruleset } from './ruleset.ts';
@@ -56,7 +57,7 @@ export async function listBridgePorts(
   const ports = containers.flatMap(({ Id, Labels, Ports, NetworkSettings }) => {
     const isReplica = Labels?.[labelNames.agent] === agentId && !(labelNames.command in Labels);
     return Object.entries(NetworkSettings?.Networks ?? {})
-      .filter(([, { Gateway }]) => Boolean(Gateway))
+      .filter(([network, { Gateway }]) => Boolean(Gateway) && !isLinkName(network)) // Engines have no rules for a link.
       .map(([network, { IPAddress, IPPrefixLen, Gateway }]) => ({
         container: Id,
         assignmentId: isReplica ? Labels[labelNames.assignment] : undefined,

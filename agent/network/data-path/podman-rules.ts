@@ -1,7 +1,7 @@
 // Restores the firewall rules of this agent's containers with `podman network reload`, which Podman's API lacks.
 // It attaches a container again with the same addresses.
 
-import { isAppNetwork } from '../../runtimes/containers/engine-networks.ts';
+import { isAppNetwork } from '../../runtimes/containers/app-bridges.ts';
 import { configure } from '../tools.ts';
 import type { BridgePort, EngineRules, Loss } from './bridge-ports.ts';
 import type { Ruleset } from './ruleset.ts';

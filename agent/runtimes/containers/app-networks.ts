@@ -1,17 +1,18 @@
 // The private networks of apps: a bridge of the engine for each app on this node, with the engine's name resolution.
+// Strict isolation may divide it into several (app-bridges.ts).
 //
 // N1. A network belongs to one agent, so several agents and clusters can share an engine.
-// N2. It exists while the app has a container here, or one is being created. That is read from the engine, so it also holds after a crash.
+// N2. It exists while a container is on it, or one of its app is being created. That is read from the engine, so it also holds after a crash.
 //     After a boot, it also waits a while for the app's next start.
 // N3. Creations and removals take turns. Docker would create two networks of one name, and remove one whose containers have not started yet.
 // N4. The network of an isolated app leads nowhere, or is not provided (I1 and I3 of ../isolated.ts).
 
 import { statSync } from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';
-import { hash128 } from '../../../src/lib/hash.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { isolatedApp, NoIsolatedNetwork } from '../isolated.ts';
 import type { AddressBook } from './address-book.ts';
+import { type AppNetwork, bridgeOf, isLink, networkNameOf } from './app-bridges.ts';
 import { closeBridges, forgetBridge, sealBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
@@ -24,14 +25,16 @@ interface Network {
   readonly IPAM?: { readonly Config?: readonly { readonly Gateway?: string }[] | null };
 }
 
+const isolatedNetwork: AppNetwork = { app: isolatedApp, part: '' };
+
 export class AppNetworks {
   readonly #engine: Engine;
   readonly #agentId: string;
   readonly #book: AddressBook;
   /** N2: one entry for each container that is being created, or is expected after a boot. */
   readonly #holds = new Set<{ readonly app: string }>();
-  /** The apps that have a network, as far as it knows. */
-  readonly #apps = new Set<string>();
+  /** Those that exist, as far as it knows, by their names. */
+  readonly #known = new Map<string, AppNetwork>();
   /** Makes creations and removals take turns (N3). */
   #turn: Promise<unknown> = Promise.resolve();
   /** Asking Podman is slow, so a good result is kept. */
@@ -43,11 +46,16 @@ export class AppNetworks {
     this.#book = book;
   }
 
-  nameOf(app: string): string {
-    return `orion-${app}-${this.#idOf(app)}`;
+  nameOf(network: AppNetwork): string {
+    return networkNameOf(this.#agentId, network);
   }
 
-  /** Keeps the network of `app`, if it has one, until `work` has ended. */
+  /** Whether the app has other networks than its usual one. */
+  isDivided(app: string | undefined): boolean {
+    return [...this.#known.values()].some((one) => one.app === app && one.part !== '');
+  }
+
+  /** Keeps the networks of `app`, if it has any, until `work` has ended. */
   async hold<T>(app: string | undefined, work: () => Promise<T>): Promise<T> {
     if (app === undefined) return work();
     const hold = { app };
@@ -59,13 +67,15 @@ export class AppNetworks {
     }
   }
 
-  /** Creates the network unless it exists. Call within `hold`. Returns warnings for the user. */
-  provide(app: string): Promise<readonly string[]> {
+  /** Creates the networks unless they exist. Call within `hold`. Returns warnings for the user. */
+  provide(...networks: readonly AppNetwork[]): Promise<readonly string[]> {
     return this.#inTurn(async () => {
-      if ((await this.#find(this.nameOf(app))) === undefined) await this.#create(app);
-      this.#apps.add(app);
-      if (app === isolatedApp) await this.#seal();
-      const firewall = await this.#close([app]);
+      for (const network of networks) {
+        if ((await this.#find(this.nameOf(network))) === undefined) await this.#create(network);
+        this.#known.set(this.nameOf(network), network);
+        if (network.app === isolatedApp) await this.#seal();
+      }
+      const firewall = await this.#close(networks);
       this.#resolvesNames ||= !(await this.#engine.isPodman());
       const names = this.#resolvesNames ? undefined : await podmanNamesProblem(this.#engine);
       this.#resolvesNames = names === undefined;
@@ -76,13 +86,13 @@ export class AppNetworks {
   /** Restores the firewall, which another program may have flushed. Starts no program without a network. */
   async protect(): Promise<void> {
     await this.#inTurn(async () => {
-      if (this.#apps.has(isolatedApp)) await this.#seal().catch(() => {}); // Its next container reports that.
-      await this.#close([...this.#apps]);
+      if (this.#known.has(this.nameOf(isolatedNetwork))) await this.#seal().catch(() => {}); // Its next container reports that.
+      await this.#close([...this.#known.values()]);
     });
   }
 
-  #close(apps: readonly string[]): Promise<string | undefined> {
-    return closeBridges(apps.filter((app) => app !== isolatedApp).map((app) => this.#bridgeOf(app)));
+  #close(networks: readonly AppNetwork[]): Promise<string | undefined> {
+    return closeBridges(networks.filter(({ app }) => app !== isolatedApp).map((one) => this.#bridgeOf(one)));
   }
 
   /** N4. Without root, it relies on the engine: Docker gives the node no address there, and a rootless bridge is not on the node. */
@@ -91,7 +101,7 @@ export class AppNetworks {
     try {
       if (isPodman && process.getuid?.() !== 0 && statSync(this.#engine.socket).uid === 0)
         throw new Error('that needs an agent that runs as root');
-      await sealBridge(this.#bridgeOf(isolatedApp), isPodman);
+      await sealBridge(this.#bridgeOf(isolatedNetwork), isPodman);
     } catch (error) {
       const message = `its network cannot be isolated on this node: ${messageOf(error)}`;
       throw new NoIsolatedNetwork(message, { cause: error });
@@ -106,41 +116,49 @@ export class AppNetworks {
   /** N2. Throws the first failure, after it has tried every network. */
   removeUnused(): Promise<void> {
     return this.#inTurn(async () => {
-      const used = new Set([...this.#holds].map(({ app }) => app));
+      const held = new Set([...this.#holds].map(({ app }) => app));
       const path = `/networks?filters=${agentFilter(this.#agentId)}`;
       const networks = await this.#engine.ask<readonly Network[]>({ path });
       if (networks.length === 0) return;
-      for (const { Labels } of await listContainers(this.#engine, this.#agentId))
-        used.add(Labels[labelNames.app] ?? '');
+      const used = (await listContainers(this.#engine, this.#agentId)).flatMap(({ Labels }) => {
+        const { [labelNames.app]: app = '', [labelNames.parts]: parts = '' } = Labels;
+        return parts.split(',').map((part) => this.nameOf({ app, part }));
+      });
       const failures: unknown[] = [];
       for (const { Name, Labels } of networks) {
-        const app = Labels?.[labelNames.app] ?? '';
-        if (Name !== this.nameOf(app)) continue;
-        this.#apps.add(app);
-        if (!used.has(app)) await this.#remove(app).catch((error: unknown) => failures.push(error));
+        const network = { app: Labels?.[labelNames.app] ?? '', part: Labels?.[labelNames.parts] ?? '' };
+        if (Name !== this.nameOf(network)) continue;
+        this.#known.set(Name, network);
+        if (!held.has(network.app) && !used.includes(Name))
+          await this.#remove(network).catch((error: unknown) => failures.push(error));
       }
       if (failures.length > 0) throw failures[0];
     });
   }
 
   /** The engine refuses while a container of the user is connected; `protect` then restores the table. */
-  async #remove(app: string): Promise<void> {
-    await forgetBridge(this.#bridgeOf(app)); // First: after a crash, only the network leads to its table.
-    await this.#engine.perform({ method: 'DELETE', path: `/networks/${this.nameOf(app)}` });
-    this.#apps.delete(app);
+  async #remove(network: AppNetwork): Promise<void> {
+    await forgetBridge(this.#bridgeOf(network)); // First: after a crash, only the network leads to its table.
+    await this.#engine.perform({ method: 'DELETE', path: `/networks/${this.nameOf(network)}` });
+    this.#known.delete(this.nameOf(network));
   }
 
-  async #create(app: string): Promise<void> {
+  async #create(network: AppNetwork): Promise<void> {
+    const { app, part } = network;
     const isIsolated = app === isolatedApp;
     const hasNoAddress = isIsolated && !(await this.#engine.isPodman());
     const body = {
-      Name: this.nameOf(app),
+      Name: this.nameOf(network),
       Driver: 'bridge',
       CheckDuplicate: true,
-      Labels: { [labelNames.agent]: this.#agentId, [labelNames.app]: app },
-      ...(isIsolated && { Internal: true }),
+      Labels: {
+        [labelNames.agent]: this.#agentId,
+        [labelNames.app]: app,
+        ...(part !== '' && { [labelNames.parts]: part }),
+      },
+      ...((isIsolated || isLink(network)) && { Internal: true }),
       Options: {
-        'com.docker.network.bridge.name': this.#bridgeOf(app),
+        'com.docker.network.bridge.name': this.#bridgeOf(network),
         ...(hasNoAddress && { 'com.docker.network.bridge.inhibit_ipv4': 'true' }),
       },
     };
@@ -162,13 +180,8 @@ export class AppNetworks {
     return this.#engine.ask<Network>({ path: `/networks/${name}` }).catch(ignoreMissing);
   }
 
-  /** The name of an interface has at most 15 characters. */
-  #bridgeOf(app: string): string {
-    return `orion${this.#idOf(app)}`;
-  }
-
-  #idOf(app: string): string {
-    return hash128(`${this.#agentId} ${app}`).slice(0, 10);
+  #bridgeOf(network: AppNetwork): string {
+    return bridgeOf(this.#agentId, network);
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {

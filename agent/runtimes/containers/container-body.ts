@@ -14,6 +14,7 @@ import { agentLimits } from '../../limits.ts';
 import { filePathsOf } from '../../llm/paths.ts';
 import { isIsolatedId, isolatedApp } from '../isolated.ts';
 import { expand } from '../placeholders.ts';
+import { partsOf } from './app-bridges.ts';
 import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
@@ -37,6 +38,8 @@ export const labelNames = {
   service: 'orion.service',
   replica: 'orion.replica',
   app: 'orion.app',
+  /** On a network of an app, and on a container: see app-bridges.ts. */
+  parts: 'orion.parts',
   /** `renamed` of its workload, as JSON. */
   renamed: 'orion.renamed',
   /** The ids of the containers whose namespaces it shares. */
@@ -165,6 +168,7 @@ function labelsOf(options: BodyOptions): Readonly<Record<string, string>> {
     [labelNames.volumes]: hasAdoptedVolumes ? 'adopted' : 'removable',
     ...(workload.app !== undefined && { [labelNames.app]: workload.app }),
     // Always set, because a container inherits the labels of its image.
+    [labelNames.parts]: partsOf(assigned.attachment) ?? '',
     [labelNames.renamed]: JSON.stringify(workload.renamed ?? {}),
     ...(owners !== '' && { [labelNames.owners]: owners }),
     ...(command !== undefined && { [labelNames.command]: command }),

@@ -85,7 +85,10 @@ export function networkPart(options: NetworkOptions): BodyPart {
   };
 }
 
-function aliasesOf({ assigned: { service, workload }, isHook }: NetworkOptions): readonly string[] {
+export function aliasesOf({
+  assigned: { service, workload },
+  isHook,
+}: Pick<NetworkOptions, 'assigned' | 'isHook'>): readonly string[] {
   const { aliases = [], hostname } = workload.container ?? {};
   const names = [jobNameOf(service) ?? service, ...aliases, ...(hostname === undefined ? [] : [hostname])];
   if (workload.app === isolatedApp) names.push(hostOfService(service)); // O3
@@ -114,7 +117,13 @@ function resolverPart({ assigned, engine, appNetwork, gateway, serviceHosts }: N
   // Otherwise `db` would mean a host in one of these domains before it means the container.
   const ownDomains = engine.podman !== undefined && appNetwork !== undefined ? ['dns.podman'] : [];
   const DnsSearch = dnsSearch && [...ownDomains, ...dnsSearch];
-  const host = { Dns: dns, DnsSearch, ExtraHosts: hosts.length > 0 ? hosts : undefined };
+  // Docker would ask the node's DNS servers for it, from the node's network.
+  const isOffline = assigned.attachment?.isInternal === true && engine.podman === undefined;
+  const host = {
+    Dns: dns ?? (isOffline ? ['127.0.0.1'] : undefined),
+    DnsSearch,
+    ExtraHosts: hosts.length > 0 ? hosts : undefined,
+  };
   if (dns === undefined || appNetwork === undefined || !isPodmanBefore(engine, 4, 4)) return { host };
   // These versions would replace the DNS server that knows the names of the app.
   return {

@@ -21,6 +21,8 @@ export interface ContainerRun {
   readonly memoryKills?: number;
   /** The containers whose namespaces it shares. */
   readonly owners?: readonly NamespaceOwner[];
+  /** See `partsOf` of app-bridges.ts. */
+  readonly parts?: string | undefined;
   /** What the engine or the agent could not do as the service asks. */
   readonly warnings?: readonly string[];
   readonly end?: ContainerEnd;

@@ -51,6 +51,7 @@ import {
   type StartOptions,
 } from '../runtime.ts';
 import { Addresses } from './addresses.ts';
+import { partsOf } from './app-bridges.ts';
 import { runCommandContainer } from './command-container.ts';
 import { hasTerminal } from './container-body.ts';
 import { type ContainerRun, type NamespaceOwner, readRun, writeRun } from './container-run.ts';
@@ -83,6 +84,7 @@ export class ContainerRuntime implements Runtime {
   readonly #live = new Map<string, LiveContainer>();
   /** By assignment: see `movedTagOf`. */
   readonly #movedTags = new Map<string, ImageId | undefined>();
+  #refusals: ReadonlyMap<string, readonly string[]> = new Map();
   #problem: string | undefined;
 
   /** `sockets`: paths at which an engine may listen, in order of preference. */
@@ -229,7 +231,24 @@ export class ContainerRuntime implements Runtime {
   }
 
   warningsOf({ assignmentId }: Assigned): readonly string[] {
-    return [...(this.#live.get(assignmentId)?.run.warnings ?? []), ...this.networks.warningsOf(assignmentId)];
+    return [
+      ...(this.#live.get(assignmentId)?.run.warnings ?? []),
+      ...this.networks.warningsOf(assignmentId),
+      ...(this.#refusals.get(assignmentId) ?? []),
+    ];
+  }
+
+  /** By assignment: the warnings about the connections that strict isolation has refused. */
+  setRefusals(refusals: ReadonlyMap<string, readonly string[]>): void {
+    const before = this.#refusals;
+    this.#refusals = refusals;
+    for (const id of new Set([...before.keys(), ...refusals.keys()]))
+      if (String(before.get(id)) !== String(refusals.get(id))) this.#options.onReport(id);
+  }
+
+  isRewired({ assignmentId, attachment }: Assigned): boolean {
+    const run = this.#live.get(assignmentId)?.run;
+    return run !== undefined && run.parts !== partsOf(attachment);
   }
 
   endpointOf({ assignmentId }: Assigned): Endpoint | undefined {

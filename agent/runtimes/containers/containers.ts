@@ -28,13 +28,21 @@ import { ImageFault, isIsolatedId, isolatedApp } from '../isolated.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
+import type { Claimant } from './address-book.ts';
 import { type Addresses, claimantFor } from './addresses.ts';
+import { networksOf, partsOf } from './app-bridges.ts';
 import { AppNetworks } from './app-networks.ts';
 import type { Mounted } from './body-part.ts';
 import { bodyOf, labelNames, type Ulimit, type VolumeNames } from './container-body.ts';
 import { outputInContainer, shareWithEngine, writeContainerFiles } from './container-files.ts';
 import { type Listed, listContainers } from './container-list.ts';
-import { type FixedAddress, hasOwnNetwork, innerPorts, needsGateway } from './container-network.ts';
+import {
+  aliasesOf,
+  type FixedAddress,
+  hasOwnNetwork,
+  innerPorts,
+  needsGateway,
+} from './container-network.ts';
 import {
   type ContainerRun,
   type ImageUse,
@@ -177,7 +185,8 @@ export class Containers {
       ...(stopSignal !== undefined && { stopSignal }),
       ...(healthcheck !== undefined && { healthcheck }),
     });
-    const run = { format: 1, boot: bootId, ...created, memoryKills: memoryKills() } as const;
+    const parts = partsOf(assigned.attachment);
+    const run = { format: 1, boot: bootId, ...created, parts, memoryKills: memoryKills() } as const;
     begin(run);
     new LogPositionFile(this.positionFileOf(assignmentId)).begin();
     fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
@@ -371,7 +380,9 @@ export class Containers {
   /** Keeps the network of its app during `create`, which may remove the app's last container first. */
   async #withNetwork<T>({ workload: { app } }: Assigned, create: () => Promise<T>): Promise<T> {
     try {
-      return await this.#networks.hold(app, create);
+      const result = await this.#networks.hold(app, create);
+      if (this.#networks.isDivided(app)) this.#networkRemoval.request(); // Its last container may have been on others.
+      return result;
     } catch (error) {
       if (app !== undefined) this.#networkRemoval.request();
       throw error;
@@ -525,18 +536,37 @@ export class Containers {
     this.#options.secrets.forget(place);
   }
 
-  /** Provides the network of its app, and its address there. */
+  /** Provides the networks of its app, and its addresses there. */
   async #create(options: Creation): Promise<Created> {
     const { assigned, place, command } = options;
     const app = hasOwnNetwork(assigned.workload) ? assigned.workload.app : undefined;
     if (app === undefined) return this.#createOn(undefined, undefined, options);
-    const warnings = await this.#networks.provide(app);
-    const network = this.#networks.nameOf(app);
+    const [own, ...links] = networksOf(app, assigned.attachment);
+    const warnings = await this.#networks.provide(own, ...links);
+    const network = this.#networks.nameOf(own);
     const claimant = claimantFor(this.#nameOf(assigned, place), assigned, command !== undefined);
     const create = (address?: FixedAddress): Promise<Created> => this.#createOn(network, address, options);
     for (const other of this.#addresses.predecessorsOf(claimant)) await this.#removeIfEnded(other);
     const created = await (app === isolatedApp ? create() : this.#addresses.lease(network, claimant, create));
+    const Aliases = aliasesOf({ assigned, isHook: command !== undefined });
+    try {
+      for (const link of links) await this.#connect(this.#networks.nameOf(link), claimant, Aliases);
+    } catch (error) {
+      await this.remove(created.container).catch(() => {}); // C1, C5
+      throw error;
+    }
     return { ...created, warnings: [...warnings, ...created.warnings] };
+  }
+
+  /** Docker before 25 creates a container on only one network. */
+  #connect(network: string, claimant: Claimant, Aliases: readonly string[]): Promise<void> {
+    return this.#addresses.lease(network, claimant, (address) =>
+      this.#engine.perform({
+        method: 'POST',
+        path: `/networks/${network}/connect`,
+        body: { Container: claimant.container, EndpointConfig: { Aliases, ...address } },
+      }),
+    );
   }
 
   /** Frees its addresses. Podman responds with an internal error if another removal ends meanwhile. */

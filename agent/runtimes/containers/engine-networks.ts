@@ -20,6 +20,7 @@ import { Updater } from '../../network/updater.ts';
 import type { Endpoint, RuntimeOptions } from '../runtime.ts';
 import type { Claimant } from './address-book.ts';
 import { type Addresses, claimantOf } from './addresses.ts';
+import { isAppNetwork, isLinkName } from './app-bridges.ts';
 import { closeBridges, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { listContainers } from './container-list.ts';
@@ -54,7 +55,6 @@ interface Replica {
 }
 
 const bridgeOption = 'com.docker.network.bridge.name';
-export const isAppNetwork = (network: string): boolean => /^orion-.+-[\da-f]{10}$/.test(network);
 
 export class EngineNetworks {
   readonly #engine: Engine;
@@ -96,6 +96,10 @@ export class EngineNetworks {
     return this.#shared !== undefined && memberOf(this.#shared, service) !== undefined;
   }
 
+  joinsAny(service: string): boolean {
+    return this.#membershipsOf(service).length > 0;
+  }
+
   endpointOf(assignmentId: string): Endpoint | undefined {
     return this.#endpoints.get(assignmentId);
   }
@@ -121,7 +125,7 @@ export class EngineNetworks {
   /** Call for a container that was created, before it starts (E1). */
   async prepare(service: string, assignmentId: string): Promise<void> {
     this.forget(assignmentId); // Another container may get the address of the previous one.
-    if (this.#membershipsOf(service).length > 0) await this.scan();
+    if (this.joinsAny(service)) await this.scan();
   }
 
   forget(assignmentId: string): void {
@@ -180,7 +184,7 @@ export class EngineNetworks {
     const { container, service, assignmentId, claimant } = replica;
     const inspected = await this.#engine.ask<Inspected>({ path: `/containers/${container}/json` });
     const joined = inspected.NetworkSettings?.Networks ?? {};
-    const appNetwork = Object.keys(joined).find(isAppNetwork);
+    const appNetwork = Object.keys(joined).find((name) => isAppNetwork(name) && !isLinkName(name));
     if (appNetwork === undefined) return;
     const memberships = this.#membershipsOf(service);
     const warnings: string[] = [];

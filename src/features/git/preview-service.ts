@@ -58,6 +58,7 @@ export function previewService(
       // Under its own name, so that it gets no requests of production.
       model: spec.model && { names: [scope.name(name)], slots: spec.model.slots },
       networks: scope.omit('shared networks', spec.networks),
+      reachable: spec.reachable,
       metrics: undefined, // Unreviewed code must not write to Prometheus.
       update: undefined,
       everyNode: undefined,

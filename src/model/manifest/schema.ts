@@ -254,6 +254,7 @@ export const manifestServiceSchema = z.strictObject({
       .optional(),
   ),
   networks: stored.networks,
+  reachable: stored.reachable,
   priority: stored.priority,
   dependsOn: describedAs(stored.dependsOn, z.array(nameSchema).max(32).optional()),
   restartWith: describedAs(stored.restartWith, z.array(nameSchema).max(32).optional()),

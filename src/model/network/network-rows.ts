@@ -12,6 +12,7 @@ import { modelSchema } from '../services/model-schema.ts';
 import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
 import { portSchema } from './published-port-schema.ts';
 import { routeSpecSchema } from './route-schema.ts';
+import { segmentsRowSchema } from './segment-schema.ts';
 import { sharedNetworksRowSchema } from './shared-network-schema.ts';
 
 /** UDP only for ports that specify it in `publish`. */
@@ -75,6 +76,8 @@ export const networkRowSchemas = {
       }),
     ),
   }),
+  /** {@link segmentsKey}: who may reach whom, while isolation is strict (segments.ts). */
+  segments: segmentsRowSchema,
   /** The `model` of a service. `created` is in seconds since 1970. */
   model: modelSchema.extend({ wakeSeconds: z.number(), created: z.int() }),
   /** `level3` replaces the other fields, which are for older proxies. */
@@ -187,6 +190,8 @@ export const namesKey = 'feature/names' satisfies NetworkKey;
 export const networksKey = 'networks/all' satisfies NetworkKey;
 
 export const keptPortsKey = 'kept/ports' satisfies NetworkKey;
+
+export const segmentsKey = 'segments/all' satisfies NetworkKey;
 
 /** The `member` rows are complete, and nodes refuse every other key. */
 export const membersKey = 'members/all' satisfies NetworkKey;

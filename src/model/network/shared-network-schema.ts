@@ -32,6 +32,10 @@ export const networksSchema = z
         .max(sharedNetworkLimits.aliasesMax)
         .optional()
         .describe('Its names there, in addition to that of the service.'),
+      internal: z
+        .literal(true)
+        .optional()
+        .describe('With strict isolation, a container whose networks are all internal reaches nothing else.'),
       engine: z
         .enum(['join', 'create'])
         .optional()

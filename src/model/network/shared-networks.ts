@@ -17,7 +17,7 @@ export const canShare = ({ app, runtime, container }: ServiceSpec): boolean =>
   app !== undefined && runtime === 'container' && container?.network === undefined;
 
 /** Compose allows underscores in the name of a project, which that of its app has as dashes. */
-const networkKeyOf = (name: string): string =>
+export const networkKeyOf = (name: string): string =>
   name.replace(/^[a-z0-9_-]+(?=_default$)/, (project) => project.replaceAll(/_+/g, '-'));
 
 /** The names that `spec` asks for. Without `networks`, it is on the default network of its project, also under Compose's container name. */

@@ -46,6 +46,7 @@ export const fieldRoles: Readonly<
   // These decide where, when and how often it runs, and how it is reached.
   ports: 'developer',
   publish: 'developer',
+  reachable: 'developer',
   metrics: 'developer',
   renamed: 'developer',
   resources: 'developer',

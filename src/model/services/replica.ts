@@ -137,6 +137,7 @@ export function workloadOf(
     hooks: _hooks,
     publish: _publish,
     networks: _networks,
+    reachable: _reachable,
     scale: _scale,
     metrics: _metrics,
     stopped: _stopped,
@@ -161,6 +162,7 @@ type AroundWorkload =
   | 'hooks'
   | 'publish'
   | 'networks'
+  | 'reachable'
   | 'scale'
   | 'metrics'
   | 'model'

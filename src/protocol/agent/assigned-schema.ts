@@ -1,6 +1,7 @@
 // A replica as the leader sends it to an agent, and the version of a set of them.
 
 import { z } from 'zod';
+import { attachmentSchema } from '../../model/network/segment-schema.ts';
 import { workloadSchema } from '../../model/objects.ts';
 import { mountRulesSchema } from '../../model/services/container-schema.ts';
 import { replicaDataSchema } from '../../model/services/data-schema.ts';
@@ -53,6 +54,8 @@ export const assignedSchema = z.strictObject({
   priority: z.number().optional(),
   /** Its service is in the row of shared networks, which may arrive later. Older agents ignore it. */
   isShared: z.literal(true).optional(),
+  /** Under strict isolation. It may change while the replica runs, which may restart it. Agents without `level5` ignore it. */
+  attachment: attachmentSchema.optional(),
   /** Only to agents with `level3`. */
   buildFailure: z.string().optional(),
   /** Only to agents with `level3`. It overrides `pin` and `workload.image`. */

@@ -43,6 +43,7 @@ import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import { AgentHub } from './agents.ts';
 import { changesByNode } from './assigned.ts';
+import { reattachedBy } from './attachments.ts';
 import { reorderedBy } from './dependencies.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
@@ -334,7 +335,7 @@ export class Dispatcher implements LogSource, SessionHost {
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
     if (this.#sessions.size === 0) return;
     const { view } = this.controlPlane;
-    const resent = [...reorderedBy(changes, view), ...reprioritizedBy(changes, view)];
+    const resent = [reorderedBy, reprioritizedBy, reattachedBy].flatMap((find) => find(changes, view));
     for (const [node, assigned] of changesByNode(changes, resent)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
     }

@@ -10,7 +10,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import { type NetworkKey, networksKey } from '../../model/network/network-rows.ts';
+import { type NetworkKey, networksKey, segmentsKey } from '../../model/network/network-rows.ts';
 import { proxySetting } from '../../model/security/privileges.ts';
 import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
@@ -161,9 +161,11 @@ export class NetworkFeed {
       if (text === undefined) rows.delete(key);
       else rows.set(key, text);
       changed.set(key, text ?? 'null');
-      // It decides which services open the ports of their images.
-      if (key === networksKey)
+      // It decides which services open the ports of their images, and to whom.
+      if (key === networksKey) {
         for (const { metadata } of view.services.values()) keys.add(`service/${metadata.name}`);
+        keys.add(segmentsKey);
+      }
     }
     this.#touched.clear();
     return changed;

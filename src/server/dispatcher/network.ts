@@ -13,6 +13,7 @@ import {
   namesKey,
   networksKey,
   parseNetworkKey,
+  segmentsKey,
 } from '../../model/network/network-rows.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
@@ -32,8 +33,10 @@ import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
 import { secretUsesOf } from '../state/secret-users.ts';
+import { segmentsRowOf } from '../state/segments.ts';
 import { sharingIn } from '../state/shared-networks.ts';
 import type { RowChange, View } from '../state/view.ts';
+import { changesSegments } from './attachments.ts';
 
 type Row = NetworkRowOf[NetworkKind];
 
@@ -54,6 +57,7 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     namesKey,
     networksKey,
     keptPortsKey,
+    segmentsKey,
     'trust/proxies',
     'api/peers',
     'keys/all',
@@ -101,7 +105,10 @@ function usesNames(view: View): boolean {
 
 /** The keys of the rows that a change of an object may affect. */
 export const keysOfChange = (change: RowChange): readonly NetworkKey[] =>
-  changesPrivileges(change) ? [...ownKeysOf(change), networksKey] : ownKeysOf(change);
+  ownKeysOf(change).concat(
+    changesPrivileges(change) ? networksKey : [],
+    changesSegments(change) ? segmentsKey : [],
+  );
 
 /** Besides its services, jobs and reserved secrets decide whether an app is privileged. */
 function changesPrivileges({ before, after }: RowChange): boolean {
@@ -164,6 +171,8 @@ export function networkRow(
       return sharingIn(view)?.row;
     case 'kept':
       return keptRow(view);
+    case 'segments':
+      return segmentsRowOf(view);
     case 'model':
       return modelRow(view.services.get(name ?? ''));
     case 'route':

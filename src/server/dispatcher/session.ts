@@ -41,6 +41,7 @@ import { unusedImages } from '../state/used-images.ts';
 import { AgentCalls } from './agent-calls.ts';
 import type { AgentHub, AgentSession } from './agents.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
+import { withAttachment } from './attachments.ts';
 import { withDependencies } from './dependencies.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { dispatcherLimits } from './limits.ts';
@@ -537,7 +538,12 @@ export class Session implements AgentSession {
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
     const { view } = this.#host.controlPlane;
     if (!this.capabilities.has('level2')) return [report];
-    return [withPriority(withDependencies(withNetworking(report, view), view), view)];
+    return [
+      [withNetworking, withAttachment, withDependencies, withPriority].reduce(
+        (one, add) => add(one, view),
+        report,
+      ),
+    ];
   }
 
   #sendAssignments(

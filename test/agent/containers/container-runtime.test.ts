@@ -429,11 +429,13 @@ describe.skipIf(obstacle !== undefined)(
       const runtime = make({ ...rig.options, agentId });
       const names = new AppNetworks(runtime.engine, agentId, runtime.addresses.book);
       const networks = (): string => podman('network', 'ls', '--quiet');
-      onTestFinished(() => void podman('network', 'rm', '--force', names.nameOf('booted')));
+      onTestFinished(
+        () => void podman('network', 'rm', '--force', names.nameOf({ app: 'booted', part: '' })),
+      );
       // The removal of the last network shows that the earlier searches have ended.
       for (const app of ['booted', 'stopped', 'last']) {
         const labels = [`--label=orion.agent=${agentId}`, `--label=orion.app=${app}`];
-        podman('network', 'create', ...labels, names.nameOf(app));
+        podman('network', 'create', ...labels, names.nameOf({ app, part: '' }));
         const id = podman('create', ...labels, '--label=orion.volumes=removable', image).trim();
         const replica = assignment(app, shell('true', { app }));
         writeRun(rig.options.runFileOf(app), { format: 1, boot: 'earlier', container: id });
@@ -441,9 +443,9 @@ describe.skipIf(obstacle !== undefined)(
         runtime.release(replica);
         await until('its container is gone', () => !podman('ps', '--all', '--no-trunc').includes(id));
         if (app !== 'booted')
-          await until('its network is gone', () => !networks().includes(names.nameOf(app)));
+          await until('its network is gone', () => !networks().includes(names.nameOf({ app, part: '' })));
       }
-      expect(networks()).toContain(names.nameOf('booted'));
+      expect(networks()).toContain(names.nameOf({ app: 'booted', part: '' }));
     });
 
     test('of a replica that is no more nothing is left, and containers of others stay', async () => {

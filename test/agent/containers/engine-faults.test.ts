@@ -293,7 +293,7 @@ test('an engine without a free address range is explained', async () => {
     '/networks/create': (response) => void response.writeHead(404).end(JSON.stringify({ message })),
   });
   const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook());
-  await expect(networks.provide('shop')).rejects.toThrow('default-address-pools');
+  await expect(networks.provide({ app: 'shop', part: '' })).rejects.toThrow('default-address-pools');
 });
 
 test.each([
@@ -339,7 +339,7 @@ test("the engine's warnings are in the status of a running replica", async () =>
 
 test('a network that is busy does not keep the others', async () => {
   const deleted: string[] = [];
-  const nameOf = (app: string): string => networks.nameOf(app);
+  const nameOf = (app: string): string => networks.nameOf({ app, part: '' });
   const { socket } = await play({
     '/containers/json': saying([]),
     '/networks?': (response) =>

@@ -91,9 +91,15 @@ function messageFor(one: Claim, other: Claim): string {
 
 /** The spec `target`, to which `service` returns, with the published ports and the networks that the service has now. */
 export function withCurrentNetworking(overlay: Overlay, service: Service, target: ServiceSpec): ServiceSpec {
-  const { networks: _networks, ...fields } = target;
-  const { networks } = service.spec;
-  const earlier = networks !== undefined && canShare(target) ? { ...fields, networks } : fields;
+  const { networks: _networks, reachable: _reachable, ...fields } = target;
+  const { networks, reachable } = service.spec;
+  const earlier = canShare(target)
+    ? {
+        ...fields,
+        ...(networks !== undefined && { networks }),
+        ...(reachable !== undefined && { reachable }),
+      }
+    : fields;
   const { publish: before, ...rest } = earlier;
   if (before === undefined && service.spec.publish === undefined) return earlier;
   const taken = overlay

@@ -1,0 +1,96 @@
+// The nftables rules of strict isolation (src/model/network/segments.ts). They follow from the cluster's rows alone, so they are in
+// place before a bridge exists, and no address of a container appears in them.
+//
+// - Nothing is forwarded to the bridge of an app but replies, so the address of a container is of no use on another bridge.
+// - The address of a closed service accepts only this machine, and the bridges of the segments that share a network with it.
+// - An internal segment reaches those addresses, too, and nothing else. A link leads nowhere.
+// - No container reaches the loopback addresses, which engines open to bridges for their published ports.
+//
+// They only ever refuse. The rules of the names (../names/rules.ts) lead an accepted connection to the proxy.
+
+import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
+import { routedAddressOf, routedRange } from '../../../src/model/network/service-address.ts';
+import { agentLimits } from '../../limits.ts';
+import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
+
+export interface StrictRules {
+  /** The body of a table of the family `inet`. Of two such tables, the one with the lower priority records the refusals. */
+  readonly bodyAt: (priority: number) => string;
+  readonly bridges: ReadonlySet<string>;
+}
+
+/** The set with the client and the service of each recent refusal. */
+export const refusedSet = 'refused';
+
+/** `servesNames`: the engine's DNS server listens on each bridge, as that of Podman does. */
+export function strictRulesOf(
+  { closed, segments }: SegmentsRow,
+  { agentId, servesNames }: { readonly agentId: string; readonly servesNames: boolean },
+): StrictRules {
+  const [bridges, sealed] = [new Set<string>(), new Set<string>()];
+  const allowed: string[] = [];
+  for (const segment of segments) {
+    const [own = '', ...links] = networksOf(segment.app, segment).map((one) => bridgeOf(agentId, one));
+    for (const bridge of [own, ...links]) bridges.add(bridge);
+    for (const bridge of segment.isInternal === true ? [own, ...links] : links) sealed.add(bridge);
+    allowed.push(...segment.reaches.map((service) => `"${own}" . ${routedAddressOf(service)}`));
+  }
+  const sets = [
+    setOf(
+      'bridges',
+      'ifname',
+      [...bridges].map((one) => `"${one}"`),
+    ),
+    setOf(
+      'within',
+      'ifname . ifname',
+      [...bridges].map((one) => `"${one}" . "${one}"`),
+    ),
+    setOf(
+      'sealed',
+      'ifname',
+      [...sealed].map((one) => `"${one}"`),
+    ),
+    setOf('closed', 'ipv4_addr', closed.map(routedAddressOf)),
+    setOf('allowed', 'ifname . ipv4_addr', allowed),
+  ];
+  return { bridges, bodyAt: (priority) => `${sets.join('\n')}\n${chainsAt(priority, servesNames)}` };
+}
+
+const setOf = (name: string, type: string, elements: readonly string[]): string =>
+  `set ${name} { type ${type}; ${elements.length > 0 ? `elements = { ${[...new Set(elements)].join(',\n')} };` : ''} }`;
+
+/** The direction counts, and not the state, so that a connection from before the rules ends, too. */
+const chainsAt = (priority: number, servesNames: boolean): string => `
+set ${refusedSet} {
+  type ipv4_addr . ipv4_addr; flags dynamic, timeout
+  size ${agentLimits.refusalsMax}; timeout ${agentLimits.refusalSeconds}s
+}
+chain refuse {
+  ip daddr ${routedRange} update @${refusedSet} { ip saddr . ip daddr }
+  meta l4proto tcp reject with tcp reset
+  reject
+}
+chain loopback {
+  type filter hook prerouting priority ${priority - 300}
+  ip daddr 127.0.0.0/8 iifname != "lo" drop
+}
+chain input {
+  type filter hook input priority ${priority}
+  iifname "lo" accept
+  iifname . ip daddr @allowed accept
+  ip daddr @closed goto refuse
+  iifname != @sealed accept
+  ct direction reply accept
+  ${servesNames ? 'meta nfproto ipv4 fib daddr . iif type local meta l4proto { tcp, udp } th dport 53 accept' : ''}
+  goto refuse
+}
+chain forward {
+  type filter hook forward priority ${priority}
+  iifname . oifname @within accept
+  iifname @sealed goto refuse
+  oifname @sealed drop
+  oifname != @bridges accept
+  ct direction reply accept
+  drop
+}`;

@@ -1,0 +1,138 @@
+// Enforces strict isolation on this node (rules.ts), and tells replicas which of their connections it has refused.
+//
+// The rules are loaded twice. A flush of the firewall spares the held table (held-table.ts), and the end of its owner spares the plain
+// one. Both stay while no agent runs, and a periodic check restores whichever is missing. Without them, no isolated container starts.
+
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../../limits.ts';
+import type { ModuleHost } from '../../module.ts';
+import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
+import { mayConfigureNetwork } from '../capabilities.ts';
+import { loadRules, outputOf } from '../tools.ts';
+import { Updater } from '../updater.ts';
+import { HeldTable } from './held-table.ts';
+import { refusalsIn } from './refusals.ts';
+import { refusedSet, type StrictRules, strictRulesOf } from './rules.ts';
+import { ServiceRoutes } from './service-routes.ts';
+
+type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'supervisor' | 'log'>;
+
+export class StrictIsolation {
+  readonly #host: Host;
+  readonly #onChange: () => void;
+  readonly #plain: string;
+  readonly #held: HeldTable;
+  readonly #routes: ServiceRoutes;
+  readonly #updater = new Updater(() => this.#update());
+  #row: SegmentsRow | undefined;
+  /** Those in the plain table. */
+  #loaded: (StrictRules & { readonly body: string }) | undefined;
+  #isPodman = false;
+  #isInstalled: boolean;
+  #isClosed = false;
+  #problem: string | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `onChange`: of `problem`. */
+  constructor(host: Host, onChange: () => void) {
+    const directory = `/run/orion-isolation-${host.agentId}`;
+    this.#host = host;
+    this.#onChange = onChange;
+    this.#plain = `orion_isolation_${host.agentId.replaceAll(/\W/g, '')}`;
+    this.#held = new HeldTable(`${this.#plain}_held`, directory);
+    this.#routes = new ServiceRoutes(host);
+    this.#isInstalled = existsSync(directory);
+  }
+
+  /** One sentence. */
+  get problem(): string | undefined {
+    return this.#problem && `Cannot enforce strict isolation on this machine: ${this.#problem}`;
+  }
+
+  /** `row`: undefined without strict isolation. */
+  follow(row: SegmentsRow | undefined): void {
+    if (isDeepStrictEqual(row, this.#row) && (row !== undefined || !this.#isInstalled)) return;
+    this.#row = row;
+    this.#updater.request();
+  }
+
+  /** Whether the rules cover the networks of the replica, in both tables. */
+  covers({ workload: { app = '' }, attachment }: Assigned): boolean {
+    const bridges = networksOf(app, attachment).map((one) => bridgeOf(this.#host.agentId, one));
+    return this.#problem === undefined && bridges.every((one) => this.#loaded?.bridges.has(one) === true);
+  }
+
+  /** Call when a replica may have started. */
+  onStatus(): void {
+    if (this.#row !== undefined) this.#routes.update();
+  }
+
+  /** Call when the agent stops together with its services. */
+  async leave(): Promise<void> {
+    this.follow(undefined);
+    await this.#updater.done;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  async #update(): Promise<void> {
+    const row = this.#row;
+    const problem = await (row === undefined ? this.#remove() : this.#enforce(row)).then(
+      () => undefined,
+      messageOf,
+    );
+    if (problem !== this.#problem) {
+      if (problem !== undefined) this.#host.log({ error: problem }, 'cannot enforce strict isolation');
+      this.#problem = problem;
+      this.#onChange();
+    }
+    clearTimeout(this.#timer);
+    if (this.#isClosed || (row === undefined && problem === undefined)) return;
+    this.#timer = setTimeout(() => this.#updater.request(), agentLimits.dataPathCheckMs).unref();
+  }
+
+  async #enforce(row: SegmentsRow): Promise<void> {
+    const { agentId, runtimes } = this.#host;
+    if (!mayConfigureNetwork()) return; // It has no addresses of services, and gets no isolated app.
+    this.#isPodman = await runtimes.container.engine.isPodman().catch(() => this.#isPodman);
+    const rules = strictRulesOf(row, { agentId, servesNames: this.#isPodman });
+    const body = rules.bodyAt(-2);
+    this.#isInstalled = true;
+    const isSame = body === this.#loaded?.body;
+    if (!isSame || (await this.#readRefused(this.#plain)) === undefined) {
+      await this.#replacePlain(`table inet ${this.#plain} {\n${body}\n}`);
+    }
+    const refused =
+      isSame && this.#problem === undefined ? await this.#readRefused(this.#held.name) : undefined;
+    if (refused === undefined) await this.#held.load(rules.bodyAt(-3));
+    else runtimes.container.setRefusals(refusalsIn(refused, row, runtimes.container.addresses.book.networks));
+    this.#loaded = { ...rules, body };
+    this.#routes.update();
+  }
+
+  async #remove(): Promise<void> {
+    if (!this.#isInstalled) return;
+    this.#loaded = undefined;
+    this.#host.runtimes.container.setRefusals(new Map());
+    await this.#replacePlain('');
+    this.#held.remove();
+    this.#isInstalled = false;
+  }
+
+  /** Undefined if the table is missing. */
+  #readRefused(table: string): Promise<string | undefined> {
+    return outputOf('nft', 'list', 'set', 'inet', table, refusedSet).catch(() => undefined);
+  }
+
+  /** In one transaction. Declaring the table first lets its deletion succeed. */
+  #replacePlain(table: string): Promise<void> {
+    return loadRules(`table inet ${this.#plain}\ndelete table inet ${this.#plain}\n${table}\n`);
+  }
+}

@@ -1,0 +1,45 @@
+// Sends agents the segments of their replicas under strict isolation (src/model/network/segments.ts).
+
+import { asksForIsolation, isolationSetting, segmentsOf } from '../../model/network/segments.ts';
+import type { Assignment } from '../../model/objects.ts';
+import type { Assigned } from '../../protocol/agent/agent.ts';
+import { same } from '../state/same.ts';
+import { isStrict } from '../state/segments.ts';
+import type { RowChange, View } from '../state/view.ts';
+
+export function withAttachment(assigned: Assigned, view: View): Assigned {
+  const { app } = assigned.workload;
+  const members = app !== undefined && isStrict(view) ? view.membersOf(app) : [];
+  if (!members.some(({ spec }) => asksForIsolation(spec))) return assigned;
+  const own = segmentsOf(members).find((one) =>
+    one.members.some(({ metadata }) => metadata.name === assigned.service),
+  );
+  if (own === undefined) return assigned;
+  const { members: _members, ...attachment } = own;
+  return { ...assigned, attachment };
+}
+
+/** Whether the segments of the object's app, or of all apps, may have changed. */
+export function changesSegments({ before, after }: RowChange): boolean {
+  const object = after ?? before;
+  if (object?.kind === 'Setting') return object.metadata.name === isolationSetting;
+  if (object?.kind !== 'Service' && object?.kind !== 'Job') return false;
+  if (before?.kind !== object.kind || after?.kind !== object.kind) return true;
+  return before.spec !== after.spec && !same(before.spec, after.spec);
+}
+
+/** The replicas whose attachment may have changed. That creates no revision, and so changes no assignment. */
+export function reattachedBy(changes: readonly RowChange[], view: View): readonly Assignment[] {
+  const objects = changes
+    .filter(changesSegments)
+    .flatMap(({ before, after }) => [before ?? [], after ?? []].flat());
+  if (objects.some(({ kind }) => kind === 'Setting'))
+    return [...view.assignments.values()].filter(({ spec }) => spec.workload.app !== undefined);
+  if (!isStrict(view)) return [];
+  const apps = objects.flatMap((one) =>
+    one.kind === 'Service' || one.kind === 'Job' ? (one.spec.app ?? []) : [],
+  );
+  return [...new Set(apps)]
+    .flatMap((app) => view.membersOf(app))
+    .flatMap(({ metadata }) => view.assignmentsOfService(metadata.name));
+}

@@ -1,0 +1,68 @@
+// Derives from the services who may reach whom under strict isolation (src/model/network/segments.ts).
+
+import { hash128 } from '../../lib/hash.ts';
+import type { SegmentsRow } from '../../model/network/segment-schema.ts';
+import {
+  areConnected,
+  isClosed,
+  isolationSetting,
+  isStrictText,
+  type Segment,
+  segmentsOf,
+} from '../../model/network/segments.ts';
+import { memberOf, sees } from '../../model/network/shared-networks.ts';
+import { sharingIn } from './shared-networks.ts';
+import type { View } from './view.ts';
+
+/** Below level 5, the setting could have any meaning. */
+export const isStrict = (view: Pick<View, 'settings' | 'level'>): boolean =>
+  view.level >= 5 && isStrictText(view.settings.get(isolationSetting)?.spec.data);
+
+export interface AppSegment extends Segment {
+  readonly app: string;
+  /** The services that share a network with it, its own included. */
+  readonly neighbours: ReadonlySet<string>;
+}
+
+/** The segments of all apps, as they are or would be under strict isolation. */
+export function segmentsIn(view: View): readonly AppSegment[] {
+  const members = [...view.services.values(), ...view.table('job').values()];
+  const apps = new Set(members.flatMap(({ spec }) => spec.app ?? []));
+  const shared = sharingIn(view)?.row;
+  const seenBy = (service: string): readonly string[] => {
+    const client = shared && memberOf(shared, service);
+    if (shared === undefined || client === undefined) return [];
+    return shared.claims.filter((claim) => sees(shared, client, claim)).map((claim) => claim.service);
+  };
+  const namesIn = (segment: Segment): string[] => segment.members.map(({ metadata }) => metadata.name);
+  return [...apps].toSorted().flatMap((app) => {
+    const segments = segmentsOf(view.membersOf(app));
+    return segments.map((segment): AppSegment => {
+      const ofApp = segments.filter((other) => areConnected(segment, other)).flatMap(namesIn);
+      const neighbours = new Set([...ofApp, ...namesIn(segment).flatMap(seenBy)]);
+      return Object.assign({ app, neighbours }, segment);
+    });
+  });
+}
+
+/** Undefined without strict isolation. */
+export function segmentsRowOf(view: View): SegmentsRow | undefined {
+  if (!isStrict(view)) return undefined;
+  const closed = [...view.services.values()].flatMap(({ metadata, spec }) =>
+    isClosed(spec) ? metadata.name : [],
+  );
+  const isListed = new Set(closed);
+  return {
+    closed: closed.toSorted(),
+    segments: segmentsIn(view).map(({ app, segment, isInternal, links, neighbours }) => ({
+      app,
+      segment,
+      isInternal,
+      links,
+      reaches: [...neighbours]
+        .filter((name) => (isInternal ? view.services.get(name) : isListed.has(name)))
+        .toSorted(),
+    })),
+    relayKey: hash128(`${view.clusterId} ${view.settings.get(isolationSetting)?.metadata.uid}`),
+  };
+}
