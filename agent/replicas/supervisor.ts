@@ -237,6 +237,7 @@ export class Supervisor {
       release(unit, assigned);
       changeDependencies(unit, assigned);
       changePriority(unit, assigned);
+      changeAttachment(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -985,4 +986,11 @@ function changeNextStart(unit: Unit, { secrets, urls, pin, storedImage, buildFai
     ...(buildFailure !== undefined && { buildFailure }),
   };
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...changed } };
+}
+
+/** A container that runs on other networks is then restarted. */
+function changeAttachment(unit: Unit, { attachment }: Assigned): void {
+  const { attachment: before, ...assigned } = unit.replica.assigned;
+  if (isDeepStrictEqual(before, attachment)) return;
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...(attachment && { attachment }) } };
 }
