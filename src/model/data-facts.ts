@@ -47,6 +47,7 @@ const serviceFactsSchema = z.object({
   optionalDevices: z.array(z.string()).optional(),
   sharesGpu: z.literal(true).optional(),
   everyNode: z.literal(true).optional(),
+  hasReachable: z.literal(true).optional(),
   imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
 });
 
@@ -137,6 +138,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     }),
     ...(spec.resources.gpuMemory !== undefined && { sharesGpu: true }),
     ...(spec.everyNode === true && { everyNode: true }),
+    ...(spec.reachable !== undefined && { hasReachable: true }),
     ...(spec.imageVolumes && {
       imageVolumes: { isAutomatic: failsOverByItself(spec.imageVolumes) },
     }),

@@ -22,6 +22,7 @@ import { labelsOf, readEnvironment } from './translate/environment.ts';
 import { setEveryNode } from './translate/every-node.ts';
 import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
+import { setReachable } from './translate/isolation.ts';
 import { markKnownFailures } from './translate/known-failures.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
@@ -146,6 +147,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
     setOptions(member, app);
     setNames(member, app);
     setNetworks(member, app);
+    setReachable(member, app);
     setPorts(member, app);
     checkClientAddresses(member);
     setLifecycle(member, app, steps);

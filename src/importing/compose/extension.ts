@@ -21,6 +21,13 @@ const optionalSchema = z
   .optional()
   .describe('Devices and paths that are used where the node has them, such as /dev/dri.');
 
+const reachableSchema = z
+  .enum(['networks', 'cluster'])
+  .optional()
+  .describe(
+    'With strict isolation. networks (default): only containers that share a network connect directly; cluster: all do.',
+  );
+
 export const projectExtensionSchema = z.strictObject({
   protect: z
     .boolean()
@@ -33,6 +40,7 @@ export const projectExtensionSchema = z.strictObject({
     .describe('Settings of single volumes, each by its name or its path in this file.'),
   local: z.array(z.string()).optional().describe('Paths that stay directories of the node.'),
   optional: optionalSchema,
+  reachable: reachableSchema,
   update: updateSchema,
 });
 
@@ -46,6 +54,7 @@ export const serviceExtensionSchema = z.strictObject({
   port: z.int().min(1).max(65_535).optional().describe('Port in the container. Default: its only one.'),
   everyNode: z.boolean().optional().describe('Runs it on each node, outside the private network of its app.'),
   optional: optionalSchema,
+  reachable: reachableSchema,
   update: updateSchema,
 });
 

@@ -92,14 +92,13 @@ function networkIssues(service: Raw, { isTogether }: Surroundings): readonly Rul
     const hint = isTogether ? 'remove `network`' : 'set `spec.together: true`';
     add(['container', 'aliases'], `aliases exist only on the network of an app: ${hint}`);
   }
-  if (
-    isSet(service['networks']) &&
-    (!isTogether || network !== undefined || service['runtime'] !== 'container')
-  )
-    add(
-      ['networks'],
-      'only a container on the network of an app joins others: it needs `spec.together: true`, and no `container.network`',
-    );
+  if (!isTogether || network !== undefined || service['runtime'] !== 'container') {
+    const needs = 'it needs `spec.together: true`, and no `container.network`';
+    if (isSet(service['networks']))
+      add(['networks'], `only a container on the network of an app joins others: ${needs}`);
+    if (isSet(service['reachable']))
+      add(['reachable'], `only a container on the network of an app is isolated: ${needs}`);
+  }
   const names = itemsOf(service['networks']).map((one) => isRaw(one) && one['name']);
   for (const [at, name] of names.entries())
     if (names.indexOf(name) < at) add(['networks', at], 'this network is listed twice');

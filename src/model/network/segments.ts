@@ -30,6 +30,9 @@ export const isClosed = (spec: ServiceSpec): boolean => spec.reachable === 'netw
 export const asksForIsolation = (spec: ServiceSpec): boolean =>
   canShare(spec) && (spec.reachable !== undefined || spec.networks?.some((one) => one.internal) === true);
 
+export const isOnlyInternal = ({ networks }: ServiceSpec): boolean =>
+  networks?.every((one) => one.internal) === true;
+
 export interface Segment extends Attachment {
   readonly members: readonly Service[];
 }

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
 import { servicePorts } from './published-ports.ts';
+import { isolationSetting, isStrictText } from './segments.ts';
 import { hostsSetting, middlewaresSetting } from './setting-names.ts';
 
 export const stackFactsSchema = z.object({
@@ -30,6 +31,8 @@ export const stackFactsSchema = z.object({
   /** The texts of the settings `orion-hosts` and `orion-middlewares`. */
   hosts: z.string().optional(),
   middlewares: z.string().optional(),
+  /** Isolation is strict (segments.ts). */
+  isStrict: z.literal(true).optional(),
 });
 
 export type StackFacts = z.infer<typeof stackFactsSchema>;
@@ -59,6 +62,7 @@ export function stackFactsOf(
     isAdmin,
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
+    ...(level >= 5 && isStrictText(textOf(isolationSetting)) && { isStrict: true }),
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,

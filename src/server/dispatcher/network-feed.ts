@@ -161,11 +161,10 @@ export class NetworkFeed {
       if (text === undefined) rows.delete(key);
       else rows.set(key, text);
       changed.set(key, text ?? 'null');
-      // It decides which services open the ports of their images, and to whom.
-      if (key === networksKey) {
+      // They decide which ports services open, and to whom.
+      if (key === networksKey) keys.add(segmentsKey);
+      if (key === networksKey || key === segmentsKey)
         for (const { metadata } of view.services.values()) keys.add(`service/${metadata.name}`);
-        keys.add(segmentsKey);
-      }
     }
     this.#touched.clear();
     return changed;

@@ -18,6 +18,7 @@ import {
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { routeLevel } from '../../model/network/route-schema.ts';
+import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
@@ -33,7 +34,7 @@ import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
 import { secretUsesOf } from '../state/secret-users.ts';
-import { segmentsRowOf } from '../state/segments.ts';
+import { isStrict, segmentsRowOf } from '../state/segments.ts';
 import { sharingIn } from '../state/shared-networks.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { changesSegments } from './attachments.ts';
@@ -148,7 +149,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
       return [`node/${object.metadata.name}`];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
-      if (object.metadata.name === hostsSetting) return [keptPortsKey];
+      if ([hostsSetting, isolationSetting].includes(object.metadata.name)) return [keptPortsKey];
       if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:
@@ -238,6 +239,11 @@ const released = ({ name, protocol }: PortRow, position: number): PortRow => ({
   port: portOnAddress({}, position),
 });
 
+/** Compose publishes no port of a container whose networks are all internal. */
+const isSealed = ({ spec }: Service, view: View): boolean => isStrict(view) && isOnlyInternal(spec);
+
+const unpublished = ({ publish: _publish, only: _only, ...port }: PortRow): PortRow => port;
+
 function portRow(
   { name, protocol, target, port: fixed, publish, address }: ServicePort,
   port: number,
@@ -286,11 +292,9 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
     view.level >= 3 &&
     !replicas.some(isOffered) &&
     replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
+  const ports = isSealed(service, view) ? portsOf(service).map(unpublished) : portsOf(service);
   return {
-    ports: withExposed(
-      isReleased ? portsOf(service).map(released) : portsOf(service),
-      isSeen ? replicas : [],
-    ),
+    ports: withExposed(isReleased ? ports.map(released) : ports, isSeen ? replicas : []),
     ...(isRecovering && { recovering: true }),
     ...(onDemand !== undefined && { onDemand }),
     ...(onDemand !== undefined && service.spec.model !== undefined && { modelGeneration: generation }),
@@ -388,7 +392,7 @@ function keptRow(view: View): NetworkRowOf['kept'] | undefined {
   const apps = groupBy([...view.services.values()], appNameOf);
   const ports = kept.flatMap(({ node, app, port, protocol = 'tcp' as const, address, publish = port }) => {
     const served = (apps.get(app) ?? [])
-      .filter(({ spec }) => spec.stopped !== true)
+      .filter((one) => one.spec.stopped !== true && !isSealed(one, view))
       .flatMap(({ metadata, spec }) =>
         servicePorts(spec)
           .filter((one) => one.publish === publish && one.protocol === protocol)

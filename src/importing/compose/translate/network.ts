@@ -1,9 +1,11 @@
-// The names under which containers find each other. Within a project, all networks become the one network of its app.
+// The names under which containers find each other. Without strict isolation, all networks of a project become one.
 
+import { isolationSetting } from '../../../model/network/segments.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
+import { isStrict, unlessStrict } from './isolation.ts';
 import { containerNameOf } from './members.ts';
 import { canShareNetworks, isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
 
@@ -66,7 +68,7 @@ function hostsOf(field: Field): readonly string[] {
   return addresses.split(',').map((address) => `${host}:${address.replace(/^\[(.*)\]$/, '$1')}`);
 }
 
-/** Says what is lost by joining the networks. */
+/** Says how the networks differ from those of Compose. */
 export function checkNetworks(app: App): void {
   const { project, members, findings } = app;
   const attached = [...members.values()].filter(({ container }) => container['network'] === undefined);
@@ -86,19 +88,36 @@ export function checkNetworks(app: App): void {
         `Left out: the ${driver} network ${key}. Its containers have no address in the LAN: publish their ports, or write "network_mode: host".`,
       );
     }
-    if (isInternal) {
+    if (isInternal && !isStrict(app)) {
       findings.say(
-        `The network ${key} is internal in Compose. Here its containers can open connections to the outside.`,
+        `The network ${key} is internal in Compose. Here its containers can open connections to the outside${unlessStrict(app)}.`,
       );
     }
   }
+  if (isStrict(app)) return reportStrict(attached, app);
   const keys = attached.map((member) => networksOf(member).map(([key]) => key));
   const sets = keys.map((one) => new Set(one));
   project.model.spend(costOfSearch(keys.flat().length * sets.length));
   if (keys.some((one) => sets.some((other) => !one.some((key) => other.has(key))))) {
     findings.say(
-      `The networks ${[...new Set(keys.flat())].join(', ')} become one, so all containers of this app reach each other.`,
+      `The networks ${[...new Set(keys.flat())].join(', ')} become one, so all containers of this app reach each other${unlessStrict(app)}.`,
     );
   } else if (used.size > 0)
-    findings.note(`The app's private network replaces the networks ${[...used].join(', ')}.`);
+    findings.note(
+      `The app's private network replaces the networks ${[...used].join(', ')}${unlessStrict(app)}.`,
+    );
+}
+
+function reportStrict(attached: readonly Member[], app: App): void {
+  app.findings.note(
+    `The setting ${isolationSetting} is strict, so containers reach each other as their networks say.`,
+  );
+  for (const member of attached) {
+    const isInternal = joinedNetworksOf(member, app).every((one) => one.isInternal);
+    if (isInternal && !isOnEveryNode(member) && member.ports.some(({ publish }) => publish !== undefined))
+      member.draft.say(
+        `All its networks are internal, so its ports are not published while ${isolationSetting} is strict, as in Compose.`,
+        'ports',
+      );
+  }
 }

@@ -5,6 +5,7 @@ import { proxyKindOf } from '../../../model/network/own-proxies.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
+import { hasIsolationFields } from './isolation.ts';
 import { containerNameOf } from './members.ts';
 
 export interface JoinedNetwork {
@@ -97,15 +98,16 @@ export function setNetworks(member: Member, app: App): void {
     joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])),
   );
   const ofProxies = new Set(proxyNetworksOf(member, app).map(({ name }) => name));
-  const networks = [...joined.values()].map(({ key, name, kind, options }) => {
+  const networks = [...joined.values()].map(({ key, name, kind, isInternal, options }) => {
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
     const creates = isProxy && (kind !== 'own' || key === 'default');
     const engine = mayJoin && (creates ? 'create' : (kind !== 'own' || ofProxies.has(name)) && 'join');
-    return engine === false ? { name, aliases } : { name, aliases, engine };
+    const internal = isInternal && hasIsolationFields(app);
+    return { name, aliases, ...(internal && { internal }), ...(engine !== false && { engine }) };
   });
   const isImplied = networks.every(
-    (one) => one.name === `${app.project.name}_default` && one.engine === undefined,
+    (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal) === undefined,
   );
   if (!isImplied) draft.set('networks', networks);
   for (const one of sharedNetworksOf(member, app)) reportShared(one, app);

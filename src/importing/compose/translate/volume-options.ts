@@ -23,6 +23,7 @@ export function volumeOptionsOf(app: App): VolumeOptions {
     local: _local,
     optional: _optional,
     update: _update,
+    reachable: _reachable,
     ...written
   } = storage.extension;
   const defaults: VolumeSettings = { ...(isAutomatic(app) && { failover: 'auto' }), ...written };

@@ -31,7 +31,7 @@ import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { changedValues } from './kept-values.ts';
 import { leaveUpdates } from './left-updates.ts';
 import { refusedModels } from './models.ts';
-import { absorbNetworks, recordNetworkNames, refusedNetworks } from './networks.ts';
+import { absorbNetworks, keepIsolation, recordNetworkNames, refusedNetworks } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { refusedRenames } from './renames.ts';
@@ -218,7 +218,7 @@ function applyService(
   const updatedSpec = withUpdatedImage(
     overlay,
     existing && currentOf(overlay, existing),
-    written.spec,
+    existing === undefined || isEdit ? written.spec : keepIsolation(existing, written),
     isEdit,
   );
   const scaled = keepScale(updatedSpec, existing?.spec.replicas);

@@ -5,7 +5,13 @@ import type { ApplyResult, ManifestService } from '../../../model/command.ts';
 import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
 import { importLabel } from '../../../model/metadata.ts';
 import { type NetworkName, sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
-import { isDotted, networkNamesOf, wantedNames } from '../../../model/network/shared-networks.ts';
+import {
+  canShare,
+  isDotted,
+  networkKeyOf,
+  networkNamesOf,
+  wantedNames,
+} from '../../../model/network/shared-networks.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -13,6 +19,19 @@ import { sharedBytesOf } from '../shared-networks.ts';
 import { withField } from '../with-field.ts';
 import { currentOf } from './revision.ts';
 import { refused } from './validate.ts';
+
+/** An import by release 0.4.0 lacks the fields of strict isolation, and must not open a service that has them. */
+export function keepIsolation(existing: Service, { labels, spec }: ManifestService): ServiceSpec {
+  const { reachable, networks: before = [] } = existing.spec;
+  if (reachable === undefined || spec.reachable !== undefined) return spec;
+  if (!Object.hasOwn(labels, importLabel) || !canShare(spec)) return spec;
+  const internal = before.filter((one) => one.internal);
+  const networks =
+    spec.networks?.map((one) =>
+      internal.some(({ name }) => name === one.name) ? { ...one, internal: true as const } : one,
+    ) ?? internal.filter(({ name }) => networkKeyOf(name) === `${spec.app}_default`);
+  return { ...spec, reachable, ...(networks.length > 0 && { networks }) };
+}
 
 /**
  * Before level 4, an import left out the networks of a project and its labels for Traefik. The same project stays unchanged, and
@@ -24,6 +43,7 @@ export function absorbNetworks(
   { labels, spec }: ManifestService,
 ): ServiceSpec {
   if (spec.networks === undefined || existing.spec.networks !== undefined) return spec;
+  if (spec.reachable !== undefined) return spec;
   if (!Object.hasOwn(labels, importLabel) || (currentOf(overlay, existing)?.level ?? 0) >= 4) return spec;
   const isSame = same(asImportedBefore(existing.spec), asImportedBefore(spec));
   return isSame && keepsLabels(existing.spec, spec)

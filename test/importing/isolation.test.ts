@@ -1,0 +1,101 @@
+// When an import writes the fields of strict isolation, and what it says about networks.
+
+import { expect, test } from 'vitest';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
+import type { Lab } from '../state/lab.ts';
+import { secure } from '../state/roles.ts';
+import { appOf } from './compose-app.ts';
+import { imported, setIsolation, shop, start } from './isolated-cluster.ts';
+
+function fieldsOf(lab: Lab, service: string): readonly unknown[] {
+  const { reachable, networks = [] } = lab.service(service).spec;
+  return [reachable, ...networks.filter((one) => one.internal).map(({ name }) => name)];
+}
+
+test('a new app has the fields, also for an internal default network', () => {
+  const lab = secure(5);
+  start(lab, 'shop', shop);
+  start(lab, 'safe', 'services: { db: { image: app } }\nnetworks: { default: { internal: true } }');
+  expect(['shop-front', 'shop-db', 'safe-db'].map((one) => fieldsOf(lab, one))).toEqual([
+    ['networks'],
+    ['networks', 'shop_backend'],
+    ['networks', 'safe_default'],
+  ]);
+  expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
+});
+
+test.for([3, 4])(
+  'an app of level %i is unchanged until isolation is strict, and keeps the fields',
+  (level) => {
+    const lab = secure(level);
+    start(lab, 'shop', shop);
+    lab.raiseLevel(5);
+    expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
+    setIsolation(lab, 'strict');
+    expect(start(lab, 'shop', shop)).toEqual(['updated']);
+    expect(fieldsOf(lab, 'shop-db')).toEqual(['networks', 'shop_backend']);
+    setIsolation(lab, 'off');
+    expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
+  },
+);
+
+test('an import by release 0.4.0 opens no service', () => {
+  const lab = secure(5);
+  const safe = 'services: { db: { image: app } }\nnetworks: { default: { internal: true } }';
+  for (const [name, text] of Object.entries({ shop, safe })) {
+    start(lab, name, text);
+    expect(start(lab, name, text, 4)).toEqual(['unchanged']);
+  }
+});
+
+test('x-orion opens a service or a project, and makes an import without a cluster write the fields', () => {
+  const open = { 'x-orion': { reachable: 'cluster' } };
+  const reachableIn = (services: Record<string, object>, others = {}): unknown =>
+    appOf(services, others).manifest.services.map(({ spec }) => spec.reachable);
+  expect(reachableIn({ a: {}, b: {} })).toEqual([undefined, undefined]);
+  expect(reachableIn({ a: open, b: {} })).toEqual(['cluster', 'networks']);
+  expect(
+    reachableIn({ a: {}, b: { 'x-orion': { reachable: 'networks' } }, c: { network_mode: 'host' } }, open),
+  ).toEqual(['cluster', 'networks', undefined]);
+  expect(() => appOf({ a: { 'x-orion': { reachable: 'all' } } })).toThrow(/compose\.yaml:1.*cluster/s);
+});
+
+test('the findings on networks follow the setting', () => {
+  const lab = secure(5);
+  const findings = (): readonly string[] =>
+    imported(lab, 'shop', shop).summary.filter((line) => line.includes('network'));
+  expect(findings()).toEqual([
+    expect.stringMatching(/backend is internal.*, until the setting orion-isolation is strict\.$/),
+    expect.stringMatching(/become one.*, until the setting orion-isolation is strict\.$/),
+  ]);
+  setIsolation(lab, 'strict');
+  expect(findings()).toEqual([expect.stringMatching(/db.*its ports are not published/)]);
+});
+
+test('under strict isolation, a container with only internal networks has no published port', () => {
+  const lab = secure(5);
+  start(lab, 'shop', shop);
+  const isPublished = (name: string): boolean =>
+    JSON.stringify(networkRow(`service/${name}`, lab.state)).includes('"publish"');
+  expect(isPublished('shop-db')).toBe(true);
+  setIsolation(lab, 'strict');
+  expect(['shop-db', 'shop-front'].map(isPublished)).toEqual([false, true]);
+});
+
+test.for([
+  [{ together: false }, {}],
+  [{ together: true }, { container: { network: 'host' } }],
+  [{ together: true }, { everyNode: true }],
+])('a manifest has `reachable` only for a container on the network of an app: %j %j', ([app, more]) => {
+  const services = [{ name: 'db', runtime: 'container', image: 'app', reachable: 'networks', ...more }];
+  const document = {
+    apiVersion: 'orion/v1',
+    kind: 'Config',
+    metadata: { name: 'a' },
+    spec: { ...app, services },
+  };
+  expect(() => parseManifests(JSON.stringify(document), 'json')).toThrow(
+    expect.objectContaining({ issues: [expect.objectContaining({ path: 'spec.services[0].reachable' })] }),
+  );
+});
