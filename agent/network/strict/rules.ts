@@ -5,6 +5,7 @@
 // - The address of a closed service accepts only this machine, and the bridges of the segments that share a network with it.
 // - An internal segment reaches those addresses, too, and nothing else. A link leads nowhere.
 // - No container reaches the loopback addresses, which engines open to bridges for their published ports.
+// - No container borrows the rights of a neighbour by using it as a router.
 //
 // They only ever refuse. The rules of the names (../names/rules.ts) lead an accepted connection to the proxy.
 
@@ -71,9 +72,10 @@ chain refuse {
   meta l4proto tcp reject with tcp reset
   reject
 }
-chain loopback {
+chain forged {
   type filter hook prerouting priority ${priority - 300}
   ip daddr 127.0.0.0/8 iifname != "lo" drop
+  iifname @bridges meta nfproto ipv4 fib daddr type local fib saddr . iif oif missing drop
 }
 chain input {
   type filter hook input priority ${priority}

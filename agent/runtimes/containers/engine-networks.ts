@@ -5,6 +5,7 @@
 // E2. The network of its app keeps the default route and answers names first. Only Docker 28 and later have such an order.
 // E3. Only a bridge is joined: another driver would put all its ports on the LAN.
 // E4. The proxy reaches the ports that only an image exposes at the container's address, so sharing them needs no new container.
+// E5. Under strict isolation, a container whose networks are all internal joins none that leads outside.
 
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -30,6 +31,7 @@ interface Network {
   readonly Id: string;
   readonly Name: string;
   readonly Driver: string;
+  readonly Internal?: boolean;
   readonly Labels?: Readonly<Record<string, string>> | null;
 }
 
@@ -157,9 +159,13 @@ export class EngineNetworks {
         claimant: claimantOf(listed),
       }));
     const failures = new Map<string, string>();
-    for (const { name, creates } of replicas.flatMap(({ service }) => this.#membershipsOf(service))) {
+    for (const { name, creates, internal } of replicas.flatMap(({ service }) =>
+      this.#membershipsOf(service),
+    )) {
       if (!creates || this.#networks.some(({ Name }) => Name === name)) continue;
-      await this.#create(name).catch((error: unknown) => failures.set(name, messageOf(error)));
+      await this.#create(name, internal !== undefined).catch((error: unknown) =>
+        failures.set(name, messageOf(error)),
+      );
     }
     for (const replica of replicas) await this.#attach(replica, failures).catch(ignoreMissing);
     await this.#addresses.adopt();
@@ -189,7 +195,14 @@ export class EngineNetworks {
     const memberships = this.#membershipsOf(service);
     const warnings: string[] = [];
     for (const name of new Set([...this.#networks.map(({ Name }) => Name), ...failures.keys()])) {
-      const wanted = memberships.find((one) => one.name === name);
+      const asked = memberships.find((one) => one.name === name);
+      const leaks =
+        asked?.internal === 'all' && this.#networks.some((one) => one.Name === name && one.Internal !== true); // E5
+      if (leaks)
+        warnings.push(
+          `it does not join the engine's network ${name}, which is not internal there: create it again with --internal`,
+        );
+      const wanted = leaks ? undefined : asked;
       const endpoint = Object.hasOwn(joined, name) ? joined[name] : undefined;
       // A network that the user has connected by hand lacks the name of the service, and stays.
       const isOwn = endpoint?.Aliases?.includes(service) === true;
@@ -237,11 +250,12 @@ export class EngineNetworks {
       .slice(0, sharedNetworkLimits.exposedPortsMax);
   }
 
-  async #create(name: string): Promise<void> {
+  async #create(name: string, isInternal: boolean): Promise<void> {
     const body = {
       Name: name,
       Driver: 'bridge',
       CheckDuplicate: true,
+      ...(isInternal && { Internal: true }),
       Labels: { [labelNames.agent]: this.#options.agentId },
       Options: { [bridgeOption]: this.#bridgeOf(name) },
     };

@@ -92,7 +92,15 @@ export const sharedNetworksRowSchema = z.strictObject({
       /** The networks that a developer has added. */
       byDeveloper: z.array(z.string()).optional(),
       engine: z
-        .array(z.strictObject({ name: z.string(), aliases: z.array(z.string()), creates: z.boolean() }))
+        .array(
+          z.strictObject({
+            name: z.string(),
+            aliases: z.array(z.string()),
+            creates: z.boolean(),
+            /** Only under strict isolation. `all`: so are the other networks of the service. */
+            internal: z.enum(['this', 'all']).optional(),
+          }),
+        )
         .optional(),
     }),
   ),

@@ -19,6 +19,7 @@ import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { routeLevel } from '../../model/network/route-schema.ts';
 import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
+import { isolationSetting } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
@@ -150,6 +151,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
       if ([hostsSetting, isolationSetting].includes(object.metadata.name)) return [keptPortsKey];
+      if (object.metadata.name === isolationSetting) return [networksKey];
       if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:

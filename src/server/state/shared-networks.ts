@@ -1,6 +1,7 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
 import { groupBy } from '../../lib/group-by.ts';
+import { isolationSetting, isStrictText } from '../../model/network/segments.ts';
 import {
   type NetworkName,
   sharedNetworkLimits,
@@ -88,8 +89,11 @@ function derive(view: View): Sharing | undefined {
   const privileges = Privileges.in(view);
   const members = withinLimit(all.members, privileges.rows);
   const claims = all.claims.filter(({ service }) => members.has(service));
+  const isStrict = isStrictText(view.settings.get(isolationSetting)?.spec.data);
   const row = {
-    members: Object.fromEntries([...members].map((one) => [one.metadata.name, rowOf(one, privileges)])),
+    members: Object.fromEntries(
+      [...members].map((one) => [one.metadata.name, rowOf(one, privileges, isStrict)]),
+    ),
     claims: claims.map(({ service, name }) => claimOf(service, name)),
   };
   const clients = Object.values(row.members);
@@ -107,16 +111,26 @@ const claimOf = (
   ...(byDeveloper && { byDeveloper }),
 });
 
-function rowOf(service: Service, privileges: Privileges): SharedNetworks['members'][string] {
+function rowOf(
+  service: Service,
+  privileges: Privileges,
+  isStrict: boolean,
+): SharedNetworks['members'][string] {
   const { app = '', container, networks = [] } = service.spec;
   const own = networkNamesOf(service).filter(({ name }) => name === service.metadata.name);
   const byDeveloper = own.filter((one) => one.byDeveloper).map(({ network }) => network);
   const ofApp = privileges.rows.membersOf(app).flatMap(namesInApp);
   const extraHosts = (container?.extraHosts ?? []).map((entry) => entry.replace(/:.*/, ''));
-  const engine = networks.flatMap(({ name, aliases = [], engine: mode }) =>
+  const extent = networks.every((one) => one.internal) ? ('all' as const) : ('this' as const);
+  const engine = networks.flatMap(({ name, aliases = [], engine: mode, internal }) =>
     mode === undefined
       ? []
-      : { name, aliases: lowerCase([service.metadata.name, ...aliases]), creates: mode === 'create' },
+      : {
+          name,
+          aliases: lowerCase([service.metadata.name, ...aliases]),
+          creates: mode === 'create',
+          internal: internal && isStrict ? extent : undefined,
+        },
   );
   return {
     app,
