@@ -6,8 +6,8 @@
 // Everything else goes through the proxy, at the addresses of services, where the client's node decides (agent/network/strict/).
 
 import { OrionError } from '../../lib/errors.ts';
+import { fnv1a } from '../../lib/fnv.ts';
 import { groupBy } from '../../lib/group-by.ts';
-import { hash128 } from '../../lib/hash.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import type { Service, ServiceSpec } from '../objects.ts';
 import type { Attachment } from './segment-schema.ts';
@@ -76,7 +76,7 @@ function networksOf({ metadata, spec }: Service, app: readonly Service[]): reado
   return [...new Set(names)].toSorted();
 }
 
-const idOf = (text: string): string => hash128(text).slice(0, 8);
+const idOf = (text: string): string => fnv1a(text).toString(16).padStart(8, '0');
 
 /** For two segments of one app. */
 export const areConnected = (a: Attachment, b: Attachment): boolean =>

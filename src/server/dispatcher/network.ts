@@ -19,7 +19,6 @@ import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { routeLevel } from '../../model/network/route-schema.ts';
 import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
-import { isolationSetting } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
