@@ -7,6 +7,7 @@ import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { isFirstRuntime } from '../../src/model/services/runtime-names.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import { findIsolationProblem } from '../network/isolation-support.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
 import type { SharedParts } from '../shared-parts.ts';
 import { findSyncProblem, findWeakness } from '../volumes/devices/support.ts';
@@ -25,6 +26,7 @@ export class Inventory {
   readonly #options: InventoryOptions;
   #installed: readonly RuntimeName[] = [];
   #sync: NonNullable<MachineFacts['sync']> = {};
+  #isolationProblem: string | undefined;
   /** In the last hello. */
   #reported = '';
   #reportedDevices: readonly string[] = [];
@@ -53,9 +55,11 @@ export class Inventory {
     this.#reportedDevices = devices;
     if (!known.has('level2')) return { runtimes: this.#installed.filter(isFirstRuntime) };
     const sync = known.has('level4') && { sync: this.#sync };
+    const isolationProblem = known.has('level5') ? this.#isolationProblem : undefined;
+    const isolation = isolationProblem !== undefined && { isolationProblem };
     return {
       runtimes: [...this.#installed],
-      facts: known.has('level3') ? { ...this.#facts, ...sync } : older,
+      facts: known.has('level3') ? { ...this.#facts, ...sync, ...isolation } : older,
     };
   }
 
@@ -90,11 +94,12 @@ export class Inventory {
     const weakness = problem === undefined ? await findWeakness(volumesDirectoryOf(directory)) : undefined;
     this.#sync = { ...(problem !== undefined && { problem }), ...(weakness !== undefined && { weakness }) };
     this.#installed = await findInstalled(runtimes);
+    this.#isolationProblem = await findIsolationProblem(runtimes.container);
   }
 
   /** The facts that placement depends on. A disk or device that comes and goes is no reason for a new session. */
   get #current(): string {
     const { disks: _disks, devices: _devices, ...facts } = this.#facts;
-    return JSON.stringify([this.#installed, facts, this.#sync]);
+    return JSON.stringify([this.#installed, facts, this.#sync, this.#isolationProblem]);
   }
 }

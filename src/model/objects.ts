@@ -436,6 +436,16 @@ const nodeSchema = z.strictObject({
       sync: syncSupportSchema
         .optional()
         .describe('Whether it can have synchronous volumes. Absent: an agent before 0.4.0.'),
+      isolationProblem: z
+        .string()
+        .optional()
+        .describe(
+          'Why it cannot enforce strict isolation. An agent before 0.5.0 cannot, and reports nothing.',
+        ),
+      isStrict: z
+        .literal(true)
+        .optional()
+        .describe('Isolation is strict, so it gets an isolated app only if it can enforce that.'),
       engineProblem: z
         .string()
         .optional()

@@ -86,10 +86,11 @@ export class Dialler {
     return framedDatagrams(stream, reader);
   }
 
-  async #openThroughProxy(node: string, preamble: Preamble, dialling: Dialling): Promise<Socket> {
+  async #openThroughProxy(node: string, target: Preamble, dialling: Dialling): Promise<Socket> {
     const { table, security } = this.#options;
     const row = table.get('node', node);
     if (row === undefined) throw new Error(`the proxy of node ${node} takes no connections`);
+    const preamble = { ...target, key: table.get('segments', 'all')?.relayKey };
     const credentials = security.dialling();
     const dialled: Socket[] = [];
     const dial = (): Promise<Socket> =>

@@ -13,6 +13,8 @@ export interface Preamble {
   readonly flow: Flow;
   /** Datagrams follow (datagrams.ts). */
   readonly isUdp?: boolean | undefined;
+  /** The `relayKey` of strict isolation. */
+  readonly key?: string | undefined;
 }
 
 /** In place of a port's name: the connection claims slots of models (llm/slot-link.ts). Older proxies refuse it. */
@@ -36,12 +38,18 @@ export async function askRelay(socket: Socket, preamble: Preamble): Promise<Sock
 }
 
 export async function hearRelay(socket: Socket): Promise<Preamble> {
-  const { replica, port, flow, isUdp } = JSON.parse(await readLine(socket)) as Partial<
+  const { replica, port, flow, isUdp, key } = JSON.parse(await readLine(socket)) as Partial<
     Record<keyof Preamble, unknown>
   >;
   if (typeof replica !== 'string' || typeof port !== 'string')
     throw new Error('the other side is not an orion proxy');
-  return { replica, port, flow: relayedFlow(flow), isUdp: isUdp === true };
+  return {
+    replica,
+    port,
+    flow: relayedFlow(flow),
+    isUdp: isUdp === true,
+    key: typeof key === 'string' ? key : undefined,
+  };
 }
 
 /** Sends the reason for a refusal. Without one, the connection's bytes follow. */

@@ -4,7 +4,10 @@
 //     those that are ready, or were until they began to leave.
 // R2. In a secure cluster, only the cluster's current nodes may connect (src/platform/pki/tls-listener.ts limits the handshakes).
 // R3. Connections from a dead machine are reset, so that replicas release their locks and sessions.
+// R4. Under strict isolation, the replica of a closed service needs the cluster's key. Containers can connect to this port, and an older
+//     proxy would pass on the connections of any container.
 
+import { timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { NetworkRowOf } from '../model/network/network-rows.ts';
 import { proxyRoles } from '../platform/pki/agent-dialling.ts';
@@ -73,11 +76,20 @@ export class Relay {
       this.#options.dialler.reachability.watch(relay, raw);
   }
 
+  #opens(service: string, key = ''): boolean {
+    const row = this.#options.table.get('segments', 'all');
+    if (row?.closed.includes(service) !== true) return true;
+    const [shown, wanted] = [Buffer.from(key), Buffer.from(row.relayKey)];
+    return shown.length === wanted.length && timingSafeEqual(shown, wanted);
+  }
+
   async #connect(socket: Socket, raw: Socket): Promise<void> {
     try {
-      const { replica: id, port, flow, isUdp } = await hearRelay(socket);
+      const { replica: id, port, flow, isUdp, key } = await hearRelay(socket);
       const replica = this.#options.local.replica(id);
       if (replica?.wasReady !== true) throw new Error('this replica is not ready on this machine'); // R1
+      if (!this.#opens(replica.service, key))
+        throw new Error('strict isolation admits only the proxies of 0.5.0 or later to this service'); // R4
       this.#watch(raw);
       if (port === slotsPort) {
         handleRelay(socket);

@@ -161,7 +161,7 @@ export const coverage: readonly Entry[] = [
   exempt('The replica runs on another node, or has an alert.', 'NodesUsable=StartFailed'),
   exempt(
     'It matters only to a workload that then fits no node.',
-    'Node.lacks Node.sync.problem Node.sync.weakness Node.paths.state=missing',
+    'Node.lacks Node.isolationProblem Node.sync.problem Node.sync.weakness Node.paths.state=missing',
   ),
   exempt(
     'It describes the alerts themselves.',
@@ -186,7 +186,7 @@ export const coverage: readonly Entry[] = [
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt
      Node.leftUpdates Volume.leftUpdates
      Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp
-     Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
+     Node.isStrict Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
      Service.fallback.revision Service.fallback.appRevision Repository.deployments.files Repository.deployments.accepted

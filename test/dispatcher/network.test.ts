@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { Pacer } from '../../src/lib/pacer.ts';
+import { privateClients } from '../../src/model/network/private-hosts.ts';
 import type { Assignment, Route, Service } from '../../src/model/objects.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
@@ -188,6 +189,25 @@ test('a row has the own numbers of each port, and no `publish` that an older pro
     ],
     replicas: [],
   });
+});
+
+test('private routes follow the setting for strict isolation', () => {
+  const { peer, clock, feed: network } = feed();
+  const spec = { host: 'orion.lan', path: '/', tls: 'auto', dashboard: true } as const;
+  peer.write({ after: { kind: 'Route', metadata: hello.metadata, spec, status: {} } });
+  peer.view.level = 5;
+  const agent = new Told();
+  network.begin(agent);
+  clock.advance(collected);
+  agent.take();
+  const rowAfter = (data: string): unknown => {
+    const metadata = { ...hello.metadata, name: 'orion-isolation' };
+    peer.write({ after: { kind: 'Setting', metadata, spec: { data }, status: {} } });
+    clock.advance(collected);
+    return agent.take()[0]?.rows['route/hello'];
+  };
+  expect(rowAfter('strict')).toHaveProperty('level3', { ...spec, allow: privateClients });
+  expect(rowAfter('off')).toHaveProperty('level3', spec);
 });
 
 test("older proxies see a route of level 3 in maintenance, and the dashboard's peers follow the members", () => {

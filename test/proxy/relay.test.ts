@@ -72,6 +72,30 @@ describe.each(['open', 'locked'])('in an %s cluster', (mode) => {
     expect(answer).toBe('speaks first, heard 2000000');
   });
 
+  test('under strict isolation, only a proxy with the key reaches a closed service', async () => {
+    const [from, to] = [await start('pi-1'), await start('pi-2')];
+    const program = await startProgram((socket) => socket.end('secret'));
+    const port = await freePort();
+    const row = serviceRow({ publish: port }, [{ node: to.node, port: program.port }]);
+    to.tell({
+      type: 'replicas',
+      replicas: row.replicas.map((one) => Object.assign({ service: 'db', isReady: true }, one)),
+    });
+    const rows = { 'service/db': row, 'node/pi-2': { address: '127.0.0.1', port: to.listening.port ?? 0 } };
+    const strict = (relayKey: string, closed = ['db']) => ({
+      'segments/all': { closed, segments: [], relayKey },
+    });
+    const responseWith = async (ofClient: object, ofRelay: object): Promise<string> => {
+      from.setRows({ ...rows, ...ofClient });
+      to.setRows({ ...ofRelay });
+      await Promise.all([from.settle(), to.settle()]);
+      return ask(port).catch(() => 'refused');
+    };
+    expect(await responseWith(strict('key'), strict('key'))).toBe('secret');
+    expect(await responseWith({}, strict('key', ['other']))).toBe('secret');
+    expect(await responseWith(mode === 'open' ? {} : strict('old'), strict('key'))).toBe('refused');
+  });
+
   test('a reset of a replica reaches the client of another machine', async () => {
     const machines = [await start('pi-1'), await start('pi-2')] as const;
     const program = await startProgram((socket) => void socket.once('data', () => socket.resetAndDestroy()));

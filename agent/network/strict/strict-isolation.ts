@@ -7,11 +7,12 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
+import { isolationFailurePrefix } from '../../../src/model/scheduling/isolation.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
-import { mayConfigureNetwork } from '../capabilities.ts';
+import { findIsolationProblem } from '../isolation-support.ts';
 import { loadRules, outputOf } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { HeldTable } from './held-table.ts';
@@ -19,7 +20,7 @@ import { refusalsIn } from './refusals.ts';
 import { refusedSet, type StrictRules, strictRulesOf } from './rules.ts';
 import { ServiceRoutes } from './service-routes.ts';
 
-type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'supervisor' | 'log'>;
+type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'names' | 'supervisor' | 'log'>;
 
 export class StrictIsolation {
   readonly #host: Host;
@@ -50,7 +51,7 @@ export class StrictIsolation {
 
   /** One sentence. */
   get problem(): string | undefined {
-    return this.#problem && `Cannot enforce strict isolation on this machine: ${this.#problem}`;
+    return this.#problem && isolationFailurePrefix + this.#problem;
   }
 
   /** `row`: undefined without strict isolation. */
@@ -98,9 +99,17 @@ export class StrictIsolation {
     this.#timer = setTimeout(() => this.#updater.request(), agentLimits.dataPathCheckMs).unref();
   }
 
+  /** A node that lacks something gets no isolated app, but its containers are still clients. So it loads what it can. */
   async #enforce(row: SegmentsRow): Promise<void> {
+    const { runtimes, names } = this.#host;
+    const problem = await findIsolationProblem(runtimes.container);
+    if (problem === undefined) return this.#load(row);
+    if (names !== undefined) await this.#load(row).catch(() => {}); // `problem` explains the error.
+    if (runtimes.container.isRootless !== undefined) throw new Error(problem); // Without an engine, it does not matter.
+  }
+
+  async #load(row: SegmentsRow): Promise<void> {
     const { agentId, runtimes } = this.#host;
-    if (!mayConfigureNetwork()) return; // It has no addresses of services, and gets no isolated app.
     this.#isPodman = await runtimes.container.engine.isPodman().catch(() => this.#isPodman);
     const rules = strictRulesOf(row, { agentId, servesNames: this.#isPodman });
     const body = rules.bodyAt(-2);

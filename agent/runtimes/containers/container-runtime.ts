@@ -197,6 +197,12 @@ export class ContainerRuntime implements Runtime {
     return this.#containers.copyFromImage(assigned, copy);
   }
 
+  /** Undefined while no engine has a socket. */
+  get isRootless(): boolean | undefined {
+    const { socket } = this.#choice;
+    return socket !== undefined && fs.existsSync(socket) ? !this.mountsAsRoot() : undefined;
+  }
+
   mountsAsRoot(): boolean {
     return fs.statSync(this.engine.socket).uid === 0;
   }

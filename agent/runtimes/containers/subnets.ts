@@ -1,6 +1,7 @@
 // The IPv4 subnets of the engine's networks, and the creation of a network on which containers can ask for an address.
 
 import { isIPv4 } from 'node:net';
+import { appRanges, parseRange } from '../../../src/model/network/app-ranges.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
@@ -35,11 +36,6 @@ export interface NetworkBody {
 /** On a network that was created with a subnet. The engine does not show that otherwise. */
 export const subnetLabel = 'orion.subnet';
 
-/**
- * The ranges for new networks. Docker's own suffice for only about 30. Neither engine uses the first two, and the first is within
- * 172.16.0.0/12, in which many apps trust a proxy. There is one in each private range, since a VPN may claim a whole one.
- */
-const ownRanges = ['172.16.128.0/17', '10.188.0.0/14', '192.168.192.0/18'];
 /** A subnet cannot grow with its app. This size has about as many addresses as a bridge has ports. */
 const subnetBits = 22;
 /** Another program may take a subnet at the same time. */
@@ -49,7 +45,7 @@ const triesMax = 32;
 export function subnetOf({ IPAM }: NetworkState): Subnet | undefined {
   const { Subnet, Gateway } = IPAM?.Config?.find((one) => isIPv4(one.Subnet?.split('/')[0] ?? '')) ?? {};
   if (Subnet === undefined) return undefined;
-  return { subnet: Subnet, gateway: Gateway || textOf(parse(Subnet).first + 1) };
+  return { subnet: Subnet, gateway: Gateway || textOf(parseRange(Subnet).first + 1) };
 }
 
 export const subnetAround = (address: string, bits: number): string =>
@@ -57,13 +53,13 @@ export const subnetAround = (address: string, bits: number): string =>
 
 /** Without the addresses of the network and of its broadcasts. */
 export function* addressesFromEnd(subnet: string): Generator<string> {
-  const { first, bits } = parse(subnet);
+  const { first, bits } = parseRange(subnet);
   for (let offset = 2 ** (32 - bits) - 2; offset > 0; offset -= 1) yield textOf(first + offset);
 }
 
 /**
  * Docker gives a container the address that it asks for only on a network that was created with a subnet. So the network gets its
- * `former` subnet if that is still free, or else one of `ownRanges`. If none is left, it is created twice: first without a subnet, to learn
+ * `former` subnet if that is still free, or else one of `appRanges`. If none is left, it is created twice: first without a subnet, to learn
  * which one the engine chooses.
  */
 export async function createNetwork(
@@ -74,7 +70,7 @@ export async function createNetwork(
   const create = (whole: object): Promise<void> =>
     engine.perform({ method: 'POST', path: '/networks/create', body: whole });
   const createWith = async ({ subnet, gateway }: Subnet): Promise<boolean> => {
-    const { first, bits } = parse(subnet);
+    const { first, bits } = parseRange(subnet);
     // Containers that orion does not run get their addresses from the first half.
     const Config = [{ Subnet: subnet, Gateway: gateway, IPRange: `${textOf(first)}/${bits + 1}` }];
     try {
@@ -102,7 +98,7 @@ export async function createNetwork(
 }
 
 const ownSubnets = (): readonly Subnet[] =>
-  ownRanges.map(parse).flatMap(({ first, bits }) =>
+  appRanges.map(parseRange).flatMap(({ first, bits }) =>
     Array.from({ length: 2 ** (subnetBits - bits) }, (_, at) => {
       const address = first + at * 2 ** (32 - subnetBits);
       return { subnet: `${textOf(address)}/${subnetBits}`, gateway: textOf(address + 1) };
@@ -130,20 +126,14 @@ async function readRoutes(): Promise<readonly string[]> {
 
 /** Whether `subnet` overlaps a route, such as that of the LAN or a VPN. */
 export function isRouted(subnet: string, routes: readonly string[]): boolean {
-  const own = parse(subnet);
+  const own = parseRange(subnet);
   return routes
-    .map(parse)
+    .map(parseRange)
     .filter(({ bits }) => bits >= 8) // The others are default routes. VPNs split theirs in two.
     .some(({ first, bits }) => (first ^ own.first) >>> (32 - Math.min(bits, own.bits)) === 0);
 }
 
-function parse(subnet: string): { readonly first: number; readonly bits: number } {
-  const [address = '', bits = 32] = subnet.split('/');
-  return { first: numberOf(address), bits: Number(bits) };
-}
-
-const numberOf = (address: string): number =>
-  address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0);
+const numberOf = (address: string): number => parseRange(address).first;
 
 const textOf = (address: number): string =>
   [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');

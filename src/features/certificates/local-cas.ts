@@ -6,6 +6,7 @@
 //     valid.
 
 import { isIP, isIPv6 } from 'node:net';
+import { localAddresses, localNames } from '../../model/network/private-hosts.ts';
 import { localCasSecret } from '../../model/security/own-secrets.ts';
 import {
   type Authority,
@@ -23,21 +24,6 @@ import type { KeptTexts } from '../../server/security/kept-texts.ts';
 export interface LocalCa extends Authority {
   readonly permitted: Permitted;
 }
-
-/** Names that no public CA signs (RFC 6761, 6762, 8375, and those that home routers assign). */
-const localNames = ['local', 'lan', 'home.arpa', 'internal', 'test', 'localhost'];
-
-const localAddresses = [
-  '10.0.0.0/8',
-  '100.64.0.0/10',
-  '127.0.0.0/8',
-  '169.254.0.0/16',
-  '172.16.0.0/12',
-  '192.168.0.0/16',
-  '::1/128',
-  'fc00::/7',
-  'fe80::/10',
-];
 
 export const isLocalHost = (host: string): boolean =>
   isIP(host) !== 0 || !host.includes('.') || permits({ names: localNames, addresses: [] }, host);

@@ -39,6 +39,7 @@ import { applyExtension } from './translate/service-extension.ts';
 import { setNetworks } from './translate/shared-networks.ts';
 import { type DataReport, Storage } from './translate/storage.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
+import { checkTunnel } from './translate/tunnels.ts';
 import { unsetUsesOf } from './translate/unset-uses.ts';
 import { withoutUpdaters } from './translate/updaters.ts';
 import { volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
@@ -168,6 +169,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
   for (const [member, own] of labels) finish(member, own, app);
   unset.report(app);
   checkNetworks(app);
+  for (const member of members) checkTunnel(member, app);
   if (members.some(({ ports }) => ports.some(({ publish }) => publish !== undefined))) {
     findings.note('All services run on one node. Every node serves their published ports.');
   }

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
+import { proxySetting } from '../security/privileges.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictText } from './segments.ts';
 import { hostsSetting, middlewaresSetting } from './setting-names.ts';
@@ -28,7 +29,8 @@ export const stackFactsSchema = z.object({
   /** Those that a node's proxy has found in use by another program. */
   held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
   networks: z.array(z.object({ name: z.string(), node: z.string() })),
-  /** The texts of the settings `orion-hosts` and `orion-middlewares`. */
+  /** The texts of the settings `orion-proxy`, `orion-hosts` and `orion-middlewares`. */
+  proxyOptions: z.string().optional(),
   hosts: z.string().optional(),
   middlewares: z.string().optional(),
   /** Isolation is strict (segments.ts). */
@@ -60,6 +62,7 @@ export function stackFactsOf(
     settings.find(({ metadata }) => metadata.name === name)?.spec.data;
   return {
     isAdmin,
+    proxyOptions: textOf(proxySetting),
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
     ...(level >= 5 && isStrictText(textOf(isolationSetting)) && { isStrict: true }),

@@ -29,6 +29,8 @@ export const coreRefusals = {
     `A cluster keeps at most ${max} versions of mounted files: mount directories instead of single files, or delete services.`,
   'too-many-network-names': (mebibytes: number) =>
     `The names on the shared networks of a cluster take at most ${mebibytes} MiB: remove aliases or networks, or delete services.`,
+  'cannot-isolate': (app: string, node: string, problem: Phrase) =>
+    `The app "${app}" runs on ${node}, which cannot enforce strict isolation, because ${problem}. Or move or stop the app first.`,
   'file-key-missing': () => 'The manifest mounts encrypted files that this cluster cannot open.',
   'other-owner': (kind: string) =>
     `A ${toNoun(kind)} belongs to another owner: rename it, or delete that one.`,

@@ -22,7 +22,14 @@ import {
   priorityOf,
 } from '../services/replica.ts';
 import { isOnDemand } from '../services/sleep.ts';
-import { type FitFilter, type FreeCapacity, milli, misfitOfCapacity, misfitWhileHeld } from './fit.ts';
+import {
+  canIsolate,
+  type FitFilter,
+  type FreeCapacity,
+  milli,
+  misfitOfCapacity,
+  misfitWhileHeld,
+} from './fit.ts';
 import { withoutAppPaths } from './paths.ts';
 
 export interface App {
@@ -218,6 +225,9 @@ export function misfitOfApp(
     const isOfNode = filter.name === 'ready' || filter.name === 'usable';
     return { filter, asking, member: isOfNode ? undefined : asking.metadata.name };
   }
+  // A stopped member also isolates the others.
+  const isolated = app.members.find((member) => !canIsolate.check(member, node, free));
+  if (isolated !== undefined) return { filter: canIsolate, asking: isolated, member: isolated.metadata.name };
   const asking = combinedReservation(app, needs);
   const filter = asking && misfitOfCapacity(asking, node, free);
   return asking && filter && { filter, asking, member: undefined };

@@ -4,6 +4,7 @@
 import { agentSupports } from '../capabilities.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import { modelLimits } from '../limits.ts';
+import { asksForIsolation } from '../network/segments.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
 import { mebibytes } from '../quantity.ts';
 import { boundNode } from '../services/binding.ts';
@@ -15,6 +16,7 @@ import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
+import { isolationProblemOf, obstacleToIsolation } from './isolation.ts';
 import { diskProblem, isSchedulable } from './node.ts';
 import { isUnreported, requiredPaths, unmetPaths, unmetPathText } from './paths.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
@@ -47,7 +49,7 @@ export interface FitFilter {
   /** One word, used as a column header. */
   readonly name: string;
   /** Whether the filter applies to the service. Default: it applies to all. */
-  concerns?(service: Asking): boolean;
+  concerns?(service: Asking, node: Node): boolean;
   check(service: Asking, node: Node, free: FreeCapacity): boolean;
   explain(count: number, service: Asking): string;
   /** The compared values, whether or not the check passed, such as `needs 2, has 0.5`. */
@@ -126,6 +128,17 @@ const canSync: FitFilter = {
     `${count === 1 ? '1 node' : `${count} nodes`} cannot have synchronous volumes (see \`orion doctor\`)`,
   detail: (_, node) => obstacleToSync(node) ?? 'has DRBD',
 };
+const needsIsolation = ({ spec }: Asking, { status }: Node): boolean =>
+  status.isStrict === true && asksForIsolation(spec);
+const isolationFilter = (obstacleOf: (node: Node) => string | undefined): FitFilter => ({
+  name: 'isolation',
+  concerns: needsIsolation,
+  check: (service, node) => !needsIsolation(service, node) || obstacleOf(node) === undefined,
+  explain: (count) => `${count === 1 ? '1 node' : `${count} nodes`} cannot enforce strict isolation`,
+  detail: (_, node) => (obstacleOf(node) === undefined ? 'enforces it' : 'cannot enforce it'),
+  remedy: (_, node) => `on ${node.metadata.name}, ${obstacleOf(node)}`,
+});
+export const canIsolate = isolationFilter(obstacleToIsolation);
 const hasRuntime: FitFilter = {
   name: 'runtime',
   check: ({ spec }, { status }) =>
@@ -344,6 +357,7 @@ const fitFilters: readonly FitFilter[] = [
   hasCapableAgent,
   hasRuntime,
   runsPushedImage,
+  canIsolate,
   hasLabels,
   matchesWhere,
   hasDevices,
@@ -393,9 +407,12 @@ export function misfit(
 /** Filters whose verdict depends on replicas of the service itself: only nodes with such replicas can fail. */
 export const ownFilters: readonly FitFilter[] = [isApart];
 /** Filters that hold whether or not the node takes replicas now. */
-export const lastingFilters = fitFilters.filter(
-  (filter) => ![isReady, takesReplicas, hasDiskSpace, hasPlace].includes(filter),
-);
+export const lastingFilters = [
+  ...fitFilters.filter(
+    (filter) => ![isReady, takesReplicas, hasDiskSpace, hasPlace, canIsolate].includes(filter),
+  ),
+  isolationFilter(isolationProblemOf),
+];
 export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
 
 /**
@@ -420,7 +437,7 @@ export const fitKey = ({ metadata, spec, status }: Asking): string =>
 
 /** Every filter's verdict on one more replica of `service` on `node`. */
 export function checkFit(service: Asking, node: Node, free: FreeCapacity): readonly FitVerdict[] {
-  const asked = fitFilters.filter((filter) => filter.concerns?.(service) ?? true);
+  const asked = fitFilters.filter((filter) => filter.concerns?.(service, node) ?? true);
   return asked.map((filter) => {
     const passed = filter.check(service, node, free);
     const remedy = passed ? undefined : filter.remedy?.(service, node);

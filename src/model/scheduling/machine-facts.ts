@@ -58,6 +58,8 @@ export const machineFactsSchema = z.strictObject({
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
   /** Only to peers with `level4`. */
   sync: syncSupportSchema.optional(),
+  /** Only to peers with `level5`. */
+  isolationProblem: z.string().max(256).optional(),
   git: z.boolean().optional(),
   lacks: z.array(z.string().max(256)).max(16).optional(),
 });
@@ -69,7 +71,9 @@ export type RuntimeVersion = z.infer<typeof runtimeVersionSchema>;
 
 /** Omits what the peers of a lower level do not know. They would store it as they get it. */
 export function factsAt(level: number, facts: MachineFacts): MachineFacts {
-  if (level >= 5 || facts.sync === undefined) return facts;
-  const { weakness: _weakness, ...sync } = facts.sync;
-  return { ...facts, sync };
+  if (level >= 5) return facts;
+  const { isolationProblem: _problem, ...older } = facts;
+  if (older.sync === undefined) return older;
+  const { weakness: _weakness, ...sync } = older.sync;
+  return { ...older, sync };
 }

@@ -25,6 +25,7 @@ import { GrpcForwarding, isGrpc } from './grpc-forwarding.ts';
 import { GrpcSessions } from './grpc-sessions.ts';
 import { InFlight } from './in-flight.ts';
 import { httpLimits } from './limits.ts';
+import { ownNetworksMatcher } from './own-networks.ts';
 import type { Traffic } from './passage.ts';
 import { Passwords } from './passwords.ts';
 import { ReplicaPool } from './replica-pool.ts';
@@ -83,6 +84,7 @@ export class HttpFront {
       certificates,
       passwords,
       httpsPort: () => this.#httpsPort,
+      isInOwnNetworks: ownNetworksMatcher(table),
       forward: this.#forward,
       gateway: options.gateway,
       peers: new Peers(table, () => options.dialling?.()),

@@ -15,6 +15,7 @@ import {
   parseNetworkKey,
   segmentsKey,
 } from '../../model/network/network-rows.ts';
+import { isPrivateRoute, privateClients } from '../../model/network/private-hosts.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { routeLevel } from '../../model/network/route-schema.ts';
@@ -371,10 +372,15 @@ function zoneRow(name: string, view: View): NetworkRowOf['zone'] | undefined {
   return found === undefined ? undefined : { ttl: found.ttl };
 }
 
-/** An older proxy would ignore `forwardAuth` and admit everyone, so it sees a route in maintenance. */
-function routeRow(name: string, view: Pick<View, 'table'>): NetworkRowOf['route'] | undefined {
-  const spec = view.table('route').get(name)?.spec;
-  if (spec === undefined || routeLevel(spec) < 3) return spec;
+/**
+ * An older proxy would ignore `forwardAuth` and admit everyone, so it sees a route in maintenance. A private route gets an `allow`,
+ * which proxies of every release enforce.
+ */
+function routeRow(name: string, view: View): NetworkRowOf['route'] | undefined {
+  const stored = view.table('route').get(name)?.spec;
+  if (stored === undefined) return undefined;
+  const spec = isStrict(view) && isPrivateRoute(stored) ? { ...stored, allow: privateClients } : stored;
+  if (routeLevel(spec) < 3) return spec;
   const { host, path, tls } = spec;
   return { ...(host !== undefined && { host }), path, tls, maintenance: true, level3: spec };
 }

@@ -282,6 +282,7 @@ function nodeFacts(node: Node, { nowMs, usage }: KindContext): readonly Fact[] {
     { title: 'Engine', value: status.engineProblem ?? '', tone: 'bad' },
     { title: 'Git', value: status.git === false ? 'not installed' : '' },
     { title: 'Sync volumes', value: syncText(status) },
+    { title: 'No isolation', value: (status.isStrict && status.isolationProblem) ?? '', tone: 'warn' },
     { title: 'Lacks', value: status.lacks?.join('\n') ?? '', tone: 'warn' },
     { title: 'Architecture', value: status.arch ?? '' },
     { title: 'GPUs', value: gpuModels(capacity.gpus) },

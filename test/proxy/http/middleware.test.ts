@@ -12,6 +12,7 @@ const context: RouteContext = {
   certificates: { has: () => true },
   passwords: { allows: () => true },
   httpsPort: () => 443,
+  isInOwnNetworks: () => false,
   forward: () => {},
   peers: new Peers(new NetworkTable(), () => undefined),
 };

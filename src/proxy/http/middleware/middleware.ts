@@ -16,6 +16,7 @@ export interface MiddlewareContext {
   readonly passwords: Pick<Passwords, 'allows'>;
   /** Undefined while the proxy does not serve TLS. */
   readonly httpsPort: () => number | undefined;
+  readonly isInOwnNetworks: (address: string) => boolean;
   readonly gateway?: Pick<Gateway, 'handle'> | undefined;
   readonly forward: (exchange: Exchange, to: Destination) => void;
 }

@@ -13,6 +13,7 @@
 //     One that has vanished, or is not reported yet, stops nothing.
 // P7. An app that runs keeps to the node that its trials prepare. If one fails, it tries the other nodes, and then waits.
 // P8. An app waits for its node while that has lost contact, unless a failover has taken its data elsewhere, and given up its replicas.
+// P9. An app that runs stays on a node that no longer enforces strict isolation. Only its new replicas wait.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
@@ -40,6 +41,7 @@ import {
   isCapacityFilter,
   meetsPlacement,
 } from '../../../model/scheduling/fit.ts';
+import { ignoringIsolation } from '../../../model/scheduling/isolation.ts';
 import {
   assumingPaths,
   ignoringPaths,
@@ -190,7 +192,9 @@ function reasonToLeave(
   const { node, free } = site;
   const isPermitted = app.members.every(({ spec }) => spec.stopped === true || meetsPlacement(spec, node));
   if (needs === undefined && isPermitted && node.spec.drain === undefined) return undefined;
-  const viewed = mayLeaveForPath(app, node) ? assumingPaths(node, app.members) : ignoringPaths(node);
+  const runs = app.replicas.some((one) => isActiveReplica(one) && one.spec.node === home);
+  const kept = runs ? ignoringIsolation(node) : node; // P9
+  const viewed = mayLeaveForPath(app, node) ? assumingPaths(kept, app.members) : ignoringPaths(kept);
   const misfit = misfitOfApp(app, needs ?? [], viewed, free);
   return misfit && `${home} ${misfitText(misfit, viewed, free)}`;
 }

@@ -27,6 +27,7 @@ import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
 import { withImageMounts } from './image-volumes.ts';
 import { imageForEdit } from './inherited-image.ts';
+import { refusedIsolation } from './isolation.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { changedValues } from './kept-values.ts';
 import { leaveUpdates } from './left-updates.ts';
@@ -112,6 +113,7 @@ export function applyManifests(
     bindNew(overlay, command) ??
     refusedApps(overlay, manifests) ??
     refusedNetworks(overlay) ??
+    refusedIsolation(overlay, manifests) ??
     refusedWriters(overlay, manifests) ?? { kind: 'applied', changes }
   );
 }

@@ -33,6 +33,7 @@ import { withField } from '../with-field.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindAssumed } from './binding.ts';
 import { recordEvent } from './event.ts';
+import { isStrictIn } from './isolation.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { maybeRecordWriter } from './later-writers.ts';
 import { isWanted, readmit, returnApps } from './returning.ts';
@@ -75,6 +76,9 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(facts !== undefined && statusOfMachine(facts)),
       ...(overlay.level >= 4 && facts?.sync !== undefined && { sync: facts.sync }),
       ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
+      ...(overlay.level >= 5 &&
+        facts?.isolationProblem !== undefined && { isolationProblem: facts.isolationProblem }),
+      ...(isStrictIn(overlay) && { isStrict: true }),
       ...(overlay.level >= 3 && facts?.devices !== undefined && { devices: facts.devices }),
       ...(reportsPaths && { paths: existing?.status.paths ?? [] }),
       ...(overlay.level >= 3 && facts?.lacks !== undefined && { lacks: facts.lacks }),

@@ -5,11 +5,13 @@
 //     waits for the service's manifest.
 
 import type { ApplyResult } from '../../../model/command.ts';
+import { isolationSetting } from '../../../model/network/segments.ts';
 import type { Job, Setting } from '../../../model/objects.ts';
 import { keptSetting } from '../../../model/services/kept-values.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
+import { markNodes, refusedIsolation } from './isolation.ts';
 import { awaitsApply, type Import, keepSettings } from './kept-values.ts';
 import { currentOf, repeatRevision, rollOutValue } from './revision.ts';
 import { userIssues } from './uses.ts';
@@ -27,6 +29,11 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, 
     status: {},
   };
   overlay.put('setting', setting);
+  if (name === isolationSetting) {
+    const refusal = refusedIsolation(overlay);
+    if (refusal !== undefined) return refusal;
+    markNodes(overlay);
+  }
   const users = overlay.servicesUsing(name);
   if (existing?.spec.data !== data) {
     const jobs = jobsUsing(overlay, name);
@@ -53,6 +60,7 @@ export function deleteSetting(overlay: Overlay, command: CommandOf<'setting.dele
   const refusal = refusedInUse(existing, users) ?? neededByHook(overlay, existing); // T1
   if (refusal !== undefined) return refusal;
   overlay.delete(existing);
+  if (command.name === isolationSetting) markNodes(overlay);
   return { kind: 'deleted' };
 }
 
