@@ -50,6 +50,7 @@ import type {
 import type { AppView } from '../protocol/api/apps.ts';
 import type { ArchiveStatus } from '../protocol/api/archives.ts';
 import type { DeployBody } from '../protocol/api/deploy.ts';
+import type { Isolation } from '../protocol/api/isolation.ts';
 import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/api/machines.ts';
 import type { AuditResponse, OperationView } from '../protocol/api/operations.ts';
 import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
@@ -225,6 +226,11 @@ export class OrionClient {
 
   async putSetting(name: string, data: string, options: ValueOptions = {}): Promise<Setting> {
     return this.#write('PUT', objectPath('settings', name), { data, staged: options.staged }, options);
+  }
+
+  /** What strict isolation does, or would do. Throws LEVEL_TOO_LOW below feature level 5. */
+  async isolation(): Promise<Isolation> {
+    return this.#read('/api/isolation');
   }
 
   /** Starts an upgrade of all machines to uploaded releases, or undoes the last one. Throws CONFLICT or QUORUM_AT_RISK. */

@@ -16,8 +16,15 @@ services:
 networks: { outer: {}, backend: { internal: true } }
 `;
 
-/** `level`: the one that the importer sees. */
-export function imported({ state }: Lab, name: string, text: string, level = state.level): ComposeApp {
+interface Options {
+  /** The one that the importer sees. */
+  readonly level?: number;
+  readonly isAdmin?: boolean;
+  readonly engineInternals?: readonly string[];
+}
+
+export function imported({ state }: Lab, name: string, text: string, options: Options = {}): ComposeApp {
+  const { level = state.level, isAdmin = true, engineInternals } = options;
   const facts = clusterFactsOf(name, {
     isSecure: true,
     level,
@@ -25,9 +32,13 @@ export function imported({ state }: Lab, name: string, text: string, level = sta
     services: [...state.services.values()],
     settings: [...state.settings.values()],
     volumes: [],
-    stacks: { level, isAdmin: true, routes: [] },
+    stacks: { level, isAdmin, routes: [] },
   });
-  return new ComposeApp(folderWith({ 'compose.yaml': text }), { name }, remoteCluster(facts));
+  return new ComposeApp(
+    folderWith({ 'compose.yaml': text }),
+    { name, engineInternals },
+    remoteCluster(facts),
+  );
 }
 
 export const manifestOf = ({ manifest }: ComposeApp): Manifest => ({
@@ -36,8 +47,8 @@ export const manifestOf = ({ manifest }: ComposeApp): Manifest => ({
 });
 
 /** Returns the distinct actions. */
-export function start(lab: Lab, name: string, text: string, level?: number): readonly string[] {
-  const manifests = [manifestOf(imported(lab, name, text, level))];
+export function start(lab: Lab, name: string, text: string, options?: Options): readonly string[] {
+  const manifests = [manifestOf(imported(lab, name, text, options))];
   const result = lab.run({ kind: 'manifest.apply', manifests, prune: false });
   if (!('changes' in result)) throw new Error(JSON.stringify(result));
   return [...new Set(result.changes.map(({ action }) => action))];

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
 import type { Lab } from '../state/lab.ts';
-import { secure } from '../state/roles.ts';
+import { asDeveloper, secure } from '../state/roles.ts';
 import { appOf } from './compose-app.ts';
-import { imported, setIsolation, shop, start } from './isolated-cluster.ts';
+import { imported, manifestOf, setIsolation, shop, start } from './isolated-cluster.ts';
 
 function fieldsOf(lab: Lab, service: string): readonly unknown[] {
   const { reachable, networks = [] } = lab.service(service).spec;
@@ -45,7 +45,7 @@ test('an import by release 0.4.0 opens no service', () => {
   const safe = 'services: { db: { image: app } }\nnetworks: { default: { internal: true } }';
   for (const [name, text] of Object.entries({ shop, safe })) {
     start(lab, name, text);
-    expect(start(lab, name, text, 4)).toEqual(['unchanged']);
+    expect(start(lab, name, text, { level: 4 })).toEqual(['unchanged']);
   }
 });
 
@@ -59,6 +59,36 @@ test('x-orion opens a service or a project, and makes an import without a cluste
     reachableIn({ a: {}, b: { 'x-orion': { reachable: 'networks' } }, c: { network_mode: 'host' } }, open),
   ).toEqual(['cluster', 'networks', undefined]);
   expect(() => appOf({ a: { 'x-orion': { reachable: 'all' } } })).toThrow(/compose\.yaml:1.*cluster/s);
+});
+
+test('an external network is internal if its first app or the engine says so', () => {
+  const lab = secure(5);
+  const guest = (name: string): string =>
+    `services: { web: { image: app, networks: [${name}] } }\nnetworks: { ${name}: { external: true } }`;
+  start(lab, 'shop', shop);
+  start(lab, 'guest', guest('shop_backend'));
+  expect(fieldsOf(lab, 'guest-web')).toEqual(['networks', 'shop_backend']);
+  start(lab, 'shop', shop.replace('internal: true', ''));
+  start(lab, 'guest', guest('shop_backend'));
+  expect(fieldsOf(lab, 'guest-web')).toEqual(['networks']);
+
+  const adopted = imported(lab, 'adopted', guest('data'), { engineInternals: ['data'] });
+  lab.run({ kind: 'manifest.apply', manifests: [manifestOf(adopted)], prune: false });
+  expect(start(lab, 'adopted', guest('data'))).toEqual(['unchanged']);
+  expect(fieldsOf(lab, 'adopted-web')).toEqual(['networks', 'data']);
+});
+
+test("a developer's internal network does not cut off the app of an admin", () => {
+  const lab = secure(5);
+  const web = 'services: { web: { image: app, networks: [front] } }\nnetworks:';
+  const claim = imported(lab, 'first', `${web} { front: { name: front, internal: true } }`, {
+    isAdmin: false,
+  });
+  expect(asDeveloper(lab, { kind: 'manifest.apply', manifests: [manifestOf(claim)], prune: false })).toBe(
+    'OK',
+  );
+  start(lab, 'site', `${web} { front: { external: true } }`);
+  expect(fieldsOf(lab, 'site-web')).toEqual(['networks']);
 });
 
 test('the findings on networks follow the setting', () => {

@@ -10,15 +10,17 @@ import { blockedPorts } from '../../model/scheduling/node.ts';
 import { isTrusted } from '../../model/security/node-trust.ts';
 import { findProxies } from '../../platform/process/proxy-processes.ts';
 import { confirm } from '../confirm.ts';
+import { ClusterAccess } from '../connection/cluster-access.ts';
 import { exitFailed } from '../exit.ts';
 import { outputOption, parseOutputFormat, rendered } from '../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../output/table.ts';
 import { examine } from './checks.ts';
-import { askCluster, type ClusterFacts } from './cluster-facts.ts';
+import { askCluster, clientOfPeer, type ClusterFacts } from './cluster-facts.ts';
 import { type Finding, good, runChecks, warning, wrong } from './finding.ts';
 import { checkFirewall, firewallName, offerRules, openPortsHint } from './firewall/firewall.ts';
 import { type Host, placeOfMachine } from './firewall/needs.ts';
 import { examineInstallation } from './installed-checks.ts';
+import { examineIsolation } from './isolation-check.ts';
 import { MachineCommand } from './machine-command.ts';
 import { isSetUpByHand, locateMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
@@ -43,7 +45,7 @@ export class DoctorCommand extends MachineCommand {
     category: 'This machine',
     description: 'Check this machine, before and after it joins a cluster.',
     details:
-      "Checks services, ports, firewall, clock, disk, certificates, names and the support for synchronous volumes, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
+      "Checks services, ports, firewall, clock, disk, certificates, names, isolation and the support for synchronous volumes, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
     examples: [["Open orion's ports in ufw or firewalld", '$0 doctor --fix']] as [string, string][],
   };
 
@@ -90,6 +92,11 @@ export class DoctorCommand extends MachineCommand {
       ...examineProbes(cluster?.nodes),
       ...(await this.#examineUnits(cluster)),
       ...examineTrust(cluster?.nodes),
+      ...(await examineIsolation(() =>
+        machine === undefined || machine.role === 'agent'
+          ? new ClusterAccess({ peers: undefined, context: undefined, env: this.context.env }).client
+          : clientOfPeer(machine, directory),
+      )),
     ];
     const views = {
       table: (all: readonly Finding[], style: TableStyle) => renderTable(columns, all, style) + hintsIn(all),

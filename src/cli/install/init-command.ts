@@ -1,10 +1,12 @@
 // `orion cluster init`: creates a cluster with this machine as its first member.
 
 import { Option } from 'clipanion';
-import { OrionError } from '../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import type { BackupFiles, CheckedBackup } from '../../protocol/recovery.ts';
 import { timeText } from '../../views/time.ts';
+import { isolationCommand, offerIsolation } from '../isolation.ts';
+import { clientOfPeer } from './cluster-facts.ts';
 import { InstalledCommand } from './installed-command.ts';
 import { finishMachine, type InstalledMachine, readMachine, urlOf } from './machine.ts';
 import { printInstallLine } from './next-steps.ts';
@@ -67,7 +69,20 @@ export class ClusterInitCommand extends InstalledCommand {
     );
     finishMachine(directory);
     await printInstallLine(this.context, site, machine, invitation);
+    await this.#offerIsolation(machine);
     await this.stay();
+  }
+
+  /** The cluster runs whatever happens here. */
+  async #offerIsolation(machine: InstalledMachine): Promise<void> {
+    if (this.yes) return;
+    const client = clientOfPeer(machine, this.directory, 'init');
+    try {
+      await offerIsolation(client, { context: this.context, say: (text) => this.say(text) });
+    } catch (error) {
+      if (!isOrionError(error)) throw error;
+      this.say(`warning: ${error.message}; \`${isolationCommand}\` turns strict isolation on`);
+    }
   }
 
   async #restore(files: BackupFiles): Promise<void> {

@@ -85,6 +85,7 @@ export function convertCompose(
     project,
     cluster,
     adapts,
+    engineInternals: options.engineInternals ?? [],
     unset,
     findings,
     members,

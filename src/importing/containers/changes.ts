@@ -12,7 +12,6 @@ export const changesIn = (group: Group): readonly string[] =>
 function changesOf(container: Container, { containers, host }: Group): readonly string[] {
   const { Memory = 0, MemorySwap, LogConfig: log, Devices, RestartPolicy } = container.HostConfig;
   const joined = Object.keys(container.NetworkSettings.Networks ?? {});
-  const networks = host.networks.filter(({ Name }) => joined.includes(Name));
   const hasReplicas = containers.some(
     (one) => one !== container && isRunning(one) && serviceOf(one) === serviceOf(container),
   );
@@ -22,9 +21,6 @@ function changesOf(container: Container, { containers, host }: Group): readonly 
     ...anonymous.map(({ Destination }) => `is one of several replicas, so its ${Destination} starts empty`),
     joined.some((name) => ['bridge', 'podman'].includes(name)) &&
       'leaves the default bridge, so containers there no longer reach it by its address',
-    networks.length > 0 &&
-      networks.every(({ Internal }) => Internal === true) &&
-      'is only on internal networks, and can then open connections to the outside',
     isRunning(container) && !restarts(RestartPolicy) && 'has no restart policy, but orion restarts it',
     Memory > 0 && MemorySwap !== Memory && 'gets no swap beyond its memory limit',
     hasOwnLog && `loses its logging settings (${log?.Type}), since orion keeps its output`,

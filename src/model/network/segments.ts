@@ -88,3 +88,5 @@ export const isRewired = (attachment: Attachment | undefined): attachment is Att
 
 /** Begins the warning of a replica whose node has refused its connection to `target`. */
 export const refusalPrefixOf = (target: string): string => `its connection to ${target} was refused`;
+
+export const isRefusal = (warning: string): boolean => /its connection to \S+ was refused/.test(warning);

@@ -7,6 +7,7 @@ import { proxySetting } from '../security/privileges.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictText } from './segments.ts';
 import { hostsSetting, middlewaresSetting } from './setting-names.ts';
+import { networkKeyOf, networkNamesOf } from './shared-networks.ts';
 
 export const stackFactsSchema = z.object({
   /** The caller may join the networks of engines. */
@@ -35,6 +36,12 @@ export const stackFactsSchema = z.object({
   middlewares: z.string().optional(),
   /** Isolation is strict (segments.ts). */
   isStrict: z.literal(true).optional(),
+  /** The services on each network that one of them has as internal, in the order in which they have joined it. */
+  joins: z
+    .array(
+      z.object({ network: z.string(), app: z.string(), isInternal: z.boolean(), byDeveloper: z.boolean() }),
+    )
+    .optional(),
 });
 
 export type StackFacts = z.infer<typeof stackFactsSchema>;
@@ -66,6 +73,7 @@ export function stackFactsOf(
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
     ...(level >= 5 && isStrictText(textOf(isolationSetting)) && { isStrict: true }),
+    ...(level >= 5 && { joins: joinsOf(services) }),
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,
@@ -83,6 +91,22 @@ export function stackFactsOf(
       (status.engineNetworks ?? []).map((name) => ({ name, node: metadata.name })),
     ),
   };
+}
+
+function joinsOf(services: readonly Service[]): StackFacts['joins'] {
+  const joins = services.flatMap((service) =>
+    (service.spec.networks ?? []).map(({ name, internal }) => {
+      const network = networkKeyOf(name);
+      const { since = 0, byDeveloper = false } =
+        networkNamesOf(service).find((one) => one.network === network) ?? {};
+      return { network, app: appNameOf(service), isInternal: internal === true, byDeveloper, since };
+    }),
+  );
+  const internal = new Set(joins.filter((one) => one.isInternal).map(({ network }) => network));
+  return joins
+    .filter(({ network }) => internal.has(network))
+    .sort((a, b) => a.since - b.since)
+    .map(({ since: _since, ...join }) => join);
 }
 
 function portsOf(service: Service): StackFacts['ports'] {

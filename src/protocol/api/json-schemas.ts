@@ -26,6 +26,7 @@ import {
 import { appListSchema, appViewSchema } from './apps.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { repositoryPlanSchema } from './deploy.ts';
+import { isolationSchema } from './isolation.ts';
 import {
   inviteResponseSchema,
   joinResponseSchema,
@@ -54,6 +55,7 @@ const responseSchemas = {
   ApplyAnswer: applyResponseSchema,
   App: appViewSchema,
   AppList: appListSchema,
+  Isolation: isolationSchema,
   LossAnswer: lossResponseSchema,
   RebalanceAnswer: rebalanceResponseSchema,
   RevisionList: revisionListSchema,

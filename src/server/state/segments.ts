@@ -11,6 +11,7 @@ import {
   segmentsOf,
 } from '../../model/network/segments.ts';
 import { memberOf, sees } from '../../model/network/shared-networks.ts';
+import type { Service } from '../../model/objects.ts';
 import { sharingIn } from './shared-networks.ts';
 import type { View } from './view.ts';
 
@@ -25,7 +26,10 @@ export interface AppSegment extends Segment {
 }
 
 /** The segments of all apps, as they are or would be under strict isolation. */
-export function segmentsIn(view: View): readonly AppSegment[] {
+export function segmentsIn(
+  view: View,
+  membersOf = (app: string): readonly Service[] => view.membersOf(app),
+): readonly AppSegment[] {
   const members = [...view.services.values(), ...view.table('job').values()];
   const apps = new Set(members.flatMap(({ spec }) => spec.app ?? []));
   const shared = sharingIn(view)?.row;
@@ -36,7 +40,7 @@ export function segmentsIn(view: View): readonly AppSegment[] {
   };
   const namesIn = (segment: Segment): string[] => segment.members.map(({ metadata }) => metadata.name);
   return [...apps].toSorted().flatMap((app) => {
-    const segments = segmentsOf(view.membersOf(app));
+    const segments = segmentsOf(membersOf(app));
     return segments.map((segment): AppSegment => {
       const ofApp = segments.filter((other) => areConnected(segment, other)).flatMap(namesIn);
       const neighbours = new Set([...ofApp, ...namesIn(segment).flatMap(seenBy)]);

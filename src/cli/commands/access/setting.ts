@@ -3,9 +3,11 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { checkIsolationSetting, isolationSetting } from '../../../model/network/segments.ts';
 import { type InputText, textOfFile, textOfInput } from '../../../project/input-text.ts';
 import { escaped } from '../../../views/text.ts';
 import { isTerminal } from '../../is-terminal.ts';
+import { reviewIsolation } from '../../isolation.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { KindCommand, oneViews } from '../inspect/kind-command.ts';
@@ -32,9 +34,16 @@ export class SettingSetCommand extends OutputCommand {
     description:
       'Read the text from a file; - is standard input, where the line break of a single line is removed',
   });
+  yes = Option.Boolean('--yes', false, { description: `With ${isolationSetting}: do not ask on a terminal` });
 
   protected override async run(): Promise<void> {
-    const setting = await this.client().putSetting(this.name, await this.#given());
+    const text = await this.#given();
+    if (this.name === isolationSetting) {
+      checkIsolationSetting(text);
+      const { context, yes } = this;
+      await reviewIsolation(this.client(), text, { context, yes, say: (line) => this.say(line) });
+    }
+    const setting = await this.client().putSetting(this.name, text);
     await this.showOutcome(setting, [objectName('setting', this.name)], 'set');
   }
 

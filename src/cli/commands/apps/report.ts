@@ -2,6 +2,7 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import { type AppMembers, membersOf } from '../../../model/apps.ts';
+import { asService } from '../../../model/jobs/jobs.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import { isLive, warningPrefix } from '../../../model/services/replica.ts';
@@ -18,6 +19,7 @@ import type { World } from '../../../views/model/world.ts';
 import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
 import { readWorld } from '../../connection/read-world.ts';
+import { explainIsolation, withIsolation } from '../../isolation.ts';
 import { columnsOf, inOrder, terminalTone } from '../../output/columns.ts';
 import { renderFacts } from '../../output/facts.ts';
 import type { Views } from '../../output/output.ts';
@@ -64,8 +66,11 @@ export async function explainApp(client: OrionClient, app: AppMembers): Promise<
   );
   const others = members.filter(({ member }) => !explained.has(member));
   const head = problems.length === 0 ? 'nothing needs attention' : plural(problems.length, 'problem');
-  const notes = [...new Set(members.flatMap((one) => one.notes.filter((note) => isForApp(note, one))))];
-  return reportOf(client, app, why, (style) => [
+  const names = membersOf(app).map((one) => (one.kind === 'Job' ? asService(one) : one).metadata.name);
+  const isolation = await explainIsolation(client, names, [...world.services.values()]);
+  const warnings = new Set(members.flatMap((one) => one.notes.filter((note) => isForApp(note, one))));
+  const notes = withIsolation([...warnings], isolation);
+  return reportOf(client, app, { ...why, ...(isolation.length > 0 && { isolation }) }, (style) => [
     `app/${app.name}: ${head}\n${hold === undefined ? '' : `Hold:   ${printable(holdTextWithDeadline(hold))}\n`}`,
     ...problems.map((problem) => renderProblem(problem, style)),
     others.length === 0 ? '' : renderTable(memberColumns, others, style),

@@ -2,6 +2,7 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
+import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Job, Service, Volume } from '../../../model/objects.ts';
 import { diagnose, diagnoseJob } from '../../../views/explain/diagnosis.ts';
 import { whyJob } from '../../../views/explain/why-job.ts';
@@ -9,6 +10,7 @@ import { type WhyUrl, whyUrl } from '../../../views/explain/why-url.ts';
 import { whyOf } from '../../../views/explain/why.ts';
 import { printable } from '../../../views/text.ts';
 import { orApp } from '../../apps.ts';
+import { explainIsolation, withIsolation } from '../../isolation.ts';
 import { nameOfKind, objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { renderWhy } from '../../output/why.ts';
@@ -70,9 +72,13 @@ export class WhyCommand extends OutputCommand {
       if (job !== undefined) return this.#explainJob(job);
       throw new OrionError('NOT_FOUND', `There is neither a service nor an assignment "${name}".`);
     }
-    await this.show(why, {
+    const service = object.kind === 'Service' ? name : object.spec.service;
+    const isolation = await explainIsolation(client, [service], facts.services);
+    const diagnosis = diagnose(object, facts);
+    const notes = withIsolation(diagnosis.notes, isolation);
+    await this.show(isolation.length === 0 ? why : { ...why, isolation }, {
       table: (value, style) =>
-        renderWhy(objectName(object.kind, name), diagnose(object, facts), style, value),
+        renderWhy(objectName(object.kind, name), { ...diagnosis, notes }, style, value),
       names: (value) => [objectName(value.kind, value.name)],
     });
   }
@@ -89,10 +95,20 @@ export class WhyCommand extends OutputCommand {
       wallMs: Date.now(),
     };
     const name = objectName('job', job.metadata.name);
-    await this.show(whyJob(job, facts), {
-      table: (_why, style) => renderWhy(name, diagnoseJob(job, facts), style),
-      names: () => [name],
-    });
+    const isolation = await explainIsolation(
+      this.client(),
+      [serviceNameOf(job.metadata.name)],
+      facts.services,
+    );
+    const diagnosis = diagnoseJob(job, facts);
+    const notes = withIsolation(diagnosis.notes, isolation);
+    await this.show(
+      { ...whyJob(job, facts), ...(isolation.length > 0 && { isolation }) },
+      {
+        table: (_why, style) => renderWhy(name, { ...diagnosis, notes }, style),
+        names: () => [name],
+      },
+    );
   }
 
   /** Peers of earlier releases do not have the collection. */

@@ -30,6 +30,8 @@ export interface LoadOptions {
   readonly files?: readonly string[] | undefined;
   /** New services get the settings of `x-orion` that suit a cluster, unless the file has them. Later starts keep these. */
   readonly adapts?: boolean | undefined;
+  /** The names of the networks that the engine of an adopted project has as internal. Later starts keep this. */
+  readonly engineInternals?: readonly string[] | undefined;
 }
 
 export interface Project {

@@ -100,6 +100,8 @@ export interface App {
   readonly cluster: Cluster | undefined;
   /** See `LoadOptions.adapts`. */
   readonly adapts: boolean;
+  /** See `LoadOptions.engineInternals`. */
+  readonly engineInternals: readonly string[];
   readonly unset: Unset;
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;

@@ -1,6 +1,7 @@
 // `reachable` and `networks[].internal`, which take effect while isolation is strict (src/model/network/segments.ts).
 
 import { isolationSetting } from '../../../model/network/segments.ts';
+import { networkKeyOf } from '../../../model/network/shared-networks.ts';
 import { extensionOf, serviceExtensionSchema } from '../extension.ts';
 import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
@@ -32,6 +33,19 @@ const writtenBy = ({ service }: Member): 'networks' | 'cluster' | undefined =>
 
 const askedBy = (member: Member, { storage }: App): 'networks' | 'cluster' | undefined =>
   writtenBy(member) ?? storage.extension.reachable;
+
+/**
+ * An external network is as its creator has made it: the engine in an adoption, and otherwise the app that has joined it first.
+ * A developer's app cannot cut off that of an admin.
+ */
+export function isInternalElsewhere(name: string, app: App): boolean {
+  const { joins = [], isAdmin } = app.cluster?.stacks ?? {};
+  if (app.engineInternals.includes(name)) return true;
+  const known = joins.filter(
+    (one) => one.network === networkKeyOf(name) && !(isAdmin === true && one.byDeveloper),
+  );
+  return (known.find((one) => one.app !== app.name) ?? known[0])?.isInternal === true;
+}
 
 export function setReachable(member: Member, app: App): void {
   if (!hasIsolationFields(app)) return;

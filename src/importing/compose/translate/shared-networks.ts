@@ -5,7 +5,7 @@ import { proxyKindOf } from '../../../model/network/own-proxies.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
-import { hasIsolationFields } from './isolation.ts';
+import { hasIsolationFields, isInternalElsewhere } from './isolation.ts';
 import { containerNameOf } from './members.ts';
 
 export interface JoinedNetwork {
@@ -29,7 +29,8 @@ export function networksOf({ service }: Member): readonly (readonly [string, Fie
 }
 
 /** Empty for a container that is not on the network of its app. Throws INVALID for a network that is not defined. */
-export function joinedNetworksOf(member: Member, { project }: App): readonly JoinedNetwork[] {
+export function joinedNetworksOf(member: Member, app: App): readonly JoinedNetwork[] {
+  const { project } = app;
   if (member.container['network'] !== undefined || isOnEveryNode(member)) return [];
   const joined =
     joinedByMember.get(member) ??
@@ -44,7 +45,9 @@ export function joinedNetworksOf(member: Member, { project }: App): readonly Joi
         name: (external ?? named) || (external === undefined ? `${project.name}_${key}` : key),
         kind: external === undefined ? (named ? 'named' : 'own') : 'external',
         driver: definition.get('driver')?.text() ?? 'bridge',
-        isInternal: definition.get('internal')?.flag() === true,
+        isInternal:
+          definition.get('internal')?.flag() === true ||
+          (external !== undefined && isInternalElsewhere(external || key, app)),
         options,
       };
     });
@@ -104,7 +107,7 @@ export function setNetworks(member: Member, app: App): void {
     const creates = isProxy && (kind !== 'own' || key === 'default');
     const engine = mayJoin && (creates ? 'create' : (kind !== 'own' || ofProxies.has(name)) && 'join');
     const internal = isInternal && hasIsolationFields(app);
-    return { name, aliases, ...(internal && { internal }), ...(engine !== false && { engine }) };
+    return Object.assign({ name, aliases }, internal && { internal }, engine !== false && { engine });
   });
   const isImplied = networks.every(
     (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal) === undefined,

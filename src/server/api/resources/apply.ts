@@ -18,6 +18,7 @@ import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
 import type { Applied } from '../../peer/control-plane.ts';
 import { rowsOf } from '../../state/rows.ts';
+import { isStrict } from '../../state/segments.ts';
 import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
 import { restrictedRoleOf } from '../callers.ts';
@@ -28,6 +29,7 @@ import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
 import { sealFileKeys } from './file-keys.ts';
+import { isolationWarnings } from './isolation-notices.ts';
 import { keepWarnings } from './keep-warnings.ts';
 import { networkWarnings } from './network-warnings.ts';
 import { candidatesFor } from './secrets.ts';
@@ -56,6 +58,9 @@ async function readDeployment({ context, request, readBody }: Call<string, 'Depl
     isNew,
   };
 }
+
+/** How long the warnings of an apply wait for this peer's state. */
+const catchUpMs = 500;
 
 async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyReply> {
   const { context, request, reply, view } = call;
@@ -92,6 +97,9 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
   const { index, result } = await submit(context, request, command);
   const located = await withLines(context.bodies, body, result);
   const response = responseOf('accepted', { index, result: located });
+  // A follower may not have applied the entry yet. The apply has succeeded even if it cannot catch up.
+  if (isStrict(view) && view.appliedIndex < index)
+    await context.controlPlane.readBarrier(Math.min(catchUpMs, leftMs(body))).catch(() => undefined);
   const warnings = [
     ...stopped(view, response),
     ...idleRoutes(view, response),
@@ -99,6 +107,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...volumeWriterWarnings(view, manifests),
     ...keepWarnings(view, index, (volume) => context.ports.addVolumeReports(volume, view)),
     ...networkWarnings(view, manifests),
+    ...isolationWarnings(view, manifests),
     ...versionWarnings(view, manifests),
     ...directoryWriterWarnings(manifests),
     ...mistakesOf(command),

@@ -1,22 +1,36 @@
-// `PUT /api/settings/{name}`. It is the busiest write of the API, so it validates by hand instead of with a schema.
+// `PUT /api/settings/{name}`, and the effects of the setting `orion-isolation`.
+//
+// The former is the busiest write of the API, so it validates by hand instead of with a schema.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
+import { isolationSetting, isStrictText } from '../../../model/network/segments.ts';
 import { checkSetting } from '../../../model/reserved-settings.ts';
+import { assertLevel } from '../../peer/refusals.ts';
+import { isStrict } from '../../state/segments.ts';
+import { sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { invalid } from '../request.ts';
 import { settingSpec } from '../spec/objects.ts';
+import { isolationNotices } from './isolation-notices.ts';
 
 export const settingRoutes: readonly Handler[] = [
-  handle(settingSpec.put, async ({ params: { name }, readPreconditions, readFields, write }) => {
+  handle(settingSpec.put, async ({ context, params: { name }, readPreconditions, readFields, write }) => {
     const { data: text, staged = false } = await readFields();
     const data = parseData(text);
     if (typeof staged !== 'boolean') throw invalid([{ path: 'staged', message: 'must be true or false' }]);
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     checkSetting(name, data);
+    if (name === isolationSetting && isStrictText(data)) assertLevel(5, context.controlPlane.cluster());
     const preconditions = readPreconditions();
     return write({ data, ...(staged && { staged }), ...preconditions, kind: 'setting.put', name });
+  }),
+
+  handle(settingSpec.isolation, async ({ context, reply, readView }) => {
+    const view = await readView();
+    assertLevel(5, context.controlPlane.cluster());
+    return sendJson(reply, 200, { isStrict: isStrict(view), notices: isolationNotices(view) });
   }),
 ];
 

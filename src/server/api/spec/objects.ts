@@ -248,6 +248,18 @@ export const settingSpec = {
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   }),
   delete: deletion('Setting', { linked: true, summary: 'Delete a setting' }),
+  isolation: {
+    method: 'get',
+    path: '/api/isolation',
+    access: 'readonly',
+    linked: true,
+    tag: 'settings',
+    summary: 'List the effects of strict isolation',
+    description: 'It also works before the setting `orion-isolation` is `strict`. Nothing is changed.',
+    query: [consistency],
+    responses: { 200: fresh(jsonResponse('Isolation', 'the effects')) },
+    errors: ['LEVEL_TOO_LOW', ...unavailable],
+  },
 } as const satisfies Spec;
 
 export const nodeSpec = {

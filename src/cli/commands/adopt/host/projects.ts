@@ -94,6 +94,7 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
   const groups = [...groupBy(all, (one) => composeLabelOf(one, 'project') ?? one).values()].map(
     (containers): Group => ({ name: projectNameOf(containers), containers, host }),
   );
+  const engineInternals = host.networks.filter(({ Internal }) => Internal === true).map(({ Name }) => Name);
   const projects: HostProject[] = [];
   for (const group of groups) {
     const { name, containers } = group;
@@ -106,6 +107,7 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
+      options: { ...file.options, engineInternals },
       name,
       containers: containers.map(summaryOf),
       directory,

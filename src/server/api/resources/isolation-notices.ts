@@ -1,0 +1,236 @@
+// Words what strict isolation does to the services (src/model/network/segments.ts): for the list before it takes effect, the
+// warnings of an apply, and `orion why`.
+
+import { groupBy } from '../../../lib/group-by.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
+import type { Manifest } from '../../../model/command.ts';
+import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
+import { importLabel } from '../../../model/metadata.ts';
+import { sharesLoopback } from '../../../model/network/client-source.ts';
+import { mentionsIn } from '../../../model/network/mentions.ts';
+import { isPrivateRoute } from '../../../model/network/private-hosts.ts';
+import { servicePorts } from '../../../model/network/published-ports.ts';
+import { isClosed, isOnlyInternal, isRewired, refusalPrefixOf } from '../../../model/network/segments.ts';
+import { hostOfService, routedAddressOf, urlVariableOf } from '../../../model/network/service-address.ts';
+import { canShare, lowerCase } from '../../../model/network/shared-networks.ts';
+import type { Node, Service } from '../../../model/objects.ts';
+import { obstacleToIsolation } from '../../../model/scheduling/isolation.ts';
+import { joinedServiceOf } from '../../../model/services/container-options.ts';
+import { isLive } from '../../../model/services/replica.ts';
+import type { IsolationNotice as Notice } from '../../../protocol/api/isolation.ts';
+import { type AppSegment, isStrict, segmentsIn } from '../../state/segments.ts';
+import type { View } from '../../state/view.ts';
+
+/** A service or job, and a service that it cannot reach. */
+interface Barrier {
+  readonly client: Service;
+  readonly target: Service;
+  /** With the fix. */
+  readonly reason: string;
+}
+
+export function isolationNotices(view: View): readonly Notice[] {
+  const services = [...view.services.values()];
+  const segments = segmentsIn(view);
+  const barriers = barriersIn(view);
+  return [
+    ...restartsOf(view, segments),
+    ...openApps(services),
+    ...services.flatMap(unpublishedPorts),
+    ...namesBehind(barriers, view),
+    ...privateRoutes(view),
+    ...[...view.nodes.values()].flatMap(unableNode),
+    ...refusalsAt(barriers, view),
+    ...segments.flatMap((segment) => separationsOf(segment, segments)),
+  ];
+}
+
+/** `view` is the state after the apply of `manifests`. Also other apps may name a service that it has closed. */
+export function isolationWarnings(view: View, manifests: readonly Manifest[]): readonly string[] {
+  if (!isStrict(view)) return [];
+  const applied = new Set(
+    manifests.flatMap(({ services, jobs = [] }) => [
+      ...services.map(({ name }) => name),
+      ...jobs.map(({ name }) => serviceNameOf(name)),
+    ]),
+  );
+  return namesBehind(barriersIn(view), view)
+    .filter(({ services }) => services.some((name) => applied.has(name)))
+    .map(({ message }) => message);
+}
+
+const nameOf = ({ metadata }: Service): string => metadata.name;
+
+const listOf = (services: readonly Service[]): string => services.map(nameOf).join(', ');
+
+const notice = (kind: Notice['kind'], services: readonly Service[], message: string): Notice => ({
+  kind,
+  services: services.map(nameOf),
+  message,
+});
+
+const byApp = (services: readonly Service[]): readonly (readonly [string | undefined, Service[]])[] => [
+  ...groupBy(services, ({ spec }) => spec.app),
+];
+
+function restartsOf(view: View, segments: readonly AppSegment[]): readonly Notice[] {
+  const running = segments
+    .flatMap((segment) => (isRewired(segment) ? segment.members : []))
+    .filter((one) => view.assignmentsOfService(nameOf(one)).some(isLive));
+  return byApp(running).map(([app, members]) =>
+    notice('restart', members, `app/${app} restarts, because its networks change: ${listOf(members)}`),
+  );
+}
+
+/** An earlier release has imported it. */
+const isLeftOpen = ({ metadata, spec }: Service): boolean =>
+  canShare(spec) && spec.reachable === undefined && importLabel in metadata.labels;
+
+const openApps = (services: readonly Service[]): readonly Notice[] =>
+  byApp(services.filter(isLeftOpen)).map(([app, members]) =>
+    notice(
+      'open',
+      members,
+      `app/${app} stays open to all containers until it is started again from its Compose file under strict isolation: run \`orion start\` on that file, or deploy it again`,
+    ),
+  );
+
+function unpublishedPorts(service: Service): Notice | readonly [] {
+  const ports = servicePorts(service.spec).flatMap(({ publish }) => publish ?? []);
+  if (ports.length === 0 || !isOnlyInternal(service.spec)) return [];
+  return notice(
+    'unpublished',
+    [service],
+    `${nameOf(service)} does not publish ${ports.join(', ')}, because all its networks are internal: add it to one that is not`,
+  );
+}
+
+function unableNode(node: Node): Notice | readonly [] {
+  const obstacle = obstacleToIsolation(node);
+  if (obstacle === undefined) return [];
+  const lacks = agentSupports(node, 'level5')
+    ? ''
+    : ', and serves no routes and ports of those on other nodes';
+  return notice('node', [], `node/${node.metadata.name} gets no isolated app${lacks}, because ${obstacle}`);
+}
+
+function privateRoutes(view: View): readonly Notice[] {
+  const hosts = new Set(
+    [...view.table('route').values()].flatMap(({ spec }) => (isPrivateRoute(spec) ? (spec.host ?? []) : [])),
+  );
+  const message = `only clients with private addresses reach ${[...hosts].join(', ')}: to admit others, give the route "allow"`;
+  return hosts.size === 0 ? [] : [notice('route', [], message)];
+}
+
+/** Before isolation is strict, they are those that will exist once every app has been started again. */
+function barriersIn(view: View): readonly Barrier[] {
+  const expected = (one: Service): Service =>
+    !isStrict(view) && isLeftOpen(one) ? { ...one, spec: { ...one.spec, reachable: 'networks' } } : one;
+  const segments = segmentsIn(view, (app) => view.membersOf(app).map(expected));
+  const segmentOf = new Map(segments.flatMap((one) => one.members.map((member) => [nameOf(member), one])));
+  const targets = [...view.services.values()].map(expected);
+  return [...targets, ...[...view.table('job').values()].map(asService)].flatMap((client) => {
+    const owner = view.services.get(joinedServiceOf(client.spec.container?.network) ?? '') ?? client;
+    if (sharesLoopback(owner.spec) || owner.spec.container?.network === 'none') return [];
+    const segment = segmentOf.get(nameOf(owner));
+    return targets.flatMap((target) => {
+      const reason = target === owner || target === client ? undefined : reasonBetween(segment, target);
+      return reason === undefined ? [] : { client, target, reason };
+    });
+  });
+}
+
+/** `segment` is undefined for a container outside any app. Returns undefined if it reaches `target`. */
+function reasonBetween(segment: AppSegment | undefined, target: Service): string | undefined {
+  const name = nameOf(target);
+  if (segment?.neighbours.has(joinedServiceOf(target.spec.container?.network) ?? name) === true)
+    return undefined;
+  if (segment !== undefined && segment.app === target.spec.app && canShare(target.spec))
+    return 'they share no network: put both on one';
+  const connect = 'put both on a network with the same "name"';
+  const open = `give ${name} "x-orion: { reachable: cluster }"`;
+  if (segment?.isInternal === true)
+    return isClosed(target.spec)
+      ? `they share no network: ${connect}`
+      : 'the former has only internal networks: add it to one that is not';
+  if (!isClosed(target.spec)) return undefined;
+  return `they share no network: ${segment === undefined ? open : `${connect}, or ${open}`}`;
+}
+
+function namesBehind(barriers: readonly Barrier[], view: View): readonly Notice[] {
+  return [...groupBy(barriers, ({ client }) => client)].flatMap(([client, own]) => {
+    const mentions = mentionsIn(client.spec, (name) => view.settings.get(name)?.spec.data);
+    const barred = new Set(own.map(({ target }) => nameOf(target)));
+    const { app } = client.spec;
+    const siblings = app === undefined ? [] : view.membersOf(app);
+    const resolving = new Set(siblings.filter((one) => !barred.has(nameOf(one))).flatMap(composeNamesOf));
+    const placeOf = (target: Service): string | undefined => {
+      const name = nameOf(target);
+      const isSibling = app !== undefined && target.spec.app === app;
+      // A service that is open answers at these, also to a sibling on another network.
+      const ofCluster =
+        isSibling && !isClosed(target.spec) && !isOnlyInternal(client.spec) ? [] : clusterNamesOf(name);
+      const ofCompose = (isSibling ? composeNamesOf(target) : []).filter(
+        (one) => mentions.get(one)?.isHost === true && !resolving.has(one),
+      );
+      const [mention] = [...ofCluster, ...ofCompose].flatMap((one) => mentions.get(one) ?? []);
+      // In a Compose file, a dependency only orders the start.
+      const getsUrl =
+        !isSibling && target.spec.ports.length > 0 && client.spec.dependsOn?.includes(name) === true;
+      return mention?.place ?? (getsUrl ? 'dependsOn' : undefined);
+    };
+    return own.flatMap(({ target, reason }) => {
+      const place = placeOf(target);
+      if (place === undefined) return [];
+      const reach = isStrict(view) ? 'cannot reach' : 'will not reach';
+      const message = `${nameOf(client)} names ${nameOf(target)} in ${place}, but ${reach} it, because ${reason}`;
+      return notice('name', [client, target], message);
+    });
+  });
+}
+
+const clusterNamesOf = (name: string): readonly string[] =>
+  lowerCase([hostOfService(name), urlVariableOf(name), routedAddressOf(name)]);
+
+const composeNamesOf = (service: Service): readonly string[] =>
+  lowerCase([nameOf(service), ...(service.spec.container?.aliases ?? [])]);
+
+/** The agent of the client reports them in the message of its replica. */
+const refusalsAt = (barriers: readonly Barrier[], view: View): readonly Notice[] =>
+  barriers
+    .filter(({ client, target }) =>
+      view
+        .assignmentsOfService(nameOf(client))
+        .some((one) => isLive(one) && one.status.message?.includes(refusalPrefixOf(nameOf(target)))),
+    )
+    .map(({ client, target, reason }) =>
+      notice(
+        'refusal',
+        [client, target],
+        `a connection from ${nameOf(client)} to ${nameOf(target)} was refused, because ${reason}`,
+      ),
+    );
+
+/** No firewall records these: a name does not resolve, or there is no route. */
+function separationsOf(segment: AppSegment, all: readonly AppSegment[]): readonly Notice[] {
+  const { app, members, neighbours, isInternal } = segment;
+  const apart = all
+    .slice(all.indexOf(segment) + 1)
+    .flatMap((other) => (other.app === app ? other.members : []))
+    .filter((one) => !neighbours.has(nameOf(one)));
+  const notices = [
+    apart.length > 0 &&
+      notice(
+        'apart',
+        [...members, ...apart],
+        `no network connects ${listOf(members)} with ${listOf(apart)}, so they do not find each other by name: to connect two, put both on one network`,
+      ),
+    isInternal === true &&
+      notice(
+        'internal',
+        members,
+        `all networks of ${listOf(members)} are internal, and lead neither to the internet nor to other services: to get there, add a network that is not`,
+      ),
+  ];
+  return notices.filter((one) => one !== false);
+}

@@ -1,0 +1,97 @@
+// The commands around strict isolation: the list before it takes effect, the offer, `why` and `doctor`.
+
+import { Readable, Writable } from 'node:stream';
+import { expect, test } from 'vitest';
+import { examineIsolation } from '../../src/cli/install/isolation-check.ts';
+import { offerIsolation } from '../../src/cli/isolation.ts';
+import { OrionClient } from '../../src/client/client.ts';
+import type { IsolationNotice } from '../../src/protocol/api/isolation.ts';
+import { like } from '../wording.ts';
+import { FakeApi } from './fake-api.ts';
+import { service } from './objects.ts';
+import { orion } from './terminal.ts';
+
+const notices: readonly IsolationNotice[] = [
+  { kind: 'restart', services: ['db'], message: 'app/shop restarts' },
+  { kind: 'open', services: ['wiki'], message: 'app/wiki stays open' },
+  { kind: 'refusal', services: ['web', 'db'], message: 'a connection from web to db was refused' },
+];
+
+const listOf = (...items: readonly object[]) => ({ body: { items, resourceVersion: '7' } });
+
+const inApp = (name: string): object => ({ ...service(name), spec: { ...service(name).spec, app: name } });
+
+const clusterWith = (isStrict: boolean, settings: readonly object[] = []): Promise<FakeApi> =>
+  FakeApi.start({
+    'GET /api/isolation': { body: { isStrict, notices } },
+    'GET /api/security': { body: { mode: 'open' } },
+    'GET /api/settings?fieldSelector=metadata.name%3Dorion-isolation': listOf(...settings),
+    'PUT /api/settings/orion-isolation': { body: {} },
+    'GET /api/services': listOf(inApp('web'), inApp('db'), inApp('other')),
+    ...Object.fromEntries(
+      ['jobs', 'assignments', 'nodes', 'events'].map((one) => [`GET /api/${one}`, listOf()]),
+    ),
+  });
+
+const isWritten = ({ asked }: FakeApi): boolean => asked.some(({ method }) => method === 'PUT');
+
+const setStrict = ({ url }: FakeApi): string[] => [
+  'setting',
+  'set',
+  'orion-isolation',
+  'strict',
+  '--peers',
+  url,
+];
+
+test.for([
+  ['a script', undefined, true],
+  ['a user who agrees', 'y\n', true],
+  ['a user who declines', 'n\n', false],
+] as const)('%s sees the list before the setting is written', async ([, input, isSet]) => {
+  const api = await clusterWith(false);
+  const terminal = input === undefined ? {} : { input, isTerminal: true, isInputTerminal: true };
+  const { stderr, exitCode } = await orion(setStrict(api), {}, {}, terminal);
+  expect(stderr).toContain('  app/shop restarts\n  app/wiki stays open\n');
+  expect([isWritten(api), exitCode === 0]).toEqual([isSet, isSet]);
+});
+
+test('a peer of release 0.4.0 does not get the setting', async () => {
+  const api = await FakeApi.start({});
+  expect((await orion(setStrict(api))).stderr).toEqual(expect.stringContaining('feature level 5: upgrade'));
+  expect(isWritten(api)).toBe(false);
+});
+
+test.for([
+  ['accepted', true, 'y\n', [], true],
+  ['declined', true, '\n', [], false],
+  ['not made to a script', false, 'y\n', [], false],
+  ['not made once the setting exists', true, 'y\n', [{}], false],
+] as const)('the offer is %s', async ([, isTTY, input, settings, isSet]) => {
+  const api = await clusterWith(false, settings);
+  const stdin = Object.assign(Readable.from([input]), { isTTY });
+  const stderr = Object.assign(new Writable({ write: (_chunk, _encoding, done) => done() }), { isTTY });
+  await offerIsolation(new OrionClient({ peers: [api.url] }), { context: { stdin, stderr }, say: () => {} });
+  expect(isWritten(api)).toBe(isSet);
+});
+
+test('why shows a refusal for its two sides only', async () => {
+  const { url } = await clusterWith(true);
+  const shows = async (name: string): Promise<boolean> =>
+    (await orion(['why', name, '--peers', url])).stdout.includes('from web to db was refused');
+  expect(await Promise.all(['web', 'db', 'app/web', 'app/db', 'other'].map(shows))).toEqual([
+    true,
+    true,
+    true,
+    true,
+    false,
+  ]);
+});
+
+test('doctor recommends it, and warns of the API of an insecure cluster', async () => {
+  const { url } = await clusterWith(false);
+  expect(await examineIsolation(() => new OrionClient({ peers: [url] }))).toMatchObject([
+    { check: 'api', state: 'warning', found: like('… every container can use its API …') },
+    { check: 'isolation', state: 'warning', remedy: like('`orion setting set orion-isolation strict` …') },
+  ]);
+});
