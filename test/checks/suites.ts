@@ -162,7 +162,11 @@ export const groups: readonly Group[] = [
     // Five apps start, pause and recover at once.
     needing(
       'compose docker real-apps registry',
-      onMachines(program('real-apps', 'real-apps/main.js', allCores)),
+      onMachines(program('real-apps', 'real-apps/main.js compose journey', allCores)),
+    ),
+    needing(
+      'compose docker real-apps registry traefik',
+      onMachines(program('real-apps-adoption', 'real-apps/main.js adoption', allCores)),
     ),
     needing(appPrograms, { ...tests('apps-podman', ['test/apps/'], 2), timeout: '75m' }),
     needing(`docker ${appPrograms}`, {

@@ -7,6 +7,8 @@ import type { Image } from './images/image.ts';
 export interface Site {
   /** Where its ports are published. */
   readonly address: string;
+  /** If set, web clients ask for this name at port 80 of `address`, where a proxy listens. */
+  readonly host?: string | undefined;
   /** Runs a shell script in the container of a Compose service, and returns its output. Throws if it fails. */
   exec(service: string, script: string): Promise<string>;
 }
@@ -37,6 +39,8 @@ export interface RealApp {
   readonly update?: string;
   /** An override with newer images that refuse the data, and work only from an empty start. */
   readonly incompatible?: { readonly file: string; readonly refusal: RegExp };
+  /** The name under which Traefik serves it, with the override proxy.yaml. */
+  readonly host?: string;
   /** Adds files to the project's directory on the host, and starts what the app needs outside the cluster. */
   supply?(directory: string): Promise<void>;
   /** Throws unless the app takes requests. It changes nothing. */

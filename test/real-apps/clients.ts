@@ -5,18 +5,45 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { computer } from '../machines/fleet.ts';
 import { control } from '../machines/machine.ts';
-import { quoted } from './app.ts';
+import { quoted, type Site } from './app.ts';
 import type { Image } from './images/image.ts';
 import { registryAddress } from './images/registry.ts';
 
+/** A URL, and the entry for curl's `--resolve` that leads a proxy's names to it. */
+export interface Location {
+  readonly url: string;
+  readonly resolve: string;
+}
+
+/** `port`: the published one. `login`: `USER:PASSWORD`. */
+export const locate = ({ address, host }: Site, port: number, path: string, login?: string): Location => ({
+  url: `http://${login === undefined ? '' : `${login}@`}${host ?? `${address}:${port}`}${path}`,
+  resolve: `*:80:${address}`,
+});
+
+type Argument = string | Location;
+
 /** Returns the body, whatever the status. */
-export const curl = (...args: readonly string[]): Promise<string> =>
-  control('lan', 'curl', '-sS', '--noproxy', '*', '--connect-timeout', '3', '--max-time', '120', ...args);
+export function curl(...args: readonly Argument[]): Promise<string> {
+  const words = args.flatMap((one) => (typeof one === 'string' ? one : ['--resolve', one.resolve, one.url]));
+  return control(
+    'lan',
+    'curl',
+    '-sS',
+    '--noproxy',
+    '*',
+    '--connect-timeout',
+    '3',
+    '--max-time',
+    '120',
+    ...words,
+  );
+}
 
 /** Throws with the body if the status is 400 or more. */
-export const request = (...args: readonly string[]): Promise<string> => curl('--fail-with-body', ...args);
+export const request = (...args: readonly Argument[]): Promise<string> => curl('--fail-with-body', ...args);
 
-export const requestJson = async <T>(...args: readonly string[]): Promise<T> =>
+export const requestJson = async <T>(...args: readonly Argument[]): Promise<T> =>
   JSON.parse(await request(...args)) as T;
 
 /** The options of curl that send `value`. */

@@ -2,57 +2,19 @@
 // integrity checks and have exactly its data. It then gets more.
 
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
-import type { AppView } from '../../src/protocol/api/apps.ts';
-import { until } from '../e2e/until.ts';
-import { dataOf, first, formCluster, onAll, provision, second, third } from '../machines/fleet.ts';
-import { control, type Machine, share } from '../machines/machine.ts';
+import { first, second, third } from '../machines/fleet.ts';
+import { control } from '../machines/machine.ts';
 import type { Steps } from '../machines/steps.ts';
-import { systemRestic } from '../volumes/backup-tools.ts';
 import type { RealApp } from './app.ts';
 import { apps, forAllApps } from './apps.ts';
+import { startCluster, startMachines, statusOf, untilSurvives } from './cluster.ts';
 import { gitea } from './gitea/app.ts';
-import { installDocker } from './lab.ts';
 import { Ledger, untilReady } from './ledger.ts';
 import { ComposeProject, orionSite } from './sites.ts';
 import { runningImages, updateTo } from './updates.ts';
-
-const statusOf = async ({ name }: RealApp): Promise<AppView['status']> =>
-  (JSON.parse(await first.type(`orion get app ${name} -o json`)) as AppView).status;
-
-async function startCluster(): Promise<void> {
-  cpSync(systemRestic ?? assert.fail('restic is not installed'), join(share, 'restic'), {
-    dereference: true,
-  });
-  await provision('current');
-  await onAll(async (machine) => {
-    await installDocker(machine, [dataOf(machine)]);
-    await machine.root('cp /share/restic /usr/bin/');
-  });
-  await formCluster();
-  const manifest = {
-    apiVersion: 'orion/v1',
-    kind: 'Config',
-    metadata: { name: 'backups' },
-    spec: { backupTargets: [{ name: 'nas', repository: '/nas/orion', password: 'restic-key' }] },
-  };
-  await first.root('rm -rf /nas/*');
-  await first.type('printf restic | orion secret set restic-key -f -');
-  await first.type(`echo '${JSON.stringify(manifest)}' | orion apply -f -`);
-}
-
-/** The app must run on one of `candidates`. */
-const untilSurvives = (app: RealApp, candidates: readonly Machine[]): Promise<unknown> =>
-  until(`${app.name} would survive the loss of its machine`, async () => {
-    const status = await statusOf(app);
-    const isPlaced = candidates.some(({ name }) => status.nodes.join() === name);
-    assert.ok(isPlaced && status.survives === 'yes', JSON.stringify(status));
-    return true;
-  });
 
 /** Fails if a container on the third machine starts or ends during `act`. */
 async function withoutRestarts(act: () => Promise<unknown>): Promise<void> {
@@ -86,7 +48,7 @@ export function journey(): Steps {
     forAllApps((app) => ledger.write(app, orionSite(first, app), batch));
 
   return {
-    'three machines with Docker, and a target for backups': startCluster,
+    'three machines with Docker, and a target for backups': () => startMachines().then(startCluster),
 
     'the apps run under Compose, and get data': () =>
       forAllApps(async (app) => {

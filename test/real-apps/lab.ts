@@ -8,6 +8,7 @@ import { computer } from '../machines/fleet.ts';
 import { control, type Machine, share } from '../machines/machine.ts';
 import { type Steps, write } from '../machines/steps.ts';
 import { prepareSupplies } from '../machines/supplies.ts';
+import type { RealApp } from './app.ts';
 import { apps, images } from './apps.ts';
 import { sourceDirectory } from './images/image.ts';
 import { publish, registryAddress, startRegistry, trustRegistry } from './images/registry.ts';
@@ -39,15 +40,18 @@ async function startComputer(): Promise<void> {
   await computer.power('wipe');
   await computer.power('up');
   await installDocker(computer);
-  for (const app of apps) {
-    const [source, directory] = [join(sourceDirectory, app.name), join(share, 'projects', app.name)];
-    fs.cpSync(source, directory, {
-      recursive: true,
-      filter: (path) => path === source || path.endsWith('.yaml'),
-    });
-    fs.writeFileSync(join(directory, '.env'), `REGISTRY=${registryAddress}\n`);
-    await app.supply?.(directory);
-  }
+  for (const app of apps) await supplyProject(app);
+}
+
+/** Makes the directory that `ComposeProject.create` copies. */
+export async function supplyProject(app: Pick<RealApp, 'name' | 'supply'>): Promise<void> {
+  const [source, directory] = [join(sourceDirectory, app.name), join(share, 'projects', app.name)];
+  fs.cpSync(source, directory, {
+    recursive: true,
+    filter: (path) => path === source || path.endsWith('.yaml'),
+  });
+  fs.writeFileSync(join(directory, '.env'), `REGISTRY=${registryAddress}\n`);
+  await app.supply?.(directory);
 }
 
 export async function writeContainerLogs(machines: readonly Machine[]): Promise<void> {

@@ -1,6 +1,6 @@
 // Runs real programs on installed machines with Docker: WordPress, Gitea, MongoDB, Redis and Transmission.
-//   node dist/test/real-apps/main.js [compose | journey] [--keep]
-// Needs root, and `.ci/install compose docker podman postgres real-apps redis registry restic`. The first run builds the images.
+//   node dist/test/real-apps/main.js [compose | journey | adoption]... [--keep]
+// Needs root, and `.ci/install compose docker podman postgres real-apps redis registry restic traefik`. The first run builds the images.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
 
@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { computer, machines } from '../machines/fleet.ts';
 import { isContained, runContained } from '../machines/machine.ts';
 import { finish, playSteps, writeJournals } from '../machines/steps.ts';
+import { adoption } from './adoption.ts';
 import { composeOnly } from './compose-only.ts';
 import { stopRegistry } from './images/registry.ts';
 import { journey } from './journey.ts';
@@ -21,9 +22,10 @@ const explainCluster = (): Promise<void> => writeJournals().then(() => writeCont
 const scenarios = [
   { title: 'compose', steps: composeOnly(), explain: explainComputer },
   { title: 'journey', steps: journey(), explain: explainCluster },
+  { title: 'adoption', steps: adoption(), explain: explainCluster },
 ].filter(({ title }) => positionals.length === 0 || positionals.includes(title));
 
-if (scenarios.length < positionals.length) throw new Error('the scenarios are compose and journey');
+if (scenarios.length < positionals.length) throw new Error('the scenarios are compose, journey and adoption');
 if (values.keep !== true && !isContained) process.exit(await runContained());
 
 if (await playSteps('lab', labSteps, explainComputer))

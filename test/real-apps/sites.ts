@@ -9,7 +9,7 @@ export class ComposeProject implements Site {
   readonly #machine: Machine;
   readonly #name: string;
 
-  constructor(machine: Machine, { name }: RealApp) {
+  constructor(machine: Machine, { name }: Pick<RealApp, 'name'>) {
     this.address = machine.address;
     this.#machine = machine;
     this.#name = name;
@@ -34,4 +34,11 @@ export class ComposeProject implements Site {
 export const orionSite = (machine: Machine, { name }: RealApp): Site => ({
   address: machine.address,
   exec: (service, script) => machine.type(`orion exec ${name}-${service} -- sh -ec ${quoted(script)}`),
+});
+
+/** Reaches a web app under its host name, through the proxy at the site's address. */
+export const proxied = (site: Site, { host }: RealApp): Site => ({
+  address: site.address,
+  host,
+  exec: (service, script) => site.exec(service, script),
 });

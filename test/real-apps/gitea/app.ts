@@ -5,14 +5,14 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { control } from '../../machines/machine.ts';
 import { contentOf, type Data, digestOf, overwrite, type RealApp, type Site } from '../app.ts';
-import { inTemporaryDirectory, json, request, requestJson } from '../clients.ts';
+import { inTemporaryDirectory, json, locate, type Location, request, requestJson } from '../clients.ts';
 import { images } from './images.ts';
 
 const password = 'password-of-ada';
 const repository = '/data/git/repositories/ada/notes.git';
 
-const urlOf = ({ address }: Site, path: string): string => `http://ada:${password}@${address}:3000${path}`;
-const apiOf = (site: Site, path = ''): string => urlOf(site, `/api/v1/repos/ada/notes${path}`);
+const urlOf = (site: Site, path: string): Location => locate(site, 3_000, path, `ada:${password}`);
+const apiOf = (site: Site, path = ''): Location => urlOf(site, `/api/v1/repos/ada/notes${path}`);
 
 /** Ignores the configuration of the host's user. */
 function git(directory: string, ...args: readonly string[]): Promise<string> {
@@ -23,7 +23,8 @@ function git(directory: string, ...args: readonly string[]): Promise<string> {
 
 const inClone = <T>(site: Site, use: (directory: string) => Promise<T>): Promise<T> =>
   inTemporaryDirectory(async (directory) => {
-    await git(directory, 'clone', urlOf(site, '/ada/notes.git'), '.');
+    const { url, resolve } = urlOf(site, '/ada/notes.git');
+    await git(directory, 'clone', '--config', `http.curloptResolve=${resolve}`, url, '.');
     return use(directory);
   });
 
@@ -69,6 +70,7 @@ export const gitea: RealApp = {
   images,
   update: 'update.yaml',
   incompatible: { file: 'postgres-18.yaml', refusal: /data of PostgreSQL 15/ },
+  host: 'gitea.home.test',
   // It also tests the connection to the database.
   probe: (site) => request(urlOf(site, '/api/healthz')),
   setUp,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { until } from '../../e2e/until.ts';
 import { contentOf, type Data, digestOf, overwrite, type RealApp, type Site } from '../app.ts';
-import { curl, json, requestJson } from '../clients.ts';
+import { curl, json, locate, requestJson } from '../clients.ts';
 import { images } from './images.ts';
 import { seed, startProvider } from './provider.ts';
 
@@ -18,10 +18,10 @@ interface Torrent {
 
 const statuses = { waitsForCheck: 1, checking: 2, seeding: 6 };
 
-async function call<T>({ address }: Site, method: string, args: object = {}): Promise<T> {
-  const url = `http://ada:password-of-ada@${address}:9091/transmission/rpc`;
+async function call<T>(site: Site, method: string, args: object = {}): Promise<T> {
+  const url = locate(site, 9_091, '/transmission/rpc', 'ada:password-of-ada');
   const refusal = await curl('--include', url);
-  const session = /^X-Transmission-Session-Id: \w+/m.exec(refusal)?.[0] ?? assert.fail(refusal);
+  const session = /^X-Transmission-Session-Id: \w+/im.exec(refusal)?.[0] ?? assert.fail(refusal);
   const body = json({ method, arguments: args });
   const response = await requestJson<{ result: string; arguments: T }>('--header', session, ...body, url);
   assert.equal(response.result, 'success');
@@ -74,6 +74,7 @@ export const transmission: RealApp = {
   name: 'transmission',
   images,
   update: 'update.yaml',
+  host: 'transmission.home.test',
   supply: (directory) => startProvider(join(directory, 'vpn')),
   probe: torrentsOf,
   write,

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { contentOf, type Data, digestOf, overwrite, type RealApp, type Site } from '../app.ts';
-import { curl, inTemporaryDirectory, json, request, requestJson } from '../clients.ts';
+import { curl, inTemporaryDirectory, json, locate, type Location, request, requestJson } from '../clients.ts';
 import { images } from './images.ts';
 
 const login = { user: 'ada', password: 'password-of-ada' };
 
-const urlOf = ({ address }: Site, path: string): string => `http://${address}:8080${path}`;
-const routeOf = (site: Site, route: string): string => urlOf(site, `/?rest_route=${route}`);
+const urlOf = (site: Site, path: string): Location => locate(site, 8_080, path);
+const routeOf = (site: Site, route: string): Location => urlOf(site, `/?rest_route=${route}`);
 const form = (fields: Record<string, string>): readonly string[] =>
   Object.entries(fields).flatMap((field) => ['--data-urlencode', field.join('=')]);
 
@@ -78,6 +78,7 @@ export const wordpress: RealApp = {
   name: 'wordpress',
   images,
   update: 'update.yaml',
+  host: 'wordpress.home.test',
   // Without its database, it responds with status 500.
   probe: (site) => request(urlOf(site, '/wp-login.php')),
   setUp,
