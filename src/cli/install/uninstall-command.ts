@@ -1,7 +1,7 @@
 // `orion uninstall`: removes from this machine what `orion cluster init` and `orion cluster join` have put there.
 
 import { Option } from 'clipanion';
-import { existsSync, readdirSync, rmdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { MachineNames } from '../../../agent/network/names/machine-names.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
@@ -98,9 +98,9 @@ export class UninstallCommand extends MachineCommand {
         ? [...volumeRoots(directory), agentDirectory(directory)].flatMap(withEntries)
         : agentFiles(directory)),
     ].flatMap((path) => removeTreeSync(path));
-    for (const point of new Set(mounts)) this.say(`${point} is a mount point, and is kept`);
     clearMachine(directory);
-    if (readdirSync(directory).length === 0) rmdirSync(directory);
+    if (readdirSync(directory).length === 0) mounts.push(...removeTreeSync(directory));
+    for (const point of new Set(mounts)) this.say(`${point} is a mount point, and is kept`);
     const removal = `\`orion uninstall --data --volumes --data-dir ${directory}\` removes them`;
     if (existsSync(backups)) this.say(`the backups of the state are kept in ${backups}; ${removal}`);
     const keepsVolumes = volumes.length > 0 && !hasVolumes;
