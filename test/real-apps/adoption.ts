@@ -2,6 +2,7 @@
 // After each event, every app must pass its integrity checks and have exactly its data. Web clients use only the apps' host names.
 
 import assert from 'node:assert/strict';
+import type { Item } from '../../src/cli/commands/adopt/plan.ts';
 import { until } from '../e2e/until.ts';
 import { computer, dataOf, first, onAll, second, third } from '../machines/fleet.ts';
 import type { Machine } from '../machines/machine.ts';
@@ -12,7 +13,7 @@ import { startCluster, startMachines, untilSurvives } from './cluster.ts';
 import { gitea } from './gitea/app.ts';
 import { publish } from './images/registry.ts';
 import { supplyProject } from './lab.ts';
-import { Ledger } from './ledger.ts';
+import { Ledger, untilReady } from './ledger.ts';
 import { ComposeProject, orionSite, proxied } from './sites.ts';
 import { traefikImage } from './traefik/images.ts';
 import { transmission } from './transmission/app.ts';
@@ -27,12 +28,12 @@ type Place = (app: RealApp) => Site;
 const underCompose =
   (machine: Machine): Place =>
   (app) =>
-    proxied(new ComposeProject(machine, app), app);
+    new ComposeProject(machine, app);
 
 const underOrion =
   (machine: Machine): Place =>
   (app) =>
-    proxied(orionSite(machine, app), app);
+    orionSite(machine, app);
 
 async function startTraefik(machine: Machine): Promise<void> {
   const project = new ComposeProject(machine, traefik);
@@ -41,8 +42,8 @@ async function startTraefik(machine: Machine): Promise<void> {
 }
 
 /** The tests' own requests pass the list in Transmission's proxy.yaml. Those of the user's computer must not. */
-async function assertRestricted({ address, host }: Site): Promise<void> {
-  const status = `curl -sS -m 60 -o /dev/null -w '%{http_code}' -H 'Host: ${host}' http://${address}/`;
+async function assertRestricted({ address }: Site): Promise<void> {
+  const status = `curl -sS -m 60 -o /dev/null -w '%{http_code}' -H 'Host: ${transmission.host}' http://${address}/`;
   assert.equal(await computer.root(status), '403');
 }
 
@@ -68,10 +69,13 @@ export function adoption(): Steps {
   /** Then each app gets more data, which the next step must keep. */
   async function assertIntact(place: Place, batch: string): Promise<void> {
     await forAllApps(async (app) => {
-      await ledger.assertIntact(app, place(app));
-      await ledger.write(app, place(app), batch);
+      const site = proxied(place(app), app);
+      await ledger.assertIntact(app, site);
+      await ledger.write(app, site, batch);
     });
     await assertRestricted(place(transmission));
+    // These two also publish their ports.
+    for (const app of [gitea, transmission]) await untilReady(app, place(app));
   }
 
   return {
@@ -90,20 +94,21 @@ export function adoption(): Steps {
         await project.create();
         if (app.host !== undefined) await second.type(`cd ${app.name}; mv proxy.yaml compose.override.yaml`);
         await project.compose('up -d');
-        await ledger.begin(app, underCompose(second)(app), 'first');
+        await ledger.begin(app, proxied(project, app), 'first');
       });
       await assertIntact(underCompose(second), 'compose');
     },
 
     'the plan needs no cluster, and neither it nor a new cluster touches a container': async () => {
       const before = await statesOf([...apps, traefik]);
-      const { items } = JSON.parse(await second.type('orion adopt --dry-run -o json')) as {
-        items: { project: string; action: string; source: string }[];
-      };
-      for (const { name } of apps) {
-        const { action, source } = items.find(({ project }) => project === name) ?? {};
-        assert.deepEqual({ action, source }, { action: 'adopt', source: 'file' }, JSON.stringify(items));
-      }
+      const { items } = JSON.parse(await second.type('orion adopt --dry-run -o json')) as { items: Item[] };
+      assert.deepEqual(
+        new Set(
+          items.map(({ project, action, source, survives }) => `${project} ${action} ${source} ${survives}`),
+        ),
+        new Set([...apps.map(({ name }) => `${name} adopt file yes`), 'traefik leave file no']),
+        JSON.stringify(items),
+      );
       await startCluster();
       assert.equal(await statesOf([...apps, traefik]), before);
     },
@@ -141,15 +146,15 @@ export function adoption(): Steps {
       await assertIntact(underOrion(first), 'failed-over');
     },
 
-    'the host returns without the originals, and serves the sites again': async () => {
+    'the host returns without the originals, and the sites return to its Traefik': async () => {
       await second.power('up');
-      for (const app of apps) await untilSurvives(app, [first, third]);
+      for (const app of apps) await untilSurvives(app, app.host === undefined ? [first, third] : [second]);
       await assertIntact(underOrion(second), 'returned');
       assert.equal(await statesOf(apps), originals);
     },
 
     'ejected on another machine, they continue under Compose behind Traefik': async () => {
-      await third.root('docker network inspect proxy || docker network create proxy');
+      await third.root('docker network create proxy');
       await forAllApps(async (app) => {
         await third.type(`sudo orion eject app/${app.name} ${app.name}`);
         await new ComposeProject(third, app).compose('up -d');
