@@ -213,6 +213,6 @@ export const coverage: readonly Entry[] = [
      Volume.node Volume.epoch Volume.usedBy Volume.abandonedEpoch Volume.fromImage Volume.origin Volume.original
      Volume.fence Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
      Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk Volume.losesNothing Volume.needsAdmin
-     Volume.versionCheckedIn Volume.otherVersion Service.needsSync Job.needsSync Service.resumesOn Job.stopped`,
+     Volume.displacedFrom Volume.versionCheckedIn Volume.otherVersion Service.needsSync Job.needsSync Service.resumesOn Job.stopped`,
   ),
 ];

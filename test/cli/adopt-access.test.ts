@@ -132,7 +132,7 @@ describe('a proxy', () => {
     expect(rows['gate']).toBe("leave | no | it is a proxy, which would no longer see its clients' addresses");
     for (const name of ['blog', 'local', 'git'])
       expect(rows[name]).toMatch(
-        /^adopt \| no \| it is reached only through gate, which stays.* if it moves, gate cannot reach it/,
+        /^adopt \| no \| it is reached only through gate, which stays.* on another node, gate cannot reach it/,
       );
     for (const name of ['shop', 'rows']) expect(rows[name]).toMatch(/^adopt \| yes/);
     expect(host.ports).toEqual([80, 443].map((port) => ({ app: 'gate', port })));

@@ -21,11 +21,8 @@ interface NewEpoch {
 }
 
 /** Call it for each volume of a group in one command. The volume need not be ready. Its tasks fail, and its operation ends. */
-export function commitEpoch(
-  overlay: Overlay,
-  volume: Volume,
-  { node, origin, error, keepsImage = false }: NewEpoch,
-): void {
+export function commitEpoch(overlay: Overlay, volume: Volume, change: NewEpoch): void {
+  const { node, origin, error, keepsImage = false } = change;
   const { node: former = node, epoch, holders = [], device, operation } = volume.status;
   // A former owner that is up takes the place of the holder that becomes the owner.
   const successors = former !== node && isAlive(former, overlay) ? [former] : [];
@@ -33,7 +30,8 @@ export function commitEpoch(
   const latest = Math.max(epoch, origin.kind === 'copy' ? origin.generation.epoch : 0);
   const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
   const next = latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1);
-  const { lagSeconds: _lagSeconds, ...idle } = withoutWork(overlay, volume.status, error);
+  const { lagSeconds: _lagSeconds, ...rest } = withoutWork(overlay, volume.status, error);
+  const idle = withField(rest, 'displacedFrom', displacedFrom(overlay, volume, change));
   const status: Volume['status'] = {
     ...withVersionCheck(overlay, volume, withField(idle, 'holders', swapped), origin),
     ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
@@ -54,6 +52,18 @@ export function commitEpoch(
       ? { ...status, ...withNewLink(overlay, volume, former) }
       : withNewDevice(overlay, { ...volume, status }, device !== undefined && !isOrderly),
   });
+}
+
+/** Of several failovers and drains, the first counts. Any other move is a user's choice of a node, or the return. */
+function displacedFrom(
+  { level }: Overlay,
+  { status: { node: former, displacedFrom: earlier, operation } }: Volume,
+  { node, error }: NewEpoch,
+): string | undefined {
+  const isForced = error !== undefined || operation?.isForDrain === true;
+  if (level < 5 || (!isForced && operation?.kind === 'move')) return undefined;
+  const from = isForced ? (earlier ?? former) : earlier;
+  return from === node ? undefined : from;
 }
 
 /** A restore decides the version itself. Other data that turns up after a restore of the cluster is checked again. */

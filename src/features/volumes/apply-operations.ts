@@ -173,13 +173,19 @@ function onDisk(overlay: Overlay, volume: Volume, disk: string | undefined): Vol
 
 function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>): ApplyResult {
   const volume = overlay.get('volume', name);
-  if (volume === undefined || overlay.get('node', volume.status.node ?? '')?.spec.drain === undefined)
+  const isForDrain = overlay.get('node', volume?.status.node ?? '')?.spec.drain !== undefined;
+  if (volume === undefined || !(isForDrain || volume.status.displacedFrom === to))
     return stale(`volume "${name}" is not on a draining node`);
   const intent: Intent = { kind: 'move', to, volumes: movedWith(volume, overlay) };
   const obstacle =
     obstacleInHolds('drain', scopeOfVolumes(intent.volumes, overlay)) ?? obstacleToBegin(intent, overlay);
   if (obstacle !== undefined) return stale(obstacle);
-  return begin(overlay, intent, { id: `drain-${overlay.index.toString(36)}`, isForDrain: true });
+  const index = overlay.index.toString(36);
+  return begin(
+    overlay,
+    intent,
+    isForDrain ? { id: `drain-${index}`, isForDrain } : { id: `return-${index}` },
+  );
 }
 
 function begin(

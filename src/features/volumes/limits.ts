@@ -47,6 +47,6 @@ export const copyLimits = {
 
 /** The bounds of moves, restores and imports. Their time limits are in src/model/holds/deadline.ts. */
 export const operationLimits = {
-  /** Before a drain tries a failed move again. */
+  /** Before a drain or a return tries a failed move again. */
   drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
 } as const;

@@ -306,6 +306,12 @@ export const storedStatusShape = {
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
   leavingHolder: z.string().optional().describe('The holder whose copy moves to another node.'),
   hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
+  displacedFrom: z
+    .string()
+    .optional()
+    .describe(
+      'The node from which a failover or a drain has taken it. It returns if its own proxy is there.',
+    ),
   needsAdmin: z
     .literal(true)
     .optional()

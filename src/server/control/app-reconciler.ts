@@ -9,6 +9,7 @@ import type { View } from '../state/view.ts';
 import { stopping } from './plan.ts';
 import { claimOfApp } from './scheduler/app-placement.ts';
 import { preemptForApp } from './scheduler/preemption.ts';
+import { returnToProxy } from './scheduler/proxy-nodes.ts';
 import type { SchedulingPass, SchedulingView } from './scheduler/scheduler.ts';
 import type { ServicePlan } from './services/service-reconciler.ts';
 import { preparation } from './services/trials.ts';
@@ -31,7 +32,8 @@ export function reconcileApp(
   }: { readonly view: SchedulingView; readonly state: View; readonly pass: SchedulingPass },
 ): ServicePlan {
   const app = appOf(name, view);
-  const decision = pass.decisionOn(name);
+  const needed = pass.decisionOn(name);
+  const decision = (needed.kind === 'stay' ? returnToProxy(app, state, pass) : undefined) ?? needed;
   if (decision.kind === 'wait') {
     const preemption = preemptForApp(app, decision.full, { view, pass });
     const claim = preemption && claimOfApp(app, preemption.node);

@@ -1,4 +1,5 @@
-// Takes moves, restores and imports through their steps (operation-steps.ts), and begins the moves of drains (evacuation.ts).
+// Takes moves, restores and imports through their steps (operation-steps.ts), and begins the moves of drains (evacuation.ts)
+// and of returns (returns.ts).
 // Owns: the time of each step, the fetches of images, and the backoff of drains, within one term.
 //
 // C1. Each applied change and each report of an agent is evaluated at once, so the downtime has no polling delay in it.
@@ -21,6 +22,7 @@ import type { RowChange, View } from '../../../server/state/view.ts';
 import { operationLimits } from '../limits.ts';
 import { failedMoveOf, groupsOn, outlookOf, rankedTargets } from './evacuation.ts';
 import { type Observed, progressOf, type Running, stepOfOperation } from './operation-steps.ts';
+import { Returns } from './returns.ts';
 import type { SpaceFacts } from './space.ts';
 import { type FetchImage, VersionImages } from './version-images.ts';
 
@@ -58,7 +60,8 @@ interface Run {
   readonly watches: Map<string, Watch>;
   /** By draining node, then by the uid of a group's first volume. */
   readonly backoffs: Map<string, Map<string, Backoff>>;
-  /** Ids of operations, and names of draining nodes, with a command in flight. */
+  readonly returns: Returns;
+  /** Ids of operations, names of draining nodes, and returning volumes, with a command in flight. */
   readonly inFlight: Set<string>;
   isScheduled: boolean;
 }
@@ -82,6 +85,7 @@ export class OperationController implements Controller {
       inherited: new Set(stopped.map(({ id }) => id)),
       watches: new Map(),
       backoffs: new Map(),
+      returns: new Returns(),
       inFlight: new Set(),
       isScheduled: false,
     };
@@ -105,6 +109,8 @@ export class OperationController implements Controller {
       if (node.spec.drain === undefined) run.backoffs.delete(node.metadata.name);
       else this.#maybeEvacuate(run, node);
     }
+    for (const move of run.returns.take(this.#options, this.#options.nowMs()))
+      void this.#propose(run, `volume/${move.name}`, move);
   }
 
   #maybeWake(): void {

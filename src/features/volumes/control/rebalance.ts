@@ -28,6 +28,7 @@ import {
   pressureOf,
   stepOf,
 } from '../../../server/control/scheduler/load.ts';
+import { proxyNodesOf } from '../../../server/control/scheduler/proxy-nodes.ts';
 import { isMovable } from '../../../server/control/scheduler/rebalance.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
@@ -201,6 +202,8 @@ function obstacleToMove(tenant: Tenant, to: Site, facts: SpaceFacts): string | u
   if (busy !== undefined) return `${busy.spec.service} ${runsOnce(busy) ? 'has not ended' : 'is not ready'}`; // R1
   const fixed = app.members.find((one) => !isMovable(one) || one.spec.placement.plugin !== undefined);
   if (fixed !== undefined) return `the rollout or the placement of ${fixed.metadata.name} permits no move`;
+  if (proxyNodesOf(app.members, facts.view).includes(tenant.owner.name))
+    return `its own proxy is on ${tenant.owner.name}`;
   if (volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name))
     return `it is synchronous, and ${to.name} has no current mirror of it`; // R2
   return obstacleToSend(tenant, to, facts);

@@ -1,6 +1,7 @@
 // Decides on which node an app runs (src/model/scheduling/app.ts). Pure.
 // P1. A move stops the whole app, so an app stays unless it has to leave: its node is down or drained, no longer matches a
-//     placement, or cannot take a replica that the app needs, or its data is on another node.
+//     placement, or cannot take a replica that the app needs, or its data is on another node. The exception is the return to an
+//     own proxy (proxy-nodes.ts).
 // P2. An app that has to leave keeps running until another node fits all of it.
 // P3. A member that cannot start because of its node moves the app only in the revision with which the app was placed. A
 //     later rollout with a wrong image must not stop the other members. Nor does it move while an earlier revision of a member
@@ -154,17 +155,23 @@ export function decideApp(app: App, sites: Sites): AppDecision {
   return obstacle === undefined ? { kind: 'move', node: home } : wait(obstacle);
 }
 
-/** The move that a user has asked for. It is given up if its node no longer fits, or a service needs a new replica. */
+/** The move that a user has asked for. */
 function requestedMove(app: App, sites: Sites): AppDecision | undefined {
   const node = app.replicas.find(({ spec }) => spec.trial === 'requested')?.spec.node;
   const site = node === undefined ? undefined : sites.on(node);
-  if (node === undefined || site === undefined || pinsOf(app).length > 0) return undefined;
+  return site && optionalMove(app, site, movedByUser);
+}
+
+/** A move that is given up if its node does not fit, or a service needs a new replica. */
+export function optionalMove(app: App, site: Site, reason: string): AppDecision | undefined {
+  if (pinsOf(app).length > 0) return undefined;
+  const node = site.node.metadata.name;
   const needs = needsOf(app);
   if (needs.some((need) => !isJobMember(need.member) && isUnmet(need))) return undefined;
   if (misfitOfApp(app, needs, site.node, site.free) !== undefined) return undefined;
   if (!site.hasSession) return wait(`${node} has no live session`, true); // P5
   const obstacle = obstacleToMove(app, node) ?? failedTrialOn(app, node);
-  return obstacle === undefined ? { kind: 'move', node, reason: movedByUser } : wait(obstacle);
+  return obstacle === undefined ? { kind: 'move', node, reason } : wait(obstacle);
 }
 
 /** P7. A failure no longer counts once its service has no replica to lose, as after the loss of its node. */

@@ -5,7 +5,8 @@
 // B2. Each move improves one of these measures and worsens no earlier one, so planning terminates.
 // B3. Only settled services move, and only replicas that the scheduler may place freely and run next to a
 //     replacement.
-// B4. An app moves as one, which interrupts it. So apps move last, each at most once, and only if they have no data.
+// B4. An app moves as one, which interrupts it. So apps move last, each at most once, and only if they have no data
+//     and no own proxy on their node.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import {
@@ -35,6 +36,7 @@ import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { isWorthMoving, type Load, loadOf, type MeasuredMemory, minus, plus, pressureOf } from './load.ts';
+import { proxyNodesOf } from './proxy-nodes.ts';
 import type { PlanningFacts } from './scheduler.ts';
 
 interface Place {
@@ -99,7 +101,9 @@ export function* planRebalance(
   }
   for (const name of new Set([...view.services.values()].flatMap(({ spec }) => spec.app ?? []))) {
     yield;
-    moves.push(...moveOfApp(appOf(name, view), { places, targets: usable, memory }));
+    const app = appOf(name, view);
+    if (!proxyNodesOf(app.members, view).includes(nodeOfApp(app) ?? ''))
+      moves.push(...moveOfApp(app, { places, targets: usable, memory }));
   }
   return moves.slice(0, controlLimits.dryRunReplicasMax);
 }

@@ -41,7 +41,7 @@ function itemOf({ subject, item }: Step, steps: readonly Step[]): Item {
     .map((one) => one.item.project)
     .join(' and ');
   const hasRoutes = programs.some(({ hasRoute }) => hasRoute);
-  const move = `if it moves, ${staying} cannot reach it by name or labels until it is back${hasRoutes ? ', and only the routes of the other nodes serve its sites' : ''}`;
+  const move = `while it runs on another node, ${staying} cannot reach it by name or labels${hasRoutes ? ', and only the routes of the other nodes serve its sites' : ''}`;
   return {
     ...item,
     survives: ties.length > 0 ? 'no' : item.survives,
